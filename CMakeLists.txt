@@ -5,8 +5,8 @@ endif()
 project(muster VERSION 0.1.0 LANGUAGES CXX
         DESCRIPTION "A service registry for C++ and Ice systems")
 
-# As a part of another project (FetchContent, add_subdirectory) Muster is the libraries for actors and nothing else: what
-# is set in this file holds in this folder alone, and no target is built before one of the project's own links it.
+# As a subproject (FetchContent, add_subdirectory), Muster defines only the libraries for actors. This file's settings
+# apply only to Muster, and a library is built only if a target of the parent links it.
 if(PROJECT_IS_TOP_LEVEL)
   set(is_part OFF)
   if(NOT CMAKE_BUILD_TYPE)
@@ -15,7 +15,7 @@ if(PROJECT_IS_TOP_LEVEL)
 else()
   set(is_part ON)
   if(whole_has_no_version)
-    # CMake would name the packages of the other project by our version.
+    # Otherwise the parent's packages would get Muster's version.
     foreach(number "" _MAJOR _MINOR _PATCH _TWEAK)
       unset(CMAKE_PROJECT_VERSION${number} CACHE)
     endforeach()
@@ -34,15 +34,15 @@ set(CMAKE_ARCHIVE_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/lib)
 option(MUSTER_REGISTRY "Build the registry and its program, not the libraries for actors alone" ${PROJECT_IS_TOP_LEVEL})
 option(MUSTER_WERROR "Treat compiler warnings as errors" ${PROJECT_IS_TOP_LEVEL})
 option(MUSTER_TESTS "Build tests, the simulator, benchmarks and fuzz targets" ${PROJECT_IS_TOP_LEVEL})
-option(MUSTER_CORES_ONLY "Build only the folders that do without Ice's run time, for ThreadSanitizer" OFF)
+option(MUSTER_CORES_ONLY "Build only the folders that do not need Ice's run time, for ThreadSanitizer" OFF)
 option(MUSTER_PCH "Use precompiled headers for Ice and for tests" ${PROJECT_IS_TOP_LEVEL})
 option(MUSTER_BENCH "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
-option(MUSTER_FUZZ "Build the programs of libFuzzer, which comes with clang" OFF)
+option(MUSTER_FUZZ "Build the libFuzzer programs (needs clang)" OFF)
 option(MUSTER_UNITY "Compile several sources of a folder at once: a whole build is quicker, a partial one slower"
        ${is_part})
 set(MUSTER_SANITIZE "" CACHE STRING "Value for -fsanitize=, for example address,undefined")
 if(MUSTER_TESTS AND NOT MUSTER_REGISTRY)
-  message(FATAL_ERROR "MUSTER_TESTS=ON needs MUSTER_REGISTRY=ON: the tests share programs of both planes")
+  message(FATAL_ERROR "MUSTER_TESTS=ON needs MUSTER_REGISTRY=ON: the tests use the program muster")
 endif()
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
@@ -62,17 +62,19 @@ endif()
 # In the order of the arrows: a folder comes after everything that it may include.
 set(folders
     slice muster/base muster/config
-    muster/actor muster/membership muster/gossip muster/cluster muster/message muster/receptionist muster/os/base)
+    muster/actor muster/membership muster/gossip muster/cluster muster/message muster/receptionist
+    muster/placement muster/routing muster/os/base)
 if(NOT MUSTER_CORES_ONLY)
   list(APPEND folders muster/ice/base muster/ice/cluster muster/runtime)
 endif()
 if(MUSTER_REGISTRY)
   list(APPEND folders
       muster/config/programs muster/metrics
-      muster/descriptor muster/catalog muster/replication muster/locator muster/session muster/registry
-      muster/os/store muster/os/http muster/os/daemon muster/os)
+      muster/descriptor muster/descriptor/xml muster/catalog muster/replication muster/locator muster/session
+      muster/node_protocol muster/deployment muster/observation muster/grid_node muster/registry
+      muster/transfer muster/os/store muster/os/http muster/os/daemon muster/os/processes muster/os)
   if(NOT MUSTER_CORES_ONLY)
-    list(APPEND folders muster/ice/locate muster/ice/admin muster/ice/replicas muster/ice apps)
+    list(APPEND folders muster/ice/locate muster/ice/admin muster/ice/replicas muster/ice/nodes muster/ice apps)
   endif()
 endif()
 if(MUSTER_TESTS)

@@ -23,9 +23,12 @@ static int run(const config::show_version&) {
 
 static int run(const config::run_registry& command) { return run_registry("muster registry", command.arguments); }
 
+static int run(const config::run_node& command) { return run_node("muster node", command.arguments); }
+
 static int run_program(const std::string& called_as, const std::vector<std::string>& arguments) {
-  // Through a link with this name the program takes the place of the stock registry.
+  // Through a link with one of these names the program takes the place of the stock one.
   if (called_as == "icegridregistry") return run_registry(called_as, arguments);
+  if (called_as == "icegridnode") return run_node(called_as, arguments);
   const auto command = config::parse_command_line(arguments);
   if (!command) {
     print_error("muster", command.error().message);

@@ -7,13 +7,22 @@
 #include "apps/verbs.hpp"
 
 namespace muster::apps {
+namespace {
 
-void print_error(std::string_view program, std::string_view sentence) {
+void print_diagnostic(std::string_view program, std::string_view severity, std::string_view sentence) {
   std::string line{sentence};
   // Quoted parts of the message may contain line feeds.
   std::ranges::replace(line, '\n', ' ');
   // If standard error is closed, only the exit status tells about the failure.
-  (void)std::fputs(fmt::format("{}: error: {}\n", program, line).c_str(), stderr);
+  (void)std::fputs(fmt::format("{}: {}: {}\n", program, severity, line).c_str(), stderr);
+}
+
+}  // namespace
+
+void print_error(std::string_view program, std::string_view sentence) { print_diagnostic(program, "error", sentence); }
+
+void print_warning(std::string_view program, std::string_view sentence) {
+  print_diagnostic(program, "warning", sentence);
 }
 
 }  // namespace muster::apps

@@ -7,11 +7,15 @@
 #include <future>
 #include <utility>
 
+#include "apps/application_file.hpp"
+#include "apps/audit_log.hpp"
 #include "apps/copied_database.hpp"
 #include "apps/replication_options.hpp"
+#include "muster/config/programs/tls_endpoints.hpp"
 #include "muster/ice/admin/administration.hpp"
 #include "muster/ice/admin/process_facet.hpp"
 #include "muster/ice/admin/verifiers.hpp"
+#include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 #include "muster/ice/locate/communicator.hpp"
 #include "muster/os/base/entropy.hpp"
@@ -20,6 +24,7 @@
 #include "muster/os/daemon/encrypted_key.hpp"
 #include "muster/os/daemon/user_account_file.hpp"
 #include "muster/os/http/http_health.hpp"
+#include "muster/registry/allocations.hpp"
 
 namespace muster::apps {
 namespace {
@@ -66,11 +71,9 @@ class registry_process::tail_directory final : public registry::tail_files {
   const std::filesystem::path path_;
 };
 
-registry_process::registry_process(config::registry_settings settings, config::property_map properties,
-                                   std::unique_ptr<os::log> log)
-    : settings_{std::move(settings)}, properties_{std::move(properties)}, log_{std::move(log)} {}
-
-registry_process::~registry_process() { stop(); }
+registry_process::registry_process(config::registry_settings settings, config::property_map properties, event_log& log,
+                                   lifetime& life)
+    : settings_{std::move(settings)}, properties_{std::move(properties)}, inspector_{log}, life_{life} {}
 
 result<void> registry_process::open_data() {
   auto directory = os::data_directory::take(settings_.database.path);
@@ -83,28 +86,38 @@ result<void> registry_process::open_data() {
   options.map_bytes = settings_.database.map_bytes;
   options.map_limit_bytes = settings_.database.map_bytes_max;
   options.warn_percent = settings_.database.map_warn_percent;
-  options.report = [this](const event& warning) { log_->write(warning); };
+  options.report = [this](const event& warning) { log_.write(warning); };
+  options.instance_name = settings_.instance_name;
   auto store = os::lmdb_store::open(*directory_, std::move(options));
   if (!store) return fail(std::move(store).error());
   store_ = std::move(*store);
   if (store_->is_copy() && settings_.is_master() && !settings_.start.read_only) {
     if (auto marked = begin_new_term(*store_); !marked) return marked;
-    log_->write(event{severity::warning, "database_copied"}
-                    .with("database", settings_.database.path)
-                    .with("message",
-                          "the database is a copy, as made by cp or rsync, so this master begins a new term: other "
-                          "replicas may have later changes of the original"));
+    log_.write(event{severity::warning, "database_copied"}
+                   .with("database", settings_.database.path)
+                   .with("message",
+                         "the database is a copy, as made by cp or rsync, so this master begins a new term: other "
+                         "replicas may have later changes of the original"));
   }
   tails_ = std::make_unique<tail_directory>(directory_->path());
   return {};
 }
 
+registry::audit_sink registry_process::make_audit_sink() {
+  const auto bytes_max = settings_.database.event_log_bytes_max;
+  if (bytes_max == 0 || !directory_) return {};
+  os::event_file_writer files{directory_->path(), bytes_max};
+  return std::bind_front(&audit_log::append, std::make_shared<audit_log>(std::move(files), log_, metrics_));
+}
+
 result<void> registry_process::open_passwords(ice::verifier_sources& passwords) {
-  const auto open = [](std::string_view property, const std::string& file,
-                       std::unique_ptr<os::crypt_password_worker>& worker, ice::password_check& check) -> result<void> {
+  const auto open = [this](std::string_view property, const std::string& file,
+                           std::unique_ptr<os::crypt_password_worker>& worker,
+                           ice::password_check& check) -> result<void> {
     if (file.empty()) return {};
     auto read = os::crypt_password_file::load(file);
     if (!read) return fail(read.error().code, "{}: {}", property, read.error().message);
+    warnings_.insert(warnings_.end(), read->warnings().begin(), read->warnings().end());
     worker = std::make_unique<os::crypt_password_worker>(std::move(*read));
     check = check_with(*worker);
     return {};
@@ -125,17 +138,21 @@ result<void> registry_process::read_values(ice::registry_host_options& host, ice
   if (auto opened = open_passwords(passwords); !opened) return opened;
   if (!settings_.user_accounts.empty()) {
     auto accounts = os::load_user_accounts(settings_.user_accounts);
-    if (!accounts) {
-      return fail(accounts.error().code, "IceGrid.Registry.UserAccounts: {}", accounts.error().message);
-    }
+    if (!accounts) return fail(accounts.error().code, "IceGrid.Registry.UserAccounts: {}", accounts.error().message);
     host.user_accounts = *std::move(accounts);
   }
   if (auto known = os::check_hosts(settings_); !known) return known;
   if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
   // This reads certificates and keys.
-  auto communicator = ice::make_communicator(settings_, properties_, *log_);
+  auto communicator = ice::make_communicator(settings_, properties_, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = std::move(*communicator);
+  inspector_.open(communicator_, [this] { life_.end({}); });
+  certificate_ = ice::own_certificate{properties_};
+  const auto tls = config::check_tls_endpoints(properties_);
+  if (!tls) return fail(tls.error());
+  tls_trouble_ = *tls;
+  if (!tls->empty()) warnings_.push_back(*tls);
   // Makes the verifiers once now, so that an invalid proxy stops the start and not the first session.
   const auto verifiers = ice::make_verifiers(communicator_, settings_, passwords);
   return verifiers ? result<void>{} : fail(verifiers.error());
@@ -157,14 +174,14 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                          .forward_timeout = settings_.requests.forward_timeout,
                                          .in_flight_bytes_max = settings_.replication.in_flight_bytes_max,
                                          .requires_certificate_name = settings_.require_replica_certificate_name},
-                                        *log_);
+                                        log_);
 
-  auto host = ice::registry_host::make(communicator_, options, {.shell = *shell_, .log = *log_, .metrics = metrics_},
+  auto host = ice::registry_host::make(communicator_, options, {.shell = *shell_, .log = log_, .metrics = metrics_},
                                        {.add_servants = {[passwords](const ice::open_adapters& open) {
-                                          return ice::add_administration(open, passwords);
+                                          return ice::add_administration(open, passwords, read_default_templates);
                                         }},
                                         .on_ready = std::move(on_ready),
-                                        .on_end = [this](std::string reason) { end(std::move(reason)); }});
+                                        .on_end = [this](std::string reason) { life_.end(std::move(reason)); }});
   if (!host) return fail(std::move(host).error());
   host_ = std::move(*host);
   host_->internal_adapter()->add(peers_->servant(), peers_->identity());
@@ -175,26 +192,36 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                           .dynamic_registration = settings_.dynamic_registration,
                                           .replication = to_replication_options(settings_),
                                           .sessions = {.sessions_max_per_kind = settings_.sessions.sessions_max},
-                                          .replica_trace = settings_.trace.replica},
+                                          .nodes = {.logs_nodes = settings_.trace.node > 0,
+                                                    .logs_servers = settings_.trace.server > 0,
+                                                    .session_timeout = settings_.sessions.node_session_timeout},
+                                          .replica_trace = settings_.trace.replica,
+                                          .observer_queue_max = settings_.sessions.observer_queue_max},
                                          {.strand = *strand_,
                                           .store = *store_,
                                           .peers = *peers_,
                                           .tails = *tails_,
-                                          .log = *log_,
+                                          .log = log_,
                                           .metrics = metrics_,
-                                          .listener = *host_},
+                                          .listener = *host_,
+                                          .audit = make_audit_sink()},
                                          os::entropy_seed());
   if (!service) return fail(std::move(service).error());
   service_ = std::move(*service);
   peers_->attach(*service_);
   host_->attach(*service_);
+  service_->inspections().attach(std::bind_front(&inspector::inspect_own, &inspector_));
+  nodes_.emplace(host_->internal_adapter(), settings_, service_->nodes(), log_);
   if (auto opened = start_http(); !opened) return opened;
-  return ice::open_process_administration(communicator_, [this] { end({}); });
+  return ice::open_process_administration(communicator_, [this] { life_.end({}); });
 }
 
 void registry_process::begin() {
-  if (const auto message = ice::certificate_warning(properties_)) {
-    log_->write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
+  for (const auto& warning : warnings_) {
+    log_.write(event{severity::warning, "configuration_warning"}.with("message", warning));
+  }
+  if (const auto message = certificate_.warning()) {
+    log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
   }
   host_->start();
   service_->start();
@@ -209,11 +236,18 @@ result<void> registry_process::start_http() {
         [this] {
           return os::http_response{200, std::string{metrics::prometheus_content_type}, metrics_text()};
         }},
-       {"/health",
-        [this] { return os::to_http(to_health(*service_->current(), host_->is_open(), settings_.replica_name)); }}});
+       {"/health", [this] { return os::to_http(health()); }}});
   if (!server) return fail(server.error().code, "Muster.Registry.Http.Endpoint: {}", server.error().message);
   http_ = std::move(*server);
   return {};
+}
+
+os::health registry_process::health() const {
+  auto out = to_health(*service_->current(), host_->is_open(), settings_.replica_name);
+  const auto lapsed = certificate_.warning();
+  if (lapsed && config::has_only_tls(properties_, settings_.endpoints.client)) out.is_serving = false;
+  if (out.trouble.empty()) out.trouble = lapsed.value_or(tls_trouble_);
+  return out;
 }
 
 std::string registry_process::metrics_text() {
@@ -224,34 +258,28 @@ std::string registry_process::metrics_text() {
   return metrics::to_prometheus_text(metrics_, MUSTER_VERSION);
 }
 
-std::string registry_process::wait() {
-  std::unique_lock lock{mutex_};
-  ended_.wait(lock, [this] { return end_reason_.has_value(); });
-  return *end_reason_;
+std::string registry_process::locator() const {
+  const auto own = host_->endpoints().objects.client.with_identity({"Locator", settings_.instance_name});
+  return ice::to_proxy(communicator_, own.content()).value()->ice_toString();
 }
 
-void registry_process::end(std::string reason) {
-  const std::lock_guard lock{mutex_};
-  if (!end_reason_) end_reason_ = std::move(reason);
-  ended_.notify_all();
-}
-
-void registry_process::stop() {
+registry_process::~registry_process() {
   http_.reset();
+  // Closing the connections of holders must not pass their objects on to clients that are about to lose them.
+  if (service_ && begun_) service_->allocated().stop();
   if (host_) host_->close();
   if (service_ && begun_) {
     auto done = std::make_shared<std::promise<void>>();
     auto stopped = done->get_future();
     service_->stop([done] { done->set_value(); });
     if (stopped.wait_for(stop_timeout) != std::future_status::ready) {
-      log_->write(event{severity::warning, "stop_overdue"}.with("seconds", stop_timeout.count()));
+      log_.write(event{severity::warning, "stop_overdue"}.with("seconds", stop_timeout.count()));
     }
-    begun_ = false;
   }
   // The run time's callbacks use the service and the strands until the communicator is destroyed.
   if (peers_) peers_->close();
   if (shell_) shell_->stop();
-  if (communicator_) communicator_->destroy();
+  inspector_.close();  // destroys the communicator
   if (strand_) strand_->stop();
   service_.reset();
   host_.reset();

@@ -4,15 +4,17 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "apps/configuration.hpp"
 #include "apps/copied_database.hpp"
+#include "apps/database_content.hpp"
 #include "apps/verbs.hpp"
 #include "muster/catalog/change.hpp"
-#include "muster/catalog/loader.hpp"
 #include "muster/ice/admin/reapply.hpp"
 #include "muster/os/base/file.hpp"
 #include "muster/os/store/data_directory.hpp"
 #include "muster/os/store/database_tools.hpp"
 #include "muster/os/store/lmdb_store.hpp"
+#include "muster/os/store/reader_process.hpp"
 #include "muster/replication/diverged_tail.hpp"
 #include "muster/replication/durable_meta.hpp"
 
@@ -26,25 +28,6 @@ int refuse(std::string_view verb, const error& cause) {
   print_error(fmt::format("muster db {}", verb), cause.message);
   return 1;
 }
-
-// Checks the content of the records: the rows must form a valid state, and each change in the log must be readable.
-class content_check final : public replication::load_visitor {
- public:
-  result<void> meta(byte_view content) override {
-    const auto read = replication::decode_meta(content);
-    return read ? result<void>{} : fail(read.error());
-  }
-  result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) override {
-    return loader_.add(table, key, value);
-  }
-  result<void> log(replication::serial, byte_view change) override {
-    const auto read = catalog::decode(change);
-    return read ? result<void>{} : fail(read.error());
-  }
-
- private:
-  catalog::loader loader_;
-};
 
 result<void> begin_new_term_in(const std::string& database) {
   const auto directory = os::data_directory::take(database);
@@ -73,6 +56,7 @@ void print(const os::database_report& report) {
 }  // namespace
 
 int run(const config::backup_database& command) {
+  if (const auto ready = os::become_reader(command.database); !ready) return refuse("backup", ready.error());
   const auto size = os::backup_database(command.database, command.folder);
   if (!size) return refuse("backup", size.error());
   fmt::print("{} bytes in {}\n", *size, command.folder);
@@ -90,6 +74,7 @@ int run(const config::restore_database& command) {
 }
 
 int run(const config::show_database& command) {
+  if (const auto ready = os::become_reader(command.database); !ready) return refuse("stat", ready.error());
   const auto report = os::measure_database(command.database);
   if (!report) return refuse("stat", report.error());
   print(*report);
@@ -97,7 +82,8 @@ int run(const config::show_database& command) {
 }
 
 int run(const config::check_database& command) {
-  content_check visitor;
+  if (const auto ready = os::become_reader(command.database); !ready) return refuse("check", ready.error());
+  database_content visitor;
   const auto report = os::check_database(command.database, visitor);
   if (!report) return refuse("check", report.error());
   std::uint64_t records = 0;
@@ -131,12 +117,12 @@ int run(const config::show_diverged_tail& command) {
              tail->replica, tail->in_favour_of);
   if (!command.applies) return 0;
 
-  const auto applied =
-      ice::reapply(changes, command.properties, [&](std::size_t index, const result<std::string>& replaced) {
-        const std::string done =
-            replaced && !replaced->empty() ? fmt::format("done, in place of {}", *replaced) : "done";
-        fmt::print("{:>8}  {}\n", numbers[index], replaced ? done : replaced.error().message);
-      });
+  const auto properties = load_tool_properties("muster db diverged", command.properties);
+  if (!properties) return refuse("diverged", properties.error());
+  const auto applied = ice::reapply(changes, *properties, [&](std::size_t index, const result<std::string>& replaced) {
+    const std::string done = replaced && !replaced->empty() ? fmt::format("done, in place of {}", *replaced) : "done";
+    fmt::print("{:>8}  {}\n", numbers[index], replaced ? done : replaced.error().message);
+  });
   if (!applied) return refuse("diverged", applied.error());
   fmt::print("{} of {} changes applied\n", *applied, changes.size());
   return *applied == changes.size() ? 0 : 1;

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "apps/configuration.hpp"
 #include "apps/verbs.hpp"
-#include "muster/ice/base/properties.hpp"
 #include "muster/ice/locate/ping.hpp"
 #include "muster/os/base/clock.hpp"
 #include "muster/os/daemon/encrypted_key.hpp"
@@ -28,7 +28,7 @@ int run(const config::ping_replica& command) {
     print_error("muster ping", cause.message);
     return 1;
   };
-  const auto properties = ice::load_properties(command.properties);
+  const auto properties = load_tool_properties("muster ping", command.properties);
   if (!properties) return refuse(properties.error());
   if (const auto usable = os::check_encrypted_key(*properties); !usable) return refuse(usable.error());
   const auto locator = command.locator.empty() ? config::value_of(*properties, "Ice.Default.Locator") : command.locator;

@@ -10,12 +10,12 @@
 
 #include <fmt/format.h>
 
+#include "apps/configuration.hpp"
 #include "apps/receptionist/console.hpp"
 #include "apps/receptionist/console_output.hpp"
 #include "apps/verbs.hpp"
 #include "muster/config/programs/receptionist_command_line.hpp"
 #include "muster/config/programs/registry_settings.hpp"
-#include "muster/ice/base/properties.hpp"
 #include "muster/os/base/actor_pool.hpp"
 #include "muster/os/base/clock.hpp"
 #include "muster/os/base/configuration_file.hpp"
@@ -27,7 +27,7 @@
 namespace muster::apps {
 namespace {
 
-constexpr std::string_view program = "muster receptionist";
+constexpr std::string_view receptionist_program = "muster receptionist";
 /// The name of the actor system. It is also the name of the cluster unless a property sets one.
 constexpr const char* system_name = "muster";
 constexpr std::chrono::seconds shutdown_timeout{5};
@@ -42,7 +42,7 @@ result<config::property_map> all_properties(const config::receptionist_command_l
     if (!read) return fail(std::move(read).error());
     all = std::move(*read);
   }
-  auto overriding = ice::load_properties(line.properties);
+  auto overriding = load_tool_properties("muster receptionist", line.properties);
   if (!overriding) return fail(std::move(overriding).error());
   for (auto& [name, value] : *overriding) all.insert_or_assign(name, std::move(value));
   return config::complete_receptionist_properties(std::move(all), line);
@@ -68,7 +68,7 @@ result<console_end> run_node(const config::property_map& properties, bool writes
   if (!started) return fail(std::move(started).error());
 
   const std::shared_ptr<const console_options> options{new console_options{
-      .system = system, .desk = *started, .node = *joined, .out = *out, .on_end = [&](console_end end) {
+      .system = system, .services = *started, .node = *joined, .out = *out, .on_end = [&](console_end end) {
         ending.set_value(std::move(end));
       }}};
   auto user = system.try_spawn_system<console>(spawn_options{.name = "console"}, options);
@@ -103,14 +103,14 @@ result<console_end> run_node(const config::property_map& properties, bool writes
 
 int run(const config::run_receptionist& command) {
   const auto refuse = [](const error& cause) {
-    print_error(program, cause.message);
+    print_error(receptionist_program, cause.message);
     return 1;
   };
-  const auto line = config::parse_receptionist_command_line(program, command.arguments);
+  const auto line = config::parse_receptionist_command_line(receptionist_program, command.arguments);
   if (!line) return refuse(line.error());
   using action = config::receptionist_command_line::action;
   switch (line->requested) {
-    case action::show_help: fmt::print("{}", config::receptionist_help(program)); return 0;
+    case action::show_help: fmt::print("{}", config::receptionist_help(receptionist_program)); return 0;
     case action::show_version: fmt::print("muster {}\n", MUSTER_VERSION); return 0;
     case action::run: break;
   }
@@ -127,7 +127,7 @@ int run(const config::run_receptionist& command) {
   const auto ended = run_node(*properties, line->writes_json, **log);
   if (!ended) return refuse(ended.error());
   if (!ended->is_failure) return 0;
-  print_error(program, ended->why);
+  print_error(receptionist_program, ended->why);
   return 1;
 }
 

@@ -13,15 +13,22 @@ namespace muster::apps {
 
 /// `program` is the command as the user typed it, for messages: "muster registry" or "icegridregistry".
 [[nodiscard]] int run_registry(std::string_view program, const std::vector<std::string>& arguments);
+[[nodiscard]] int run_node(std::string_view program, const std::vector<std::string>& arguments);
+[[nodiscard]] int run(const config::run_app& command);
+[[nodiscard]] int run(const config::run_events& command);
 [[nodiscard]] int run(const config::run_receptionist& command);
 [[nodiscard]] int run(const config::ping_replica& command);
 [[nodiscard]] int run(const config::backup_database& command);
 [[nodiscard]] int run(const config::restore_database& command);
+[[nodiscard]] int run(const config::export_database& command);
+[[nodiscard]] int run(const config::import_database& command);
 [[nodiscard]] int run(const config::show_database& command);
 [[nodiscard]] int run(const config::check_database& command);
 [[nodiscard]] int run(const config::show_diverged_tail& command);
 
 /// One line on standard error: `program: error: sentence`.
 void print_error(std::string_view program, std::string_view sentence);
+/// The same with `warning`.
+void print_warning(std::string_view program, std::string_view sentence);
 
 }  // namespace muster::apps

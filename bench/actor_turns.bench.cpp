@@ -1,4 +1,4 @@
-// What a turn costs on the threads of a pool: how soon one actor has its turn after another, and after a rest.
+// The cost of an actor's turn on a pool: directly after another actor's turn, and after the pool was idle.
 #include <atomic>
 #include <cstddef>
 #include <memory>
@@ -17,7 +17,7 @@ std::shared_ptr<os::actor_pool> pool_of(benchmark::State& state) {
   return os::actor_pool::make({.threads = static_cast<std::size_t>(state.range(0))}).value();
 }
 
-/// Two actors tell each other; an iteration is one message of each.
+/// Two actors exchange messages; one iteration is a round trip.
 void ping_pong(benchmark::State& state) {
   constexpr int rallies = 20'000;
   actor_system system{"bench", {.runs_on = pool_of(state)}};
@@ -31,7 +31,7 @@ void ping_pong(benchmark::State& state) {
   }
 }
 
-/// A thread tells an actor that sleeps, and waits for its answer.
+/// A thread sends to an idle actor and waits for the answer.
 void wake(benchmark::State& state) {
   actor_system system{"bench", {.runs_on = pool_of(state)}};
   std::binary_semaphore done{0};
@@ -58,7 +58,7 @@ void crowd(benchmark::State& state) {
   }
   while (state.KeepRunningBatch(actors * hops)) {
     ended = 0;
-    for (const auto& one : ring) one.tell(hops);
+    for (const auto& actor : ring) actor.tell(hops);
     done.acquire();
   }
 }

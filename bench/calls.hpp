@@ -20,10 +20,10 @@ namespace muster::bench {
 
 enum class located_kind : std::uint8_t { object, adapter, group };
 
-/// Locates one of the first `count` names of a kind in each call, spread over all of them. The parameters are written
-/// and the replies taken as bytes, so that the client costs least and the registry is what is measured; a reply that is
-/// an exception counts as failure. The n-th lane asks over the n-th proxy, modulo their number.
-[[nodiscard]] start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& over, located_kind what,
+/// Each call locates one of the first `count` names of a kind. Requests and replies stay raw bytes, to keep the
+/// client's cost out of the measurement. An exception or a null proxy counts as a failure. Lane n uses proxy n, modulo
+/// their number.
+[[nodiscard]] start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& over, located_kind kind,
                                       std::uint64_t count);
 
 /// `addObjectWithType` of the object `number` in each call.

@@ -21,29 +21,29 @@ std::filesystem::path default_json(const std::string& file_name) {
 
 }  // namespace
 
-int measure(const campaign& what, const std::vector<row>& rows) {
+int measure(const campaign& plan, const std::vector<row>& rows) {
   bool failed = false;
-  for (const auto& each : what.tasks) {
-    say(fmt::format("== {}: {}", each.name, each.text));
+  for (const auto& entry : plan.tasks) {
+    say(fmt::format("== {}: {}", entry.name, entry.text));
     const auto began = std::chrono::steady_clock::now();
     const auto rows_before = rows.size();
     try {
-      each.run();
+      entry.run();
     } catch (const std::exception& why) {
       // The others are still worth measuring.
-      fmt::print(stderr, "{}: {} failed: {}\n", what.program, each.name, why.what());
+      fmt::print(stderr, "{}: {} failed: {}\n", plan.program, entry.name, why.what());
       failed = true;
     }
-    for (auto n = rows_before; n < rows.size(); ++n) say("  " + as_line(rows[n], what.names));
+    for (auto n = rows_before; n < rows.size(); ++n) say("  " + as_line(rows[n], plan.names));
     say(fmt::format("  {:.0f} s", std::chrono::duration<double>{std::chrono::steady_clock::now() - began}.count()));
   }
-  fmt::print("{}", as_table(rows, what.names));
-  std::fflush(stdout);  // before the next word on the standard error, where both go to one file
-  const auto path = what.json.empty() ? default_json(what.file_name) : what.json;
+  fmt::print("{}", as_table(rows, plan.names));
+  std::fflush(stdout);  // keeps the order if stdout and stderr go to one file
+  const auto path = plan.json.empty() ? default_json(plan.file_name) : plan.json;
   std::ofstream file{path};
-  file << as_json(rows, what.command, what.pairs, what.names);
+  file << as_json(rows, plan.command, plan.pairs, plan.names);
   if (!file.flush()) {
-    fmt::print(stderr, "{}: cannot write {}\n", what.program, path.string());
+    fmt::print(stderr, "{}: cannot write {}\n", plan.program, path.string());
     return 1;
   }
   say(fmt::format("All figures: {}", path.string()));

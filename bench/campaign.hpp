@@ -10,17 +10,17 @@
 
 namespace muster::bench {
 
-/// A measurement, ready to be made: it adds its rows to those of the campaign.
+/// A measurement that is ready to run. It adds its rows to those of the campaign.
 struct task {
   std::string_view name;
   std::string_view text;
   std::function<void()> run;
 };
 
-/// What a program measures in one run.
+/// The measurements of one run.
 struct campaign {
-  std::string program;      ///< as it speaks of itself
-  std::string command;      ///< and how it was called
+  std::string program;      ///< its name in messages
+  std::string command;      ///< the full command line
   std::string file_name{};  ///< the figures are in build/bench/<file_name>TIME.json unless `json` names a file
   std::filesystem::path json{};
   int pairs{0};
@@ -28,8 +28,8 @@ struct campaign {
   std::vector<task> tasks{};
 };
 
-/// Makes the measurements one after the other, telling of each, and prints and writes all rows. One that fails is told,
-/// and the others are made. The exit status of the program.
-[[nodiscard]] int measure(const campaign& what, const std::vector<row>& rows);
+/// Runs the measurements in order, then prints and writes all rows. A failure is reported and does not stop the rest.
+/// Returns the program's exit status.
+[[nodiscard]] int measure(const campaign& plan, const std::vector<row>& rows);
 
 }  // namespace muster::bench

@@ -12,7 +12,7 @@ namespace {
 
 std::filesystem::path own_path() { return std::filesystem::read_symlink("/proc/self/exe"); }
 
-// Below the build folder where there is one: it is on a disk, which a folder for temporary files need not be.
+// Prefers the build folder, because the temporary folder may not be on a real disk.
 std::filesystem::path default_directory() {
   return std::filesystem::is_directory("build/bench") ? std::filesystem::path{"build/bench"}
                                                       : std::filesystem::temp_directory_path();
@@ -25,13 +25,13 @@ std::string default_muster() {
 
 std::string known_measurements() {
   std::string text;
-  for (const auto& each : all_measurements()) text += fmt::format("{}{}", text.empty() ? "" : ", ", each.name);
+  for (const auto& entry : all_measurements()) text += fmt::format("{}{}", text.empty() ? "" : ", ", entry.name);
   return text;
 }
 
 std::string is_known(const std::string& name) {
   const auto& all = all_measurements();
-  const bool known = std::any_of(all.begin(), all.end(), [&](const auto& each) { return each.name == name; });
+  const bool known = std::any_of(all.begin(), all.end(), [&](const auto& item) { return item.name == name; });
   return known ? "" : fmt::format("there is no measurement \"{}\"; there are {}", name, known_measurements());
 }
 
@@ -48,16 +48,17 @@ void make_quick(command_line& line, bool pairs_given) {
 }  // namespace
 
 std::optional<int> read_command_line(int argc, char** argv, command_line& into) {
-  CLI::App app{"Measures muster beside the stock icegridregistry, interleaved, and prints a table of ratios.",
-               "muster-bench"};
+  CLI::App app{"Measures muster beside stock IceGrid, interleaved, and prints a table of ratios.", "muster-bench"};
   std::vector<std::string> products;
   std::uint16_t constant_port = 0;
   into.run.where.own = own_path().string();
   into.run.where.muster = default_muster();
+  into.run.where.server = (own_path().parent_path() / "bench-server").string();
   into.directory = default_directory();
 
   app.add_option("--only", into.only, "Only these measurements (may be repeated); see --list")
       ->check(CLI::Validator{[](const std::string& name) { return is_known(name); }, "NAME"});
+  auto* nodes = app.add_flag("--nodes")->description("Only the measurements with nodes: node-* (about 3 minutes)");
   app.add_flag("--list", into.lists, "List the measurements and end");
   app.add_flag("--large", into.large, "Also the measurement with 1,000,000 objects (some minutes)");
   app.add_flag("--quick", into.run.quick, "Short windows and small data: to see that everything works");
@@ -66,7 +67,7 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& into) 
                     ->capture_default_str();
   app.add_option("--json", into.json, "Where to write all figures (default build/bench/TIME.json below ./)");
   app.add_option("--directory", into.directory,
-                 "Where the databases lie: on a disk, for a commit to cost what it costs")
+                 "The folder for the databases; use a real disk, so that commits have their real cost")
       ->check(CLI::ExistingDirectory)
       ->capture_default_str();
   app.add_option("--products", products, "Only stock, or only muster")
@@ -75,6 +76,7 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& into) 
   app.add_option("--muster", into.run.where.muster, "The program muster (or the variable MUSTER_BINARY)")
       ->capture_default_str();
   app.add_option("--stock", into.run.where.stock, "The program icegridregistry")->capture_default_str();
+  app.add_option("--stock-node", into.run.where.stock_node, "The program icegridnode")->capture_default_str();
   auto* constant = app.add_option("--constant-servant", constant_port)->group("");
   try {
     app.parse(argc, argv);
@@ -83,6 +85,9 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& into) 
     return code == 0 ? 0 : 2;
   }
   if (constant->count() > 0) into.constant_servant = constant_port;
+  for (const auto& entry : all_measurements()) {
+    if (nodes->count() > 0 && entry.name.starts_with("node-")) into.only.emplace_back(entry.name);
+  }
   if (into.run.quick) make_quick(into, pairs->count() > 0);
   if (!products.empty()) {
     into.run.products.clear();

@@ -4,9 +4,8 @@
 
 namespace muster::bench {
 
-/// The limit for a locate request: a servant of the same runtime, with the thread pool that muster gives its client
-/// endpoint, that answers every request with the same bytes: a proxy such as the registries answer. Serves as the
-/// object `Bench/Locator` on the port until it is killed.
+/// The upper limit for locate requests: an Ice servant that answers every request with the same proxy, using the thread
+/// pool settings of muster's client endpoint. Serves `Bench/Locator` on the port until it is killed.
 [[nodiscard]] int serve_constant(std::uint16_t port);
 
 }  // namespace muster::bench

@@ -17,18 +17,18 @@ namespace {
 constexpr std::uint64_t failures_max = 100;
 constexpr std::uint64_t answers_min = 20;
 
-std::string to_text(const std::exception_ptr& what) {
+std::string to_text(const std::exception_ptr& thrown) {
   try {
-    std::rethrow_exception(what);
+    std::rethrow_exception(thrown);
   } catch (const std::exception& error) {
     return error.what();
   } catch (...) {
-    return "something that is no exception of the standard library";
+    return "a non-standard exception";
   }
 }
 
-// Callbacks come from the client's one thread and, for the first calls, after the start by the caller's: a lane is
-// touched by one of them at a time, what all lanes share is atomic.
+// Calls start on the caller's thread and continue on the client's single thread. Only one thread uses a lane at a time,
+// and the state that lanes share is atomic.
 class closed_loop {
  public:
   closed_loop(std::size_t lanes, std::uint64_t first, std::uint64_t end, const start_call& start)
@@ -36,13 +36,13 @@ class closed_loop {
 
   void begin() {
     underway_ = lanes_.size();
-    for (std::size_t lane = 0; lane < lanes_.size(); ++lane) go_on(lane);
+    for (std::size_t lane = 0; lane < lanes_.size(); ++lane) start_next(lane);
   }
 
   void measure(bool on) { measuring_from_.store(on ? clock::now().time_since_epoch().count() : never); }
   [[nodiscard]] std::uint64_t answered() const { return answered_.load(); }
   [[nodiscard]] std::uint64_t next() const { return next_.load(); }
-  void cease() { ceased_ = true; }
+  void stop() { stopped_ = true; }
 
   void wait() {
     std::unique_lock lock{mutex_};
@@ -65,8 +65,8 @@ class closed_loop {
     std::vector<double> latencies_us;
   };
 
-  void go_on(std::size_t lane) {
-    const auto number = ceased_ ? end_ : next_.fetch_add(1, std::memory_order_relaxed);
+  void start_next(std::size_t lane) {
+    const auto number = stopped_ ? end_ : next_.fetch_add(1, std::memory_order_relaxed);
     if (number >= end_) {
       const std::lock_guard lock{mutex_};
       if (--underway_ == 0) idle_.notify_all();
@@ -83,7 +83,7 @@ class closed_loop {
       state.latencies_us.push_back(std::chrono::duration<double, std::micro>{clock::now() - state.began}.count());
     }
     answered_.fetch_add(1, std::memory_order_relaxed);
-    go_on(lane);
+    start_next(lane);
   }
 
   void fail(std::size_t lane, const std::exception_ptr& why) {
@@ -91,8 +91,8 @@ class closed_loop {
       const std::lock_guard lock{mutex_};
       if (first_failure_.empty()) first_failure_ = to_text(why);
     }
-    if (failures_.fetch_add(1) + 1 >= failures_max) ceased_ = true;
-    go_on(lane);
+    if (failures_.fetch_add(1) + 1 >= failures_max) stopped_ = true;
+    start_next(lane);
   }
 
   std::vector<lane_state> lanes_;
@@ -102,7 +102,7 @@ class closed_loop {
   std::atomic<std::uint64_t> answered_{0};
   std::atomic<std::uint64_t> failures_{0};
   std::atomic<std::size_t> underway_{0};
-  std::atomic<bool> ceased_{false};
+  std::atomic<bool> stopped_{false};
   std::atomic<clock::rep> measuring_from_{never};
   std::mutex mutex_;
   std::condition_variable idle_;
@@ -111,21 +111,21 @@ class closed_loop {
 
 }  // namespace
 
-load_result run_window(const window& how, std::uint64_t& first_number, const start_call& start) {
-  closed_loop loop{how.in_flight, first_number, std::numeric_limits<std::uint64_t>::max(), start};
+load_result run_window(const window& settings, std::uint64_t& first_number, const start_call& start) {
+  closed_loop loop{settings.in_flight, first_number, std::numeric_limits<std::uint64_t>::max(), start};
   loop.begin();
-  std::this_thread::sleep_for(how.warm_up);  // tidy: allow, because the load runs meanwhile
+  std::this_thread::sleep_for(settings.warm_up);  // tidy: allow, because the load runs meanwhile
   const auto began = clock::now();
   const auto before = loop.answered();
   loop.measure(true);
-  // Longer when calls are so slow that a window of its proper length would hold next to none.
+  // Extend the window if the calls are so slow that it holds too few of them.
   do {
-    std::this_thread::sleep_for(how.length);  // tidy: allow, because the load runs meanwhile
-  } while (loop.answered() - before < answers_min + how.in_flight && clock::now() - began < how.length * 20);
+    std::this_thread::sleep_for(settings.length);  // tidy: allow, because the load runs meanwhile
+  } while (loop.answered() - before < answers_min + settings.in_flight && clock::now() - began < settings.length * 20);
   loop.measure(false);
   const auto after = loop.answered();
   const std::chrono::duration<double> took = clock::now() - began;
-  loop.cease();
+  loop.stop();
   loop.wait();
   first_number = loop.next();
 

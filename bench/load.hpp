@@ -31,7 +31,7 @@ struct window {
 
 /// A closed loop: always `in_flight` calls underway, each answer starts the next. Numbers count up from `first_number`,
 /// which is left at the first number not used. Throws when more than a hundred calls fail.
-[[nodiscard]] load_result run_window(const window& how, std::uint64_t& first_number, const start_call& start);
+[[nodiscard]] load_result run_window(const window& settings, std::uint64_t& first_number, const start_call& start);
 
 /// Calls number 0 to `count` - 1, `in_flight` at a time; throws when one fails.
 void run_all(std::uint64_t count, std::size_t in_flight, const start_call& start);

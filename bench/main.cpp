@@ -15,32 +15,32 @@
 namespace muster::bench {
 namespace {
 
-bool is_wanted(const measurement& each, const command_line& line) {
-  const auto named = std::find(line.only.begin(), line.only.end(), each.name) != line.only.end();
+bool is_wanted(const measurement& entry, const command_line& line) {
+  const auto named = std::find(line.only.begin(), line.only.end(), entry.name) != line.only.end();
   if (!line.only.empty()) return named;
-  return !each.only_if_large || line.large;
+  return !entry.only_if_large || line.large;
 }
 
-// Says what is missing before anything is measured.
-bool programs_are_there(const run_settings& settings) {
-  for (const auto which : settings.products) {
-    const auto& program = which == product::stock ? settings.where.stock : settings.where.muster;
+// Reports a missing program before any measurement starts.
+bool programs_exist(const run_settings& settings) {
+  for (const auto contender : settings.products) {
+    const auto& program = contender == product::stock ? settings.where.stock : settings.where.muster;
     if (program.find('/') == std::string::npos || std::filesystem::exists(program)) continue;
     fmt::print(stderr, "muster-bench: there is no program {}; build it, or name it with --{}\n", program,
-               to_text(which));
+               to_text(contender));
     return false;
   }
   return true;
 }
 
 int measure(const command_line& line, const std::string& command) {
-  if (!programs_are_there(line.run)) return 1;
+  if (!programs_exist(line.run)) return 1;
   work_directory folder{line.directory};
   std::vector<row> rows;
-  context with{line.run, folder, rows};
+  context env{line.run, folder, rows};
   campaign all{.program = "muster-bench", .command = command, .json = line.json, .pairs = line.run.pairs};
-  for (const auto& each : all_measurements()) {
-    if (is_wanted(each, line)) all.tasks.push_back({each.name, each.text, [&with, &each] { each.run(with); }});
+  for (const auto& entry : all_measurements()) {
+    if (is_wanted(entry, line)) all.tasks.push_back({entry.name, entry.text, [&env, &entry] { entry.run(env); }});
   }
   return measure(all, rows);
 }
@@ -50,8 +50,8 @@ int run(int argc, char** argv) {
   if (const auto code = read_command_line(argc, argv, line)) return *code;
   if (line.constant_servant) return serve_constant(*line.constant_servant);
   if (line.lists) {
-    for (const auto& each : all_measurements()) {
-      fmt::print("{:16}{}{}\n", each.name, each.text, each.only_if_large ? " (with --large)" : "");
+    for (const auto& entry : all_measurements()) {
+      fmt::print("{:16}{}{}\n", entry.name, entry.text, entry.only_if_large ? " (with --large)" : "");
     }
     return 0;
   }

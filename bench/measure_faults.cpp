@@ -27,7 +27,7 @@ class resolver {
   resolver(const resolver&) = delete;
   resolver& operator=(const resolver&) = delete;
 
-  /// Forgets what was; what counts begins now.
+  /// Resets the counters.
   void begin() {
     const std::lock_guard lock{mutex_};
     last_ = clock::now();
@@ -71,7 +71,7 @@ class resolver {
           ++failures_;
         }
       }
-      // tidy: allow, because it is the pace of the questions
+      // tidy: allow, because it paces the requests
       if (pause_.count() > 0) std::this_thread::sleep_for(pause_);
     }
   }
@@ -86,14 +86,14 @@ class resolver {
   std::thread thread_;  // last: it uses all of the above
 };
 
-// Changes that are sent at once; how long each took, up to a bound.
+// Sends several changes at once and measures how long they take, up to a bound.
 class changes_underway {
  public:
   changes_underway(const std::shared_ptr<IceGrid::AdminPrx>& admin, std::uint64_t first, std::size_t count)
       : state_{std::make_shared<shared>()}, began_{clock::now()}, count_{count} {
     const auto calls = add_object_calls({admin});
     for (std::size_t n = 0; n < count; ++n) {
-      // Late answers find their state even when nobody waits for them any more.
+      // The state is shared, because an answer may arrive after this object is gone.
       const auto note = [state = state_] {
         const std::lock_guard lock{state->mutex};
         state->answered.push_back(clock::now());
@@ -103,7 +103,7 @@ class changes_underway {
     }
   }
 
-  /// The time until `number` of them were answered; the bound when they were not within it.
+  /// The time until `number` changes were answered, or `bound` on timeout.
   [[nodiscard]] double wait_ms(std::size_t number, std::chrono::seconds bound) {
     std::unique_lock lock{state_->mutex};
     const auto good =
@@ -141,67 +141,67 @@ struct stall_rows {
     locate_master = named("longest wait for a locate at the master meanwhile");
     locate_slave = named("longest wait for a locate at another slave meanwhile");
     change.targets = all_twelve.targets = {at_most(change_max_ms, target::kind::absolute)};
-    // Unhindered, on a machine whose processors are shared by all these processes.
+    // These should not be delayed at all; 50 ms allows for shared processors.
     next.targets = locate_master.targets = locate_slave.targets = {at_most(50, target::kind::absolute)};
   }
 
-  [[nodiscard]] row named(std::string_view what) const {
-    return {.measurement = "stalled-slave", .what = fmt::format("a slave {}: {}", after, what), .unit = "ms"};
+  [[nodiscard]] row named(std::string_view text) const {
+    return {.measurement = "stalled-slave", .label = fmt::format("a slave {}: {}", after, text), .unit = "ms"};
   }
 
-  void finish(context& with) {
-    for (auto* each : {&change, &all_twelve, &next, &locate_master, &locate_slave}) {
-      each->remark = "the stock registry once";
-      with.rows.push_back(std::move(*each));
+  void finish(context& env) {
+    for (auto* finished : {&change, &all_twelve, &next, &locate_master, &locate_slave}) {
+      finished->remark = "the stock registry once";
+      env.rows.push_back(std::move(*finished));
     }
   }
 };
 
-// One slave is gone or mute from now on: what that does to changes and to locates.
-void measure_stall(context& with, grid& of, stall_rows& to, std::uint64_t& next_object,
-                   const std::function<void()>& harm) {
-  constexpr std::size_t changes = 12;  // as many as stall all threads of the stock registry
-  const auto which = of.master->which();
-  const auto bound = with.settings.stall_max;
+// Measures how a dead or stopped slave delays changes and locate requests.
+void measure_stall(context& env, grid& deployment, stall_rows& to, std::uint64_t& next_object,
+                   const std::function<void()>& inject_fault) {
+  constexpr std::size_t changes = 12;  // enough to stall all threads of the stock registry
+  const auto contender = deployment.master->which();
+  const auto bound = env.settings.stall_max;
   const Ice::CommunicatorHolder client{make_client()};
-  const auto admin = admins(client.communicator(), *of.master, 1).front();
-  resolver at_master{locator_at(client.communicator(), of.master->locator_text()), 500us};
-  resolver at_slave{locator_at(client.communicator(), of.slaves.back()->locator_text()), 500us};
+  const auto admin = admins(client.communicator(), *deployment.master, 1).front();
+  resolver at_master{locator_at(client.communicator(), deployment.master->locator_text()), 500us};
+  resolver at_slave{locator_at(client.communicator(), deployment.slaves.back()->locator_text()), 500us};
 
   at_master.begin();
   at_slave.begin();
-  harm();
+  inject_fault();
   changes_underway first{admin, next_object, changes};
-  column(to.change, which).push_back(first.wait_ms(1, bound));
-  column(to.all_twelve, which).push_back(first.wait_all_ms(bound));
+  column(to.change, contender).push_back(first.wait_ms(1, bound));
+  column(to.all_twelve, contender).push_back(first.wait_all_ms(bound));
   next_object += changes;
   changes_underway second{admin, next_object++, 1};
-  column(to.next, which).push_back(second.wait_all_ms(bound));
-  column(to.locate_master, which).push_back(milliseconds(at_master.longest_gap()));
-  column(to.locate_slave, which).push_back(milliseconds(at_slave.longest_gap()));
+  column(to.next, contender).push_back(second.wait_all_ms(bound));
+  column(to.locate_master, contender).push_back(milliseconds(at_master.longest_gap()));
+  column(to.locate_slave, contender).push_back(milliseconds(at_slave.longest_gap()));
 
-  // Lets go of whoever still waits for an answer.
-  for (const auto& slave : of.slaves) slave->running().kill();
-  of.master->running().kill();
+  // Fails the calls that are still waiting.
+  for (const auto& slave : deployment.slaves) slave->running().kill();
+  deployment.master->running().kill();
 }
 
 }  // namespace
 
-void measure_failover(context& with) {
+void measure_failover(context& env) {
   row failures{.measurement = "failover",
-               .what = "master killed under a client with two endpoints: failed resolves",
+               .label = "master killed under a client with two endpoints: failed resolves",
                .unit = "",
                .targets = {at_most(0, target::kind::absolute)}};
   row gap{.measurement = "failover",
-          .what = "master killed: longest time between two answers",
+          .label = "master killed: longest time between two answers",
           .unit = "ms",
           .targets = {at_most(20, target::kind::absolute)}};
-  interleaved(with.settings.pairs, with.settings.products.size(), [&](std::size_t turn) {
-    const auto which = with.settings.products[turn];
-    auto grid = start_grid(with.settings.where, which, with.folder, 1);
+  interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t turn) {
+    const auto contender = env.settings.products[turn];
+    auto grid = start_grid(env.settings.where, contender, env.folder, 1);
     fill_objects(*grid.master, 100);
     grid.slaves.front()->wait_for_object(object_name(99));
-    // With the default retries: they are what takes a client to the next endpoint.
+    // Keep the default retries, which move a client to the next endpoint.
     const Ice::CommunicatorHolder client{Ice::initialize()};
     const auto text = fmt::format("{}:{}", grid.master->locator_text(), grid.slaves.front()->client_endpoint());
     constexpr std::size_t threads = 4;
@@ -211,42 +211,42 @@ void measure_failover(context& with) {
       all.push_back(std::make_unique<resolver>(locator_at(client.communicator(), text), 0us));
     }
     std::this_thread::sleep_for(200ms);  // tidy: allow, because the client resolves meanwhile
-    for (const auto& one : all) one->begin();
+    for (const auto& subject : all) subject->begin();
     grid.master->running().kill();
     std::this_thread::sleep_for(1s);  // tidy: allow, because the client resolves meanwhile
     double failed = 0;
     clock::duration longest{};
-    for (const auto& one : all) {
-      failed += one->failures();
-      longest = std::max(longest, one->longest_gap());
+    for (const auto& subject : all) {
+      failed += subject->failures();
+      longest = std::max(longest, subject->longest_gap());
     }
-    column(failures, which).push_back(failed);
-    column(gap, which).push_back(milliseconds(longest));
+    column(failures, contender).push_back(failed);
+    column(gap, contender).push_back(milliseconds(longest));
   });
-  with.rows.push_back(std::move(failures));
-  with.rows.push_back(std::move(gap));
+  env.rows.push_back(std::move(failures));
+  env.rows.push_back(std::move(gap));
 }
 
-void measure_stalled_slave(context& with) {
+void measure_stalled_slave(context& env) {
   stall_rows killed{"killed", 1000};
   stall_rows stopped{"stopped", 2500};
-  for (const auto which : with.settings.products) {
+  for (const auto contender : env.settings.products) {
     // The stock registry stalls for a minute: once is enough.
-    const int times = which == product::stock ? 1 : with.settings.pairs;
+    const int times = contender == product::stock ? 1 : env.settings.pairs;
     for (int n = 0; n < times; ++n) {
       for (auto* rows : {&killed, &stopped}) {
-        say(fmt::format("  {}: a slave is {}", to_text(which), rows->after));
-        auto grid = start_grid(with.settings.where, which, with.folder, 2);
+        say(fmt::format("  {}: a slave is {}", to_text(contender), rows->after));
+        auto grid = start_grid(env.settings.where, contender, env.folder, 2);
         fill_objects(*grid.master, 10);
         std::uint64_t next_object = 10;
         grid.slaves.back()->wait_for_object(object_name(9));
         auto& victim = grid.slaves.front()->running();
-        measure_stall(with, grid, *rows, next_object, [&] { rows == &killed ? victim.kill() : victim.suspend(); });
+        measure_stall(env, grid, *rows, next_object, [&] { rows == &killed ? victim.kill() : victim.suspend(); });
       }
     }
   }
-  killed.finish(with);
-  stopped.finish(with);
+  killed.finish(env);
+  stopped.finish(env);
 }
 
 }  // namespace muster::bench

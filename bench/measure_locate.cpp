@@ -6,46 +6,50 @@
 #include <fmt/format.h>
 
 #include "bench/measurement.hpp"
+#include "bench/nodes.hpp"
 
 namespace muster::bench {
 
 namespace {
 
-constexpr std::uint64_t names = 1000;
-constexpr int connections = 4;
+constexpr std::uint64_t name_count = 1000;
 
-// One who answers locate requests: a registry of either product, or the constant servant. Only the one that is measured
-// has anything to do.
+// A process that answers locate requests: a registry of either product, or the constant servant. It is idle unless it
+// is being measured.
 struct answerer {
-  std::unique_ptr<registry> of;       // either this
-  std::unique_ptr<process> constant;  // or this
-  std::vector<double>* rates = nullptr;
+  std::unique_ptr<registry> replica;  // null for the constant servant
+  std::unique_ptr<process> constant;  // null for a registry
+  std::vector<std::unique_ptr<process>> nodes;
   std::vector<double> processor_us;  // of the answering process, for each request
   std::vector<std::shared_ptr<Ice::LocatorPrx>> proxies;
   std::uint64_t next = 0;
 
-  [[nodiscard]] process& running() { return of ? of->running() : *constant; }
+  [[nodiscard]] process& running() { return replica ? replica->running() : *constant; }
+  [[nodiscard]] std::vector<double>& samples(row& line) const {
+    return replica ? column(line, replica->which()) : line.constant;
+  }
 };
 
-void fill(const registry& master, located_kind what) {
-  switch (what) {
-    case located_kind::object: fill_objects(master, names); break;
-    case located_kind::adapter: fill_adapters(master, names); break;
+void fill(const registry& master, located_kind kind) {
+  switch (kind) {
+    case located_kind::object: fill_objects(master, name_count); break;
+    case located_kind::adapter: fill_adapters(master, name_count); break;
     case located_kind::group: {
       const Ice::CommunicatorHolder client{make_client()};
-      run_all(names * 3, 128, register_member_calls(locator_registries(client.communicator(), master, connections)));
+      run_all(name_count * 3, 128,
+              register_member_calls(locator_registries(client.communicator(), master, client_connections)));
       break;
     }
   }
 }
 
-answerer start_constant(context& with, const Ice::CommunicatorPtr& client) {
+answerer start_constant(context& env, const Ice::CommunicatorPtr& client) {
   answerer made;
   const auto port = free_port();
   made.constant = std::make_unique<process>(
-      std::vector<std::string>{with.settings.where.own, "--constant-servant", fmt::to_string(port)},
-      with.folder.make("constant") / "log");
-  for (int n = 0; n < connections; ++n) {
+      std::vector<std::string>{env.settings.where.own, "--constant-servant", fmt::to_string(port)},
+      env.folder.make("constant") / "log");
+  for (int n = 0; n < client_connections; ++n) {
     const auto text = fmt::format("Bench/Locator:tcp -h 127.0.0.1 -p {}", port);
     made.proxies.push_back(Ice::uncheckedCast<Ice::LocatorPrx>(
         client->stringToProxy(text)->ice_connectionId(fmt::format("constant-{}", n))));
@@ -61,89 +65,134 @@ answerer start_constant(context& with, const Ice::CommunicatorPtr& client) {
   }
 }
 
-std::vector<answerer> start_answerers(context& with, const Ice::CommunicatorPtr& client, located_kind what,
+std::vector<answerer> start_answerers(context& env, const Ice::CommunicatorPtr& client, located_kind kind,
                                       bool wants_constant) {
   std::vector<answerer> made;
-  for (const auto which : with.settings.products) {
-    auto grid = start_grid(with.settings.where, which, with.folder, 0);
-    fill(*grid.master, what);
-    answerer one;
-    one.of = std::move(grid.master);
-    one.proxies = locators(client, *one.of, connections);
-    made.push_back(std::move(one));
+  for (const auto contender : env.settings.products) {
+    auto grid = start_grid(env.settings.where, contender, env.folder, 0);
+    fill(*grid.master, kind);
+    answerer subject;
+    subject.replica = std::move(grid.master);
+    subject.proxies = locators(client, *subject.replica, client_connections);
+    made.push_back(std::move(subject));
   }
-  if (wants_constant) made.push_back(start_constant(with, client));
+  if (wants_constant) made.push_back(start_constant(env, client));
   return made;
 }
 
-void measure_rate(context& with, located_kind what, std::string_view text, std::vector<target> targets) {
-  const Ice::CommunicatorHolder client{make_client()};
-  auto all = start_answerers(with, client.communicator(), what, true);
-  row line{
-      .measurement = "locate", .what = fmt::format("locate {}", text), .unit = "1/s", .targets = std::move(targets)};
-  for (auto& each : all) each.rates = each.of ? &column(line, each.of->which()) : &line.constant;
+std::vector<answerer> start_deployed(context& env, const Ice::CommunicatorPtr& client, const application_shape& shape) {
+  std::vector<answerer> made;
+  for (const auto contender : env.settings.products) {
+    auto running = start_servers(env.settings.where, contender, env.folder, shape);
+    auto& subject = made.emplace_back();
+    subject.replica = std::move(running.master);
+    subject.nodes = std::move(running.nodes);
+    subject.proxies = locators(client, *subject.replica, client_connections);
+  }
+  made.push_back(start_constant(env, client));
+  return made;
+}
 
-  interleaved(with.settings.pairs, all.size(), [&](std::size_t n) {
-    auto& one = all[n];
-    const auto first = one.next;
-    const auto before = one.running().processor_time();
-    const auto result = run_window(with.window_of(128), one.next, locate_calls(one.proxies, what, names));
-    const std::chrono::duration<double, std::micro> spent = one.running().processor_time() - before;
-    one.rates->push_back(result.per_second);
-    one.processor_us.push_back(spent.count() / static_cast<double>(one.next - first));
+void compare_rates(context& env, std::vector<answerer>& all, located_kind kind, std::uint64_t count,
+                   std::string_view text, std::vector<target> targets) {
+  row line{
+      .measurement = "locate", .label = fmt::format("locate {}", text), .unit = "1/s", .targets = std::move(targets)};
+  interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
+    auto& subject = all[n];
+    const auto first = subject.next;
+    const auto before = subject.running().processor_time();
+    const auto result = run_window(env.window_of(128), subject.next, locate_calls(subject.proxies, kind, count));
+    const std::chrono::duration<double, std::micro> spent = subject.running().processor_time() - before;
+    subject.samples(line).push_back(result.per_second);
+    subject.processor_us.push_back(spent.count() / static_cast<double>(subject.next - first));
   });
-  row cost{.measurement = "locate", .what = fmt::format("processor time for it, {}", text), .unit = "µs"};
-  for (auto& each : all) (each.of ? column(cost, each.of->which()) : cost.constant) = each.processor_us;
-  with.rows.push_back(std::move(line));
-  with.rows.push_back(std::move(cost));
+  row cost{.measurement = "locate", .label = fmt::format("processor time for it, {}", text), .unit = "µs"};
+  for (auto& subject : all) subject.samples(cost) = subject.processor_us;
+  env.rows.push_back(std::move(line));
+  env.rows.push_back(std::move(cost));
+}
+
+void measure_rate(context& env, located_kind kind, std::string_view text, std::vector<target> targets) {
+  const Ice::CommunicatorHolder client{make_client()};
+  auto all = start_answerers(env, client.communicator(), kind, true);
+  compare_rates(env, all, kind, name_count, text, std::move(targets));
 }
 
 }  // namespace
 
-void measure_locate_object(context& with) {
-  measure_rate(with, located_kind::object, "a well-known object",
+void measure_locate_object(context& env) {
+  measure_rate(env, located_kind::object, "a well-known object",
                {at_least(1.9), at_least(0.9, target::kind::of_constant)});
 }
 
-void measure_locate_adapter(context& with) {
-  measure_rate(with, located_kind::adapter, "a dynamically registered adapter",
+void measure_locate_adapter(context& env) {
+  measure_rate(env, located_kind::adapter, "a dynamically registered adapter",
                {at_least(1.9), at_least(0.9, target::kind::of_constant)});
 }
 
-void measure_locate_group(context& with) {
-  measure_rate(with, located_kind::group, "a dynamic replica group of 3", {at_least(2.5)});
+void measure_locate_group(context& env) {
+  measure_rate(env, located_kind::group, "a dynamic replica group of 3", {at_least(2.5)});
 }
 
-void measure_latency(context& with) {
+void measure_locate_running(context& env) {
+  const application_shape shape{.servers = 20, .adapters = 200};
   const Ice::CommunicatorHolder client{make_client()};
-  auto all = start_answerers(with, client.communicator(), located_kind::object, true);
+  auto all = start_deployed(env, client.communicator(), shape);
+  compare_rates(env, all, located_kind::adapter, shape.adapters, "an adapter of a running server",
+                {at_least(4), at_least(0.85, target::kind::of_constant)});
+  row line{.measurement = "latency",
+           .label = "locate an adapter of a running server, 1 in flight, p50",
+           .unit = "µs",
+           .targets = {at_most(0.5)}};
+  interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
+    auto& subject = all[n];
+    const auto calls = locate_calls(subject.proxies, located_kind::adapter, shape.adapters);
+    subject.samples(line).push_back(quantile(run_window(env.window_of(1), subject.next, calls).latencies_us, 0.5));
+  });
+  env.rows.push_back(std::move(line));
+}
+
+void measure_locate_balanced(context& env) {
+  const auto measure = [&](std::string_view text, const std::shared_ptr<IceGrid::LoadBalancingPolicy>& policy) {
+    constexpr std::uint64_t groups = 60;
+    const Ice::CommunicatorHolder client{make_client()};
+    auto all = start_deployed(env, client.communicator(),
+                              {.nodes = 3, .servers = 3, .adapters = 3 * groups, .policy = policy});
+    compare_rates(env, all, located_kind::group, groups, text, {at_least(2.5)});
+  };
+  measure("a round-robin group of 3", std::make_shared<IceGrid::RoundRobinLoadBalancingPolicy>("1"));
+  measure("an adaptive group of 3", std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("1", "1"));
+}
+
+void measure_latency(context& env) {
+  const Ice::CommunicatorHolder client{make_client()};
+  auto all = start_answerers(env, client.communicator(), located_kind::object, true);
   struct level {
     std::size_t in_flight;
     row p50, p99, p999;
   };
   const auto make = [](std::size_t in_flight) {
-    const auto named = [&](std::string_view which) {
+    const auto named = [&](std::string_view text) {
       return row{
-          .measurement = "latency", .what = fmt::format("locate, {} in flight, {}", in_flight, which), .unit = "µs"};
+          .measurement = "latency", .label = fmt::format("locate, {} in flight, {}", in_flight, text), .unit = "µs"};
     };
     return level{in_flight, named("p50"), named("p99"), named("p99.9")};
   };
   std::array levels{make(1), make(16), make(256)};
   levels.front().p50.targets = {at_most(0.85)};
   for (auto& at : levels) {
-    interleaved(with.settings.pairs, all.size(), [&](std::size_t n) {
-      auto& one = all[n];
-      const auto result =
-          run_window(with.window_of(at.in_flight), one.next, locate_calls(one.proxies, located_kind::object, names));
+    interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
+      auto& subject = all[n];
+      const auto result = run_window(env.window_of(at.in_flight), subject.next,
+                                     locate_calls(subject.proxies, located_kind::object, name_count));
       const auto add = [&](row& to, double part) {
-        auto& samples = one.of ? column(to, one.of->which()) : to.constant;
-        samples.push_back(quantile(result.latencies_us, part));
+        subject.samples(to).push_back(quantile(result.latencies_us, part));
       };
       add(at.p50, 0.5);
       add(at.p99, 0.99);
       add(at.p999, 0.999);
     });
-    for (auto* each : {&at.p50, &at.p99, &at.p999}) with.rows.push_back(std::move(*each));
+    for (auto* finished : {&at.p50, &at.p99, &at.p999}) env.rows.push_back(std::move(*finished));
   }
 }
 

@@ -6,9 +6,8 @@ namespace muster::bench {
 
 namespace {
 
-// Many enough for group commit, and what the client runtime takes without growing its queues much.
+// Enough for group commit, without making the client's queues grow much.
 constexpr std::size_t fill_in_flight = 256;
-constexpr int connections = 4;
 
 }  // namespace
 
@@ -26,6 +25,13 @@ const std::vector<measurement>& all_measurements() {
       {"bytes", "memory and disk per object and per adapter", measure_bytes},
       {"failover", "kill -9 of the master under a resolving client with two endpoints", measure_failover},
       {"stalled-slave", "a slave is killed, a slave is stopped: changes and locates meanwhile", measure_stalled_slave},
+      {"node-adapter", "rate and latency of locating 200 adapters of running servers", measure_locate_running},
+      {"node-group", "rate of locating 60 replica groups on 3 nodes, round robin and adaptive",
+       measure_locate_balanced},
+      {"node-stalled", "a node is stopped: a locate of its adapter, a query about another node", measure_stalled_node},
+      {"node-activate", "activation on demand of one server, and of 200 at once", measure_activation},
+      {"node-deploy", "1,000 servers: deployment, update of 100, start of the registry", measure_deployment},
+      {"node-idle", "memory, threads and processor time of an idle registry and node", measure_idle},
       {"very-many", "1,000,000 objects: start, fresh slave, rate of locating", measure_very_many, true},
   };
   return all;
@@ -34,14 +40,14 @@ const std::vector<measurement>& all_measurements() {
 void fill_objects(const registry& master, std::uint64_t count) {
   say(fmt::format("  filling {} with {} objects", to_text(master.which()), count));
   const Ice::CommunicatorHolder client{make_client()};
-  run_all(count, fill_in_flight, add_object_calls(admins(client.communicator(), master, connections)));
+  run_all(count, fill_in_flight, add_object_calls(admins(client.communicator(), master, client_connections)));
 }
 
 void fill_adapters(const registry& master, std::uint64_t count) {
   say(fmt::format("  filling {} with {} adapters", to_text(master.which()), count));
   const Ice::CommunicatorHolder client{make_client()};
   run_all(count, fill_in_flight,
-          register_adapter_calls(locator_registries(client.communicator(), master, connections), count));
+          register_adapter_calls(locator_registries(client.communicator(), master, client_connections), count));
 }
 
 }  // namespace muster::bench

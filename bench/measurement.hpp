@@ -13,7 +13,11 @@
 
 namespace muster::bench {
 
-/// How a run is done; from the command line.
+/// How many connections a client uses for its load.
+inline constexpr int client_connections = 4;
+inline constexpr double mebibyte = 1024.0 * 1024.0;
+
+/// The settings of a run, from the command line.
 struct run_settings {
   programs where;
   std::vector<product> products{product::stock, product::muster};
@@ -21,14 +25,14 @@ struct run_settings {
   bool quick = false;  // shorter windows, smaller data: to see that all works
   std::chrono::milliseconds warm_up{250};
   std::chrono::milliseconds length{1000};
-  /// What stands for "a hundred thousand", and for "a million".
+  /// The object counts of the large measurements.
   std::uint64_t many = 100'000;
   std::uint64_t very_many = 1'000'000;
   /// Longest wait for a call that a stopped peer delays.
   std::chrono::seconds stall_max{65};
 };
 
-/// What a measurement works with.
+/// The inputs and outputs of a measurement.
 struct context {
   const run_settings& settings;
   work_directory& folder;
@@ -48,30 +52,37 @@ struct measurement {
 [[nodiscard]] const std::vector<measurement>& all_measurements();
 
 // measure_locate.cpp
-void measure_locate_object(context& with);
-void measure_locate_adapter(context& with);
-void measure_locate_group(context& with);
-void measure_latency(context& with);
+void measure_locate_object(context& env);
+void measure_locate_adapter(context& env);
+void measure_locate_group(context& env);
+void measure_latency(context& env);
+void measure_locate_running(context& env);
+void measure_locate_balanced(context& env);
+// measure_nodes.cpp
+void measure_stalled_node(context& env);
+void measure_activation(context& env);
+void measure_deployment(context& env);
+void measure_idle(context& env);
 // measure_changes.cpp
-void measure_add_alone(context& with);
-void measure_add_with_slaves(context& with);
-void measure_registering_again(context& with);
+void measure_add_alone(context& env);
+void measure_add_with_slaves(context& env);
+void measure_registering_again(context& env);
 // measure_size.cpp
-void measure_many(context& with);
-void measure_bytes(context& with);
+void measure_many(context& env);
+void measure_bytes(context& env);
 // measure_large.cpp
-void measure_very_many(context& with);
+void measure_very_many(context& env);
 // measure_faults.cpp
-void measure_failover(context& with);
-void measure_stalled_slave(context& with);
+void measure_failover(context& env);
+void measure_stalled_slave(context& env);
 
 /// Fills a registry with the objects 0 to `count` - 1.
 void fill_objects(const registry& master, std::uint64_t count);
 void fill_adapters(const registry& master, std::uint64_t count);
 
 /// The column of a row that belongs to a product.
-[[nodiscard]] inline std::vector<double>& column(row& of, product which) {
-  return which == product::stock ? of.stock : of.muster;
+[[nodiscard]] inline std::vector<double>& column(row& line, product contender) {
+  return contender == product::stock ? line.stock : line.muster;
 }
 
 }  // namespace muster::bench

@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <ctime>
 #include <fstream>
 #include <iterator>
 #include <set>
@@ -36,7 +37,7 @@ work_directory::work_directory(const std::filesystem::path& parent) {
 }
 
 work_directory::~work_directory() {
-  std::error_code ignored;  // what is left behind is in a folder for temporary files
+  std::error_code ignored;  // leftover temporary files are harmless
   std::filesystem::remove_all(path_, ignored);
 }
 
@@ -69,7 +70,7 @@ process::process(const std::vector<std::string>& command, std::filesystem::path 
     : log_{std::move(log)} {
   std::vector<char*> arguments;
   arguments.reserve(command.size() + 1);
-  for (const auto& one : command) arguments.push_back(const_cast<char*>(one.c_str()));
+  for (const auto& argument : command) arguments.push_back(const_cast<char*>(argument.c_str()));
   arguments.push_back(nullptr);
 
   const auto parent = ::getpid();
@@ -78,7 +79,7 @@ process::process(const std::vector<std::string>& command, std::filesystem::path 
   pid_ = ::fork();
   if (pid_ < 0) throw std::system_error{errno, std::generic_category(), "fork"};
   if (pid_ == 0) {
-    // Between fork and exec only what is safe after a fork of a program with threads.
+    // Only async-signal-safe calls are allowed between fork and exec.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (::getppid() != parent) ::_exit(126);
     const int in = streams.in >= 0 ? streams.in : ::open("/dev/null", O_RDONLY);
@@ -132,7 +133,11 @@ void process::stop() {
   kill();
 }
 
-void process::suspend() { ::kill(pid_, SIGSTOP); }
+void process::suspend() {
+  ::kill(pid_, SIGSTOP);
+  siginfo_t stopped{};
+  ::waitid(P_PID, static_cast<id_t>(pid_), &stopped, WSTOPPED | WEXITED | WNOWAIT);
+}
 
 memory_use process::memory() const {
   std::ifstream status{fmt::format("/proc/{}/status", pid_)};
@@ -146,15 +151,16 @@ memory_use process::memory() const {
   return use;
 }
 
+std::ptrdiff_t process::thread_count() const {
+  return std::distance(std::filesystem::directory_iterator{fmt::format("/proc/{}/task", pid_)}, {});
+}
+
 std::chrono::nanoseconds process::processor_time() const {
-  std::uint64_t total = 0;
-  std::error_code gone;
-  for (const auto& thread : std::filesystem::directory_iterator{fmt::format("/proc/{}/task", pid_), gone}) {
-    std::ifstream file{thread.path() / "schedstat"};
-    std::uint64_t on_processor = 0;
-    if (file >> on_processor) total += on_processor;
-  }
-  return std::chrono::nanoseconds{total};
+  // This clock also counts threads that have ended.
+  clockid_t id{};
+  timespec spent{};
+  if (::clock_getcpuclockid(pid_, &id) != 0 || ::clock_gettime(id, &spent) != 0) return {};
+  return std::chrono::seconds{spent.tv_sec} + std::chrono::nanoseconds{spent.tv_nsec};
 }
 
 }  // namespace muster::bench

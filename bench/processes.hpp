@@ -12,7 +12,7 @@ namespace muster::bench {
 
 using clock = std::chrono::steady_clock;
 
-/// A folder of this run's own, removed with everything in it at the end.
+/// A temporary folder for this run. The destructor removes it with its content.
 class work_directory {
  public:
   explicit work_directory(const std::filesystem::path& parent);
@@ -20,7 +20,7 @@ class work_directory {
   work_directory(const work_directory&) = delete;
   work_directory& operator=(const work_directory&) = delete;
 
-  /// A new empty folder below it; `name` is only for people.
+  /// Makes an empty subfolder. `name` need not be unique.
   [[nodiscard]] std::filesystem::path make(const std::string& name);
 
  private:
@@ -28,19 +28,19 @@ class work_directory {
   int made_ = 0;
 };
 
-/// A TCP port of 127.0.0.1 on which nobody listens, never given twice by this process.
+/// An unused TCP port on 127.0.0.1. This process never gets the same one twice.
 [[nodiscard]] std::uint16_t free_port();
 
-/// What the kernel says of a process, in bytes. Anonymous memory is what the process alone holds; mapped is its
-/// resident pages of files (program, libraries, and an LMDB database, which the kernel may drop at any time).
+/// A process's resident memory. Anonymous memory is private. Mapped memory is file pages (program, libraries, LMDB),
+/// which the kernel may drop at any time.
 struct memory_use {
   std::uint64_t anonymous_bytes = 0;
   std::uint64_t mapped_bytes = 0;
 };
 
-/// Descriptors that a child gets as its standard input and output; they stay the caller's.
+/// The child's standard input and output. The caller still owns the descriptors.
 struct standard_streams {
-  int in = -1;   ///< -1: nothing to be read
+  int in = -1;   ///< -1: /dev/null
   int out = -1;  ///< -1: its log
 };
 
@@ -55,14 +55,15 @@ class process {
 
   [[nodiscard]] pid_t pid() const noexcept { return pid_; }
   [[nodiscard]] bool is_running();
-  /// The end of what it has printed, for the sentence that says what went wrong.
+  /// The end of its output, for error messages.
   [[nodiscard]] std::string log_tail() const;
 
   void kill();     ///< SIGKILL, and waits for the end.
   void stop();     ///< SIGTERM, and waits for the end; SIGKILL after 20 s (the stock registry can lose a SIGTERM).
-  void suspend();  ///< SIGSTOP: a process that is there and does not answer.
+  void suspend();  ///< SIGSTOP: the process exists but does not answer.
 
   [[nodiscard]] memory_use memory() const;
+  [[nodiscard]] std::ptrdiff_t thread_count() const;
   /// Processor time of all its threads so far.
   [[nodiscard]] std::chrono::nanoseconds processor_time() const;
 

@@ -14,11 +14,11 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::string_view instance = "Bench";
-constexpr auto patience = 120s;
+constexpr auto startup_timeout = 120s;
 
 }  // namespace
 
-std::string_view to_text(product which) noexcept { return which == product::stock ? "stock" : "muster"; }
+std::string_view to_text(product contender) noexcept { return contender == product::stock ? "stock" : "muster"; }
 
 Ice::CommunicatorPtr make_client() {
   Ice::InitializationData start;
@@ -30,9 +30,9 @@ Ice::CommunicatorPtr make_client() {
   return Ice::initialize(start);
 }
 
-registry::registry(const programs& where, product which, std::filesystem::path folder, options chosen)
+registry::registry(const programs& where, product contender, std::filesystem::path folder, options chosen)
     : where_{where},
-      which_{which},
+      which_{contender},
       folder_{std::move(folder)},
       database_{folder_ / "db"},
       options_{std::move(chosen)},
@@ -64,7 +64,7 @@ void registry::write_configuration() const {
     file << fmt::format("IceGrid.Registry.ReplicaName={}\nIce.Default.Locator={}\n", options_.replica,
                         options_.locator);
   }
-  // It copies a database to a slave in one message, which must not be larger than this.
+  // The stock registry sends its whole database to a slave in one message.
   if (which_ == product::stock) file << "Ice.MessageSizeMax=1000000\n";
   if (!file.flush()) throw std::runtime_error{fmt::format("cannot write below {}", folder_.string())};
 }
@@ -106,12 +106,12 @@ std::uint64_t registry::database_bytes() const {
   return total;
 }
 
-void registry::wait_for_identity(const Ice::Identity& id, std::string_view what) {
+void registry::wait_for_identity(const Ice::Identity& id, std::string_view text) {
   const Ice::CommunicatorHolder client{make_client()};
   client->getProperties();
   const auto locator =
       Ice::uncheckedCast<Ice::LocatorPrx>(client->stringToProxy(locator_text())->ice_invocationTimeout(10'000));
-  const auto deadline = clock::now() + patience;
+  const auto deadline = clock::now() + startup_timeout;
   std::string last = "nothing";
   while (clock::now() < deadline) {
     if (!process_->is_running()) break;
@@ -124,7 +124,7 @@ void registry::wait_for_identity(const Ice::Identity& id, std::string_view what)
     std::this_thread::sleep_for(1ms);  // tidy: allow, because it polls another process
   }
   throw std::runtime_error{fmt::format("{} {} {}; last answer: {}; its log ends with\n{}", to_text(which_),
-                                       options_.replica, what, last, process_->log_tail())};
+                                       options_.replica, text, last, process_->log_tail())};
 }
 
 void registry::wait_until_it_answers() { wait_for_identity({"Query", std::string{instance}}, "does not answer"); }
@@ -135,15 +135,15 @@ void registry::wait_for_slave(const std::string& replica) {
 
 void registry::wait_for_object(const std::string& name) { wait_for_identity({name, ""}, "does not find " + name); }
 
-grid start_grid(const programs& where, product which, work_directory& below, int slaves) {
+grid start_grid(const programs& where, product contender, work_directory& below, int slaves) {
   grid made;
-  made.master = std::make_unique<registry>(where, which, below.make(fmt::format("{}-master", to_text(which))),
+  made.master = std::make_unique<registry>(where, contender, below.make(fmt::format("{}-master", to_text(contender))),
                                            registry::options{});
   made.master->start_and_wait();
   for (int n = 1; n <= slaves; ++n) {
     const auto name = fmt::format("Slave{}", n);
-    made.slaves.push_back(std::make_unique<registry>(where, which,
-                                                     below.make(fmt::format("{}-{}", to_text(which), name)),
+    made.slaves.push_back(std::make_unique<registry>(where, contender,
+                                                     below.make(fmt::format("{}-{}", to_text(contender), name)),
                                                      registry::options{name, made.master->locator_text(), {}}));
     made.slaves.back()->start();
   }
@@ -154,11 +154,11 @@ grid start_grid(const programs& where, product which, work_directory& below, int
   return made;
 }
 
-std::vector<std::shared_ptr<Ice::LocatorPrx>> locators(const Ice::CommunicatorPtr& client, const registry& of,
+std::vector<std::shared_ptr<Ice::LocatorPrx>> locators(const Ice::CommunicatorPtr& client, const registry& replica,
                                                        int connections) {
   std::vector<std::shared_ptr<Ice::LocatorPrx>> made;
   for (int n = 0; n < connections; ++n) {
-    const auto proxy = client->stringToProxy(of.locator_text())->ice_connectionId(fmt::format("locate-{}", n));
+    const auto proxy = client->stringToProxy(replica.locator_text())->ice_connectionId(fmt::format("locate-{}", n));
     made.push_back(Ice::uncheckedCast<Ice::LocatorPrx>(proxy));
     made.back()->ice_ping();
   }
@@ -171,8 +171,8 @@ std::vector<std::shared_ptr<IceGrid::AdminPrx>> admins(const Ice::CommunicatorPt
   for (int n = 0; n < connections; ++n) {
     const auto id = fmt::format("admin-{}", n);
     const auto proxy = client->stringToProxy(fmt::format("{}/Registry:{}", instance, master.client_endpoint()));
-    const auto desk = Ice::uncheckedCast<IceGrid::RegistryPrx>(proxy->ice_connectionId(id));
-    const auto session = desk->createAdminSession("bench", "bench");
+    const auto registry_proxy = Ice::uncheckedCast<IceGrid::RegistryPrx>(proxy->ice_connectionId(id));
+    const auto session = registry_proxy->createAdminSession("bench", "bench");
     made.push_back(session->ice_connectionId(id)->getAdmin()->ice_connectionId(id));
   }
   return made;

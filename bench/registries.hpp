@@ -17,16 +17,18 @@
 namespace muster::bench {
 
 enum class product : std::uint8_t { stock, muster };
-[[nodiscard]] std::string_view to_text(product which) noexcept;
+[[nodiscard]] std::string_view to_text(product contender) noexcept;
 
-/// Where the programs lie.
+/// The paths of the programs.
 struct programs {
   std::string stock = "icegridregistry";
+  std::string stock_node = "icegridnode";
   std::string muster;
-  std::string own;  // this program, for the constant servant
+  std::string server;  // bench-server, which the nodes start
+  std::string own;     // this program, for the constant servant
 };
 
-/// The stock client runtime as a client would set it up; sessions live as long as their connection does.
+/// A typical client communicator. Its heartbeats keep sessions alive as long as their connection.
 [[nodiscard]] Ice::CommunicatorPtr make_client();
 
 /// One replica of either product on loopback, configured alike, with a database of its own. Thread pools are left at
@@ -37,11 +39,11 @@ class registry {
     std::string replica = "Master";
     /// The locator of the replicas, for a slave; empty for a master.
     std::string locator;
-    /// Copied for a database that is there already.
+    /// An existing database to copy; empty for a new one.
     std::filesystem::path database_from;
   };
 
-  registry(const programs& where, product which, std::filesystem::path folder, options chosen);
+  registry(const programs& where, product contender, std::filesystem::path folder, options chosen);
 
   void start();  ///< Starts the process and does not wait.
   void start_and_wait();
@@ -68,7 +70,7 @@ class registry {
  private:
   void write_configuration() const;
   [[nodiscard]] std::vector<std::filesystem::path> database_files() const;
-  void wait_for_identity(const Ice::Identity& id, std::string_view what);
+  void wait_for_identity(const Ice::Identity& id, std::string_view text);
 
   programs where_;
   product which_;
@@ -86,11 +88,11 @@ struct grid {
   std::unique_ptr<registry> master;
   std::vector<std::unique_ptr<registry>> slaves;
 };
-[[nodiscard]] grid start_grid(const programs& where, product which, work_directory& below, int slaves);
+[[nodiscard]] grid start_grid(const programs& where, product contender, work_directory& below, int slaves);
 
-/// Proxies to a replica over connections of their own: the n-th asks over the n-th connection.
+/// Locator proxies to a replica, each with its own connection.
 [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> locators(const Ice::CommunicatorPtr& client,
-                                                                     const registry& of, int connections);
+                                                                     const registry& replica, int connections);
 /// Each from an administrative session of its own, which lives until the client is destroyed.
 [[nodiscard]] std::vector<std::shared_ptr<IceGrid::AdminPrx>> admins(const Ice::CommunicatorPtr& client,
                                                                      const registry& master, int connections);

@@ -32,14 +32,14 @@ std::string number_or_dash(const std::vector<double>& samples) {
   return samples.empty() ? "–" : number(median(samples));
 }
 
-std::string ratio_or_dash(const std::vector<double>& of, const std::vector<double>& to) {
-  const auto value = ratio(of, to);
+std::string ratio_or_dash(const std::vector<double>& samples, const std::vector<double>& to) {
+  const auto value = ratio(samples, to);
   return value ? fmt::format("{:.2f}", *value) : "–";
 }
 
 std::string to_text(const target& goal, const std::string& unit, const side_names& names) {
   const auto* sign = goal.direction == target::bound::at_least ? "≥" : "≤";
-  switch (goal.what) {
+  switch (goal.basis) {
     case target::kind::of_stock: return fmt::format("{} {:g} × {}", sign, goal.value, names.stock);
     case target::kind::of_constant: return fmt::format("{} {:g} × {}", sign, goal.value, names.constant);
     case target::kind::absolute: return fmt::format("{} {:g} {}", sign, goal.value, unit);
@@ -75,7 +75,7 @@ boost::json::value samples_of(const std::vector<double>& samples) {
 
 boost::json::object to_json(const row& line, const side_names& names) {
   boost::json::object out{{"measurement", line.measurement},
-                          {"what", line.what},
+                          {"what", line.label},
                           {"unit", line.unit},
                           {names.stock, samples_of(line.stock)},
                           {"muster", samples_of(line.muster)},
@@ -85,9 +85,9 @@ boost::json::object to_json(const row& line, const side_names& names) {
   if (!line.remark.empty()) out["remark"] = line.remark;
   boost::json::array targets;
   for (const auto& goal : line.targets) {
-    boost::json::object one{{"must_be", to_text(goal, line.unit, names)}};
-    if (const auto met = is_met(line, goal)) one["met"] = *met;
-    targets.push_back(std::move(one));
+    boost::json::object entry{{"must_be", to_text(goal, line.unit, names)}};
+    if (const auto met = is_met(line, goal)) entry["met"] = *met;
+    targets.push_back(std::move(entry));
   }
   out["targets"] = std::move(targets);
   return out;
@@ -109,22 +109,22 @@ double quantile(std::vector<double> samples, double part) {
   return *at;
 }
 
-std::optional<double> ratio(const std::vector<double>& of, const std::vector<double>& to) {
-  if (of.empty() || to.empty()) return std::nullopt;
-  if (of.size() != to.size()) {
+std::optional<double> ratio(const std::vector<double>& samples, const std::vector<double>& to) {
+  if (samples.empty() || to.empty()) return std::nullopt;
+  if (samples.size() != to.size()) {
     const auto below = median(to);
-    return below > 0 ? std::optional{median(of) / below} : std::nullopt;
+    return below > 0 ? std::optional{median(samples) / below} : std::nullopt;
   }
   std::vector<double> quotients;
-  for (std::size_t n = 0; n < of.size(); ++n) {
-    if (to[n] > 0) quotients.push_back(of[n] / to[n]);
+  for (std::size_t n = 0; n < samples.size(); ++n) {
+    if (to[n] > 0) quotients.push_back(samples[n] / to[n]);
   }
   return quotients.empty() ? std::nullopt : std::optional{median(std::move(quotients))};
 }
 
 std::optional<bool> is_met(const row& line, const target& goal) {
   std::optional<double> value;
-  switch (goal.what) {
+  switch (goal.basis) {
     case target::kind::of_stock: value = ratio(line.muster, line.stock); break;
     case target::kind::of_constant: value = ratio(line.muster, line.constant); break;
     case target::kind::absolute:
@@ -136,7 +136,7 @@ std::optional<bool> is_met(const row& line, const target& goal) {
 }
 
 std::string as_line(const row& line, const side_names& names) {
-  std::string text = fmt::format("{}:", line.what);
+  std::string text = fmt::format("{}:", line.label);
   const auto add = [&](std::string_view name, const std::vector<double>& samples) {
     if (!samples.empty()) text += fmt::format(" {} {}", name, number(median(samples)));
   };
@@ -159,7 +159,7 @@ std::string as_table(const std::vector<row>& rows, const side_names& names) {
       goals += (goals.empty() ? "" : ", ") + to_text(goal, line.unit, names);
       holds += (holds.empty() ? "" : ", ") + std::string{!met ? "–" : *met ? "yes" : "**no**"};
     }
-    text += fmt::format("| {}{} | {} | {} | {} | {} | {} | {} | {} | {} |\n", line.what,
+    text += fmt::format("| {}{} | {} | {} | {} | {} | {} | {} | {} | {} |\n", line.label,
                         line.remark.empty() ? "" : fmt::format(" ({})", line.remark), line.unit,
                         number_or_dash(line.stock), number_or_dash(line.muster), ratio_or_dash(line.muster, line.stock),
                         number_or_dash(line.constant), ratio_or_dash(line.muster, line.constant), goals, holds);

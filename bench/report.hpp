@@ -11,33 +11,33 @@ namespace muster::bench {
 /// The smallest sample that `part` of all samples do not exceed; `part` is above 0 and at most 1.
 [[nodiscard]] double quantile(std::vector<double> samples, double part);
 
-/// What muster is measured beside, as tables call it.
+/// The column names of the two baselines.
 struct side_names {
-  std::string stock = "stock";        ///< the product that does the same
-  std::string constant = "constant";  ///< the limit: what the same ground can do at best
+  std::string stock = "stock";        ///< the comparable product
+  std::string constant = "constant";  ///< the limit that the underlying layer allows
 };
 
-/// What a row must show: muster's median against the stock registry's or the constant servant's, or by itself.
+/// The goal for a row: a ratio to the stock registry or the constant servant, or an absolute value.
 struct target {
   enum class kind : std::uint8_t { of_stock, of_constant, absolute };
-  kind what = kind::of_stock;
+  kind basis = kind::of_stock;
   enum class bound : std::uint8_t { at_least, at_most };
   bound direction = bound::at_least;
   double value = 0;
 };
 
-[[nodiscard]] constexpr target at_least(double value, target::kind what = target::kind::of_stock) {
-  return {what, target::bound::at_least, value};
+[[nodiscard]] constexpr target at_least(double value, target::kind basis = target::kind::of_stock) {
+  return {basis, target::bound::at_least, value};
 }
-[[nodiscard]] constexpr target at_most(double value, target::kind what = target::kind::of_stock) {
-  return {what, target::bound::at_most, value};
+[[nodiscard]] constexpr target at_most(double value, target::kind basis = target::kind::of_stock) {
+  return {basis, target::bound::at_most, value};
 }
 
-/// One line of the table: the same thing measured in pairs, so that the n-th samples belong together. Empty where a
-/// product was not measured.
+/// One row of the table. The n-th samples of the columns were measured together. A column is empty if that product was
+/// not measured.
 struct row {
   std::string measurement;
-  std::string what;
+  std::string label;
   std::string unit;
   std::vector<double> stock{};
   std::vector<double> muster{};
@@ -46,12 +46,12 @@ struct row {
   std::string remark{};
 };
 
-/// The median of the quotients of pairs; of the medians where they do not come in pairs.
-[[nodiscard]] std::optional<double> ratio(const std::vector<double>& of, const std::vector<double>& to);
-/// Whether the target is met; nothing when what it needs was not measured.
+/// The median of the pairwise ratios. For unpaired samples, the ratio of the medians.
+[[nodiscard]] std::optional<double> ratio(const std::vector<double>& samples, const std::vector<double>& to);
+/// Whether the target is met. Empty if a required column was not measured.
 [[nodiscard]] std::optional<bool> is_met(const row& line, const target& goal);
 
-/// The medians of a row in a line, to be read while the rest is measured.
+/// A row's medians on one line, for progress output.
 [[nodiscard]] std::string as_line(const row& line, const side_names& names = {});
 /// The rows as a Markdown table.
 [[nodiscard]] std::string as_table(const std::vector<row>& rows, const side_names& names = {});

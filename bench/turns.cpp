@@ -6,14 +6,14 @@
 
 namespace muster::bench {
 
-void interleaved(int pairs, std::size_t count, const std::function<void(std::size_t)>& one) {
+void interleaved(int pairs, std::size_t count, const std::function<void(std::size_t)>& callback) {
   for (int pair = 0; pair < pairs; ++pair) {
-    for (std::size_t n = 0; n < count; ++n) one(pair % 2 == 0 ? n : count - 1 - n);
+    for (std::size_t n = 0; n < count; ++n) callback(pair % 2 == 0 ? n : count - 1 - n);
   }
 }
 
-void say(const std::string& what) {
-  fmt::print(stderr, "{}\n", what);
+void say(const std::string& text) {
+  fmt::print(stderr, "{}\n", text);
   std::fflush(stderr);
 }
 

@@ -6,11 +6,11 @@
 
 namespace muster::bench {
 
-/// Calls `one(n)` for each n below `count`, in turns of alternating order: what is measured first is now one, now the
-/// other, and drift of the machine meets all alike.
-void interleaved(int pairs, std::size_t count, const std::function<void(std::size_t)>& one);
+/// Calls the function for each n below `count`, `pairs` times. The order alternates, so that drift in the machine's
+/// speed affects all candidates equally.
+void interleaved(int pairs, std::size_t count, const std::function<void(std::size_t)>& callback);
 
-/// A line to standard error: what is being done.
-void say(const std::string& what);
+/// Prints a progress line to standard error.
+void say(const std::string& text);
 
 }  // namespace muster::bench

@@ -1,4 +1,4 @@
-# Everything comes from Debian's packages (tools/packages.txt). Ice and LMDB bring no CMake package there.
+# Everything comes from Debian's packages (tools/packages.txt). Ice and LMDB have no CMake package there.
 
 find_package(Threads REQUIRED)
 find_package(fmt REQUIRED)
@@ -32,7 +32,7 @@ pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
 pkg_check_modules(SYSTEMD IMPORTED_TARGET libsystemd)
 find_path(CLI11_INCLUDE_DIR CLI/CLI.hpp REQUIRED)
 
-# The interface libraries get a short name each, so that a folder's CMakeLists.txt reads as its arrows do.
+# The interface libraries get a short name each, so that a folder's CMakeLists.txt is easy to read.
 add_library(muster_systemd INTERFACE)
 if(SYSTEMD_FOUND)
   target_compile_definitions(muster_systemd INTERFACE MUSTER_HAVE_SYSTEMD=1)

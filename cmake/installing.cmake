@@ -1,5 +1,5 @@
 # cmake --install, the CMake package and pkg-config file of the library, and cpack's Debian packages.
-# Component "runtime" is the program with its manual, examples and unit; "dev" is the library.
+# Component "runtime" is the program with its manual, examples and units; "dev" is the library.
 
 include(CMakePackageConfigHelpers)
 
@@ -7,7 +7,7 @@ if(TARGET muster)
   install(TARGETS muster COMPONENT runtime)
 endif()
 install(FILES packaging/muster.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT runtime)
-install(FILES packaging/examples/master.conf packaging/examples/slave.conf
+install(FILES packaging/examples/master.conf packaging/examples/slave.conf packaging/examples/node.conf
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT runtime)
 # The licence, and what linking Ice means: both packages carry it.
 file(READ LICENSE MUSTER_LICENSE)
@@ -15,15 +15,24 @@ configure_file(packaging/copyright.in packaging/copyright @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright
         DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/libmuster-dev COMPONENT dev)
-install(FILES packaging/icegridregistry.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
-install(FILES packaging/muster-registry@.service
+install(FILES packaging/icegridregistry.md packaging/icegridnode.md
+        DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
+install(FILES packaging/muster-registry@.service packaging/muster-node@.service
         DESTINATION lib/systemd/system COMPONENT runtime)
 
 # The library: one archive a folder, named as in the build: muster::registry and so on.
 get_property(libraries GLOBAL PROPERTY MUSTER_LIBRARIES)
-install(TARGETS ${libraries} muster_ice_runtime muster_spdlog muster_systemd EXPORT muster-targets
-        ARCHIVE COMPONENT dev)
-install(EXPORT muster-targets NAMESPACE muster:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
+# The folders for actors come first and end with runtime. They are exported apart, so that a program with actors does
+# not need the registry's dependencies.
+list(FIND libraries muster_runtime last_for_actors)
+math(EXPR count_for_actors "${last_for_actors} + 1")
+list(SUBLIST libraries 0 ${count_for_actors} actor_libraries)
+list(SUBLIST libraries ${count_for_actors} -1 registry_libraries)
+install(TARGETS ${actor_libraries} muster_ice_runtime EXPORT muster-targets ARCHIVE COMPONENT dev)
+install(TARGETS ${registry_libraries} muster_spdlog muster_systemd EXPORT muster-registry-targets ARCHIVE COMPONENT dev)
+foreach(targets muster-targets muster-registry-targets)
+  install(EXPORT ${targets} NAMESPACE muster:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
+endforeach()
 install(DIRECTORY muster/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster COMPONENT dev
         FILES_MATCHING PATTERN "*.hpp" PATTERN "*.test.hpp" EXCLUDE PATTERN "test_*.hpp" EXCLUDE)
 # For users' tests of their actors.
@@ -33,29 +42,36 @@ install(DIRECTORY ${PROJECT_BINARY_DIR}/slice/ DESTINATION ${CMAKE_INSTALL_INCLU
 install(DIRECTORY slice/Muster DESTINATION ${CMAKE_INSTALL_DATADIR}/muster/slice COMPONENT dev
         FILES_MATCHING PATTERN "*.ice")
 
+if(SYSTEMD_FOUND)
+  set(MUSTER_SYSTEMD_TARGET PkgConfig::SYSTEMD)
+  set(MUSTER_PC_SYSTEMD "-lsystemd ")
+endif()
 configure_package_config_file(packaging/musterConfig.cmake.in packaging/musterConfig.cmake
                               INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster)
 write_basic_package_version_file(packaging/musterConfigVersion.cmake COMPATIBILITY SameMinorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/musterConfig.cmake ${PROJECT_BINARY_DIR}/packaging/musterConfigVersion.cmake
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
 
-# Archives in the order that a linker wants: each before those that it uses.
-set(MUSTER_PC_LIBS)
-foreach(library IN LISTS libraries)
-  get_target_property(type ${library} TYPE)
-  if(type STREQUAL "STATIC_LIBRARY")
-    string(PREPEND MUSTER_PC_LIBS "-l${library} ")
-  endif()
-endforeach()
-set(MUSTER_PC_SYSTEMD)
-if(SYSTEMD_FOUND)
-  set(MUSTER_PC_SYSTEMD "-lsystemd ")
-endif()
-# Relative to the file itself, so that "cmake --install --prefix" and cpack need no other one.
+# Lists the archives in link order: each before its dependencies.
+function(muster_link_flags variable)
+  set(flags "")
+  foreach(library IN LISTS ARGN)
+    get_target_property(type ${library} TYPE)
+    if(type STREQUAL "STATIC_LIBRARY")
+      string(PREPEND flags "-l${library} ")
+    endif()
+  endforeach()
+  set(${variable} "${flags}" PARENT_SCOPE)
+endfunction()
+muster_link_flags(MUSTER_PC_LIBS ${actor_libraries})
+muster_link_flags(MUSTER_PC_REGISTRY_LIBS ${registry_libraries})
+# The prefix is relative to the .pc file, so the same file works with "cmake --install --prefix" and cpack.
 file(RELATIVE_PATH MUSTER_PC_TO_PREFIX /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 string(REGEX REPLACE "/$" "" MUSTER_PC_TO_PREFIX ${MUSTER_PC_TO_PREFIX})
-configure_file(packaging/muster.pc.in packaging/muster.pc @ONLY)
-install(FILES ${PROJECT_BINARY_DIR}/packaging/muster.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
+foreach(module muster muster-registry)
+  configure_file(packaging/${module}.pc.in packaging/${module}.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/packaging/${module}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
+endforeach()
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PROJECT_CONFIG_FILE ${PROJECT_SOURCE_DIR}/packaging/cpack.cmake)
@@ -73,13 +89,15 @@ set(CPACK_DEBIAN_RUNTIME_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SUGGESTS zeroc-ice-utils)
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libmuster-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
-# What musterConfig.cmake and muster.pc look for, and the headers that ours include.
-set(dev_depends
-    pkg-config libzeroc-ice-dev libfmt-dev libspdlog-dev liblmdb-dev libexpected-dev libexpat1-dev libcrypt-dev libssl-dev
-    "prometheus-cpp-dev | libprometheus-cpp-dev" libsystemd-dev
-    "libboost1.81-dev | libboost1.83-dev" "libboost-json1.81-dev | libboost-json1.83-dev")
+# A program with actors needs the first list; the libraries of the registry also need the second.
+set(dev_depends pkg-config libzeroc-ice-dev libfmt-dev libexpected-dev "libboost1.81-dev | libboost1.83-dev")
+set(dev_recommends
+    libspdlog-dev liblmdb-dev libexpat1-dev libcrypt-dev libssl-dev libsystemd-dev
+    "prometheus-cpp-dev | libprometheus-cpp-dev" "libboost-json1.81-dev | libboost-json1.83-dev")
 list(JOIN dev_depends ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS)
+list(JOIN dev_recommends ", " CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS)
 set(CPACK_COMPONENT_RUNTIME_DESCRIPTION
-    "A registry for Ice: a master and replicas that answer locate requests of unmodified Ice 3.7 clients.")
+    "A registry for Ice: a master and replicas that answer locate requests of unmodified Ice 3.7 clients.
+Its nodes start and watch servers.")
 set(CPACK_COMPONENT_DEV_DESCRIPTION "Static libraries, headers and Slice of Muster.")
 include(CPack)

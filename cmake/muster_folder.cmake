@@ -1,30 +1,29 @@
 # muster_compile_together(<target> [file...])
 #
-# With MUSTER_UNITY, compiles the sources of a target up to 30 at a time, so that what they include is read once for all
-# of them; the files named, which do not suit others, stay alone. Most of the time of a build goes into headers: six at a
-# time take a third longer. A compiler then needs up to 2.3 GB (./dev starts no more of them than fit).
+# With MUSTER_UNITY, compiles up to 30 sources of the target as one unit, except for the named files. Headers take most
+# of the build time: batches of six take a third longer. A compiler needs up to 2.3 GB, so ./dev limits their number.
 function(muster_compile_together target)
   if(MUSTER_UNITY)
     set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 30)
     if(ARGN)
       set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
     endif()
-    # GCC's garbage collector starts at 128 MB, where it has much to look at and little to free.
+    # GCC's garbage collector starts at 128 MB by default, where it costs much and frees little.
     target_compile_options(${target} PRIVATE
         $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage --param=ggc-min-heapsize=500000>)
   endif()
 endfunction()
 
-# muster_busy(<target>): optimised under a sanitizer, too. To optimise takes half of the time of such a build, which only
-# what tests run for long gives back.
+# muster_busy(<target>): optimises the target in sanitizer builds too. That doubles its compile time, so it pays only
+# for code in which the tests spend much time.
 function(muster_busy target)
   if(MUSTER_SANITIZE)
     target_compile_options(${target} PRIVATE -O1)
   endif()
 endfunction()
 
-# muster_precompile(<target> header...): headers that most sources of the target include. With MUSTER_UNITY they are read
-# once for all of them anyway, and are not precompiled.
+# muster_precompile(<target> header...): precompiles headers that most sources of the target include. Does nothing with
+# MUSTER_UNITY, which reads them only once anyway.
 function(muster_precompile target)
   if(MUSTER_PCH AND NOT MUSTER_UNITY)
     target_precompile_headers(${target} PRIVATE ${ARGN})
@@ -34,12 +33,12 @@ endfunction()
 # muster_folder(<name> [DEPENDS folder...] [LIBRARIES lib...] [TEST_LIBRARIES lib...] [PCH header...]
 #               [TOGETHER] [ALONE file...] [BUSY] [BUSY_TESTS] [SEQUENTIAL])
 #
-# Makes the static library muster_<name> (alias muster::<name>) of every *.cpp in the calling folder, and the
-# test program <name>_test of every *.test.cpp. DEPENDS names the folders that this one may include: the arrows
-# of docs/architecture.md, which tools/tidy checks in the sources. A folder without sources is an interface
-# library, so it can be named by others before it has any. TOGETHER: its sources suit each other in one translation
-# unit, but for those ALONE. BUSY and BUSY_TESTS: muster_busy, of the library and of its tests. SEQUENTIAL: it turns values
-# into values, in the thread of who calls; ThreadSanitizer has nothing to look for in its tests, so they are not made for it.
+# Builds the static library muster_<name> (alias muster::<name>) from the folder's *.cpp, and the test program
+# <name>_test from its *.test.cpp. A folder without sources becomes an interface library.
+# - DEPENDS: the folders that this one may include, as in docs/architecture.md. tools/tidy checks the includes.
+# - TOGETHER: the sources can share a translation unit, except those listed under ALONE.
+# - BUSY, BUSY_TESTS: applies muster_busy to the library, or to its tests.
+# - SEQUENTIAL: the code uses no threads, so its tests are not built for ThreadSanitizer.
 function(muster_folder name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "TOGETHER;BUSY;BUSY_TESTS;SEQUENTIAL" "" "DEPENDS;LIBRARIES;TEST_LIBRARIES;PCH;ALONE")
   if(arg_UNPARSED_ARGUMENTS)
@@ -92,9 +91,9 @@ function(muster_folder name)
   endif()
 endfunction()
 
-# muster_rooms(<name> room...): muster_<name> (alias muster::<name>), for programs that want all rooms of the folder. Each
-# room is a folder with arrows of its own, and so the library muster_<name>_<room>.
-function(muster_rooms name)
+# muster_subfolders(<name> subfolder...): defines muster_<name> (alias muster::<name>), which links all subfolders. Each
+# subfolder is a library of its own, muster_<name>_<subfolder>.
+function(muster_subfolders name)
   add_library(muster_${name} INTERFACE)
   add_library(muster::${name} ALIAS muster_${name})
   set_target_properties(muster_${name} PROPERTIES EXPORT_NAME ${name})
@@ -103,7 +102,7 @@ function(muster_rooms name)
   set_property(GLOBAL APPEND PROPERTY MUSTER_LIBRARIES muster_${name})
 endfunction()
 
-# muster_golden(<target>): the test program compares with files of tests/golden; nothing where no tests are made.
+# muster_golden(<target>): gives a test program the path of tests/golden. Does nothing if tests are not built.
 function(muster_golden target)
   if(TARGET ${target})
     target_compile_definitions(${target} PRIVATE MUSTER_GOLDEN="${PROJECT_SOURCE_DIR}/tests/golden")

@@ -1,10 +1,9 @@
-# muster_slice_compile(<name> file...): files of the installed Slice, or our own under slice/, by their paths without
-# ".ice", as the static library muster_<name> in which *every* operation of every interface is dispatched asynchronously.
+# muster_slice_compile(<name> file...): compiles Slice files into the static library muster_<name>, with asynchronous
+# dispatch for *every* operation. A file is a path without ".ice", under slice/ or in the installed Slice.
 #
-# The installed files mark few operations ["amd"]; a copy that says so before each interface is made at build
-# time (tools/add-amd.awk), which changes the skeletons and not the wire. The stock skeleton libraries
-# (IceGrid++11, Glacier2++11) define the same symbols with synchronous dispatch and must never be linked beside
-# this one.
+# The installed files mark few operations ["amd"], so the build makes a copy that marks each interface
+# (tools/add-amd.awk). That changes the skeletons, but not the wire format. The stock skeleton libraries (IceGrid++11,
+# Glacier2++11) define the same symbols with synchronous dispatch and must never be linked beside this one.
 set(MUSTER_STOCK_SLICE
     Glacier2/PermissionsVerifier Glacier2/PermissionsVerifierF Glacier2/Router Glacier2/RouterF Glacier2/SSLInfo
     Glacier2/Session
@@ -52,7 +51,7 @@ function(muster_slice_compile export_name)
   endforeach()
 
   add_library(${target} STATIC ${sources})
-  # Before /usr/include, where the stock headers of the same names lie; SYSTEM, since the code is generated.
+  # BEFORE, because /usr/include has stock headers of the same names. SYSTEM, because the code is generated.
   target_include_directories(${target} SYSTEM BEFORE PUBLIC
       $<BUILD_INTERFACE:${out}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/muster/slice>)
   target_link_libraries(${target} PUBLIC muster_ice_runtime)

@@ -2,7 +2,7 @@ find_package(GTest REQUIRED)
 find_package(rapidcheck REQUIRED)
 include(GoogleTest)
 
-# Test names say which sanitizer looked on, since ./dev test runs several builds as one.
+# Test names begin with the sanitizer, because ./dev test runs several builds together.
 set(MUSTER_TEST_PREFIX "")
 if(MUSTER_SANITIZE MATCHES "address")
   set(MUSTER_TEST_PREFIX "asan:")
@@ -10,8 +10,8 @@ elseif(MUSTER_SANITIZE MATCHES "thread")
   set(MUSTER_TEST_PREFIX "tsan:")
 endif()
 
-# What a test says itself runs once, so it is optimised less than what it tests: a fifth of the time to compile it.
-set(MUSTER_TEST_OPTIONS $<$<CONFIG:Release>:-O1>)
+# Most test code runs once, so optimising it costs more time than it saves. The libraries under test stay optimised.
+set(MUSTER_TEST_OPTIONS $<$<CONFIG:Release>:-O0>)
 
 # The headers of the two test libraries, compiled once for all test programs.
 if(MUSTER_PCH)
@@ -24,9 +24,8 @@ if(MUSTER_PCH)
       <gtest/gtest.h> <rapidcheck.h> <rapidcheck/gtest.h> <chrono> <map> <optional> <string> <vector>)
 endif()
 
-# How often a test of RapidCheck tries its property, 100 times where nothing is said: a sanitizer finds what it finds in
-# the first of them, and takes ten times as long for each. ThreadSanitizer has the least to find in a core, which has one
-# thread, and takes longest.
+# RapidCheck tries each property 100 times by default. Sanitizer builds use fewer tries: each takes ten times as long,
+# and the first few find the errors. ThreadSanitizer gets the fewest, because it is slowest and cores have one thread.
 set(MUSTER_TEST_ENVIRONMENT "")
 if(MUSTER_SANITIZE MATCHES "thread")
   set(MUSTER_TEST_ENVIRONMENT ENVIRONMENT "RC_PARAMS=max_success=10")
@@ -36,8 +35,8 @@ endif()
 
 # muster_test(<target> [BUSY] LABEL label SOURCES file... [LIBRARIES lib...] [PROPERTIES name value...])
 #
-# A GoogleTest program whose tests ctest knows one by one, under "label" (ctest -L label); under a sanitizer, where a start
-# takes longer than most tests, it knows their suites. BUSY: see muster_busy; the common precompiled header does not fit then.
+# A GoogleTest program. ctest lists its tests one by one under the label (ctest -L label). Under a sanitizer it lists
+# suites, because a start takes longer than most tests. BUSY optimises tests that run long.
 function(muster_test target)
   cmake_parse_arguments(PARSE_ARGV 1 arg "BUSY" "LABEL" "SOURCES;LIBRARIES;PROPERTIES")
   add_executable(${target} ${arg_SOURCES})
@@ -46,8 +45,8 @@ function(muster_test target)
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_options(${target} PRIVATE ${MUSTER_TEST_OPTIONS})
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-  if(arg_BUSY AND MUSTER_SANITIZE)
-    muster_busy(${target})
+  if(arg_BUSY AND (MUSTER_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Release"))
+    target_compile_options(${target} PRIVATE -O1)
   elseif(MUSTER_PCH)
     target_precompile_headers(${target} REUSE_FROM muster_test_pch)
   endif()

@@ -1,5 +1,5 @@
-# Compiler cache, linker, sanitizers and warnings. Everything here is optional on a machine that lacks it, and for Muster's
-# own builds: a project that Muster is a part of has chosen these itself, and reads no warnings of ours.
+# Compiler cache, linker, sanitizers and warnings. Missing tools are skipped. When Muster is a subproject, the parent
+# project makes these choices and Muster's warnings are off.
 add_library(muster_warnings INTERFACE)
 if(NOT PROJECT_IS_TOP_LEVEL)
   target_compile_options(muster_warnings INTERFACE -w)
@@ -13,6 +13,7 @@ if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
       ${CMAKE_COMMAND} -E env
       CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=pch_defines,time_macros
       ${CCACHE_PROGRAM})
+  add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 endif()
 
 # mold, else lld: linking dozens of test programs is a large part of the edit loop.
@@ -25,12 +26,12 @@ elseif(LLD_PROGRAM)
 endif()
 
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND MUSTER_PCH)
-  # ccache asks for it: a precompiled header is as good as the next one of the same content.
+  # Without timestamps, ccache can reuse a precompiled header of the same content.
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
 endif()
 add_compile_options(-fdiagnostics-color=auto)
 if(NOT MUSTER_SANITIZE)
-  # A sanitizer's run time looks for what it stands in front of, such as libcrypt, which the linker takes for not needed.
+  # Not with sanitizers: the linker would drop libraries whose functions they intercept, such as libcrypt.
   add_link_options(-Wl,--as-needed)
 endif()
 
@@ -38,26 +39,26 @@ if(MUSTER_SANITIZE)
   add_compile_options(-fsanitize=${MUSTER_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${MUSTER_SANITIZE})
   if(MUSTER_SANITIZE MATCHES "undefined")
-    # The check of the vptr needs the type information of libraries that are not instrumented. The checks of each access
-    # for null, bounds of the object and alignment are a quarter of the time to compile: AddressSanitizer sees the first
-    # two when they happen, and what is read from bytes here is copied.
+    # The vptr check needs type information from libraries that are not instrumented. The null, object-size and
+    # alignment checks take a quarter of the compile time. AddressSanitizer catches the first two, and decoders copy
+    # values out of byte buffers, so they need no alignment.
     add_compile_options(-fno-sanitize=vptr,null,object-size,alignment)
   endif()
   if(MUSTER_SANITIZE MATCHES "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # ThreadSanitizer does not see the fences in Boost.Asio. What it guards is ordered by mutexes as well.
+    # ThreadSanitizer does not see the fences in Boost.Asio. Mutexes order the same data as well.
     add_compile_options(-Wno-tsan)
   endif()
 endif()
 
-# Our own sources link this; generated code does not. What one file calls its own another may have, too, when they are
-# compiled together: so no word on shadows then.
+# Muster's sources link this; generated code does not. Unity builds omit -Wshadow, because file-local names of different
+# sources would shadow each other.
 target_compile_options(muster_warnings INTERFACE
     -Wall -Wextra -Wpedantic $<$<NOT:$<BOOL:${MUSTER_UNITY}>>:-Wshadow> -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Woverloaded-virtual
     -Wextra-semi -Wcast-align -Wformat=2 -Wimplicit-fallthrough -Wundef
-    -Wno-unused-parameter # Ice's dispatch hands an Ice::Current to everything
+    -Wno-unused-parameter # Ice's dispatch passes an Ice::Current to every operation
     $<$<CXX_COMPILER_ID:GNU>:-Wduplicated-cond -Wlogical-op>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # These follow the optimiser's guesses: GCC 12 raises them inside std::string and std::variant, and more so
+  # These give false alarms: GCC 12 raises them inside std::string and std::variant, and more so
   # in instrumented code.
   target_compile_options(muster_warnings INTERFACE
       -Wno-restrict -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread

@@ -1,12 +1,12 @@
-# The examples, as a project of one's own links muster: this file builds within muster's tree, and by itself against an
-# installed one (cmake -S examples -B build -DCMAKE_PREFIX_PATH=...). Each NAME.cpp is the program example-NAME.
+# Links Muster as your own project would. This file builds inside Muster's tree, or alone against an installed Muster
+# (cmake -S examples -B build -DCMAKE_PREFIX_PATH=...). Each NAME.cpp becomes the program example-NAME.
 cmake_minimum_required(VERSION 3.25)
 if(NOT TARGET muster::runtime)
   project(muster_examples LANGUAGES CXX)
   find_package(muster REQUIRED)
 endif()
 
-foreach(name hello workers coordinator)
+foreach(name hello workers caches coordinator carts)
   add_executable(example-${name} ${name}.cpp)
   target_link_libraries(example-${name} PRIVATE muster::runtime)
   if(TARGET muster_warnings)
@@ -14,3 +14,6 @@ foreach(name hello workers coordinator)
   endif()
   target_include_directories(example-${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 endforeach()
+
+find_package(SQLite3 REQUIRED)
+target_link_libraries(example-carts PRIVATE SQLite::SQLite3)

@@ -1,34 +1,26 @@
-// coordinator: of all nodes that could do it, one coordinates, and all find it under one key. When it is lost another
-// takes over, and nobody who asks need know.
+// coordinator: one actor in the cluster hands out tickets. When its node leaves or fails, the next oldest node takes
+// over, and clients keep using the same ref.
 //
-//   example-coordinator --name anna                           any number of them, until Ctrl-D; kill -9 the coordinator
-//
-// Every node offers itself as a candidate. Listings have the same order everywhere, so all agree on the first of the
-// candidates; that one starts the coordinator and registers it. With `keep_majority` a plain partition does not make
-// two: the side without the majority lists no candidates, not even its own, before the other side elects. Where two
-// must never be, let a lease in a database decide. A node that has not met the others yet coordinates for itself: wait
-// until as many members are there as you started.
+//   example-coordinator --name anna                           two or three of them, until Ctrl-D; kill -9 the oldest
 #include <algorithm>
 #include <chrono>
-#include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "examples/program.hpp"
 #include "examples/services.hpp"
+#include "muster/placement/singleton.hpp"
 
 namespace example {
 namespace {
 
 using namespace std::chrono_literals;
-namespace receptionist = muster::receptionist;
 
-// Hands out numbers, each above all that the asking nodes have seen. What a coordinator knows dies with its node: its
-// successor learns from those who ask, or from a store, never from a receptionist.
+// Hands out numbers above all those that its clients have seen. A coordinator's state is lost with its node, so the
+// successor must recover it from the clients or from a store.
 class coordinator : public muster::actor<ticket_request> {
  public:
-  explicit coordinator(std::string name) : name_{std::move(name)} {}
+  explicit coordinator(std::string name) : name_{std::move(name)} { say("{} coordinates", name_); }
 
   void receive(context&, ticket_request message) override {
     last_ = std::max(last_, message.above) + 1;
@@ -40,80 +32,41 @@ class coordinator : public muster::actor<ticket_request> {
   std::int64_t last_{0};
 };
 
-class candidate : public muster::actor<std::variant<candidacy, muster::listing<candidacy>>> {
- public:
-  candidate(receptionist::handle desk, std::string name) : desk_{std::move(desk)}, name_{std::move(name)} {}
-
-  void on_start(context& self) override {
-    desk_.tell(receptionist::register_{candidate_key, self.self()}.while_alive());
-    desk_.tell(receptionist::subscribe{candidate_key, self.self()});
-  }
-
-  void receive(context& self, message_type message) override {
-    const auto* listing = std::get_if<muster::listing<candidacy>>(&message);
-    if (listing == nullptr) return;
-    const bool is_first = !listing->refs.empty() && listing->refs[0] == self.self();
-    if (is_first && !leads_) {
-      say("{} coordinates", name_);
-      leads_ = self.spawn<coordinator>("", name_);
-      desk_.tell(receptionist::register_{coordinator_key, *leads_}.while_alive());
-    } else if (!is_first && leads_) {
-      say("{} no longer coordinates", name_);
-      self.stop(*leads_);  // which takes its registration back
-      leads_.reset();
-    }
-  }
-
- private:
-  receptionist::handle desk_;
-  std::string name_;
-  std::optional<muster::actor_ref<ticket_request>> leads_;
-};
-
 struct tick {};
 
-// Asks whoever coordinates, ten times a second.
+// Asks the coordinator ten times a second.
 class client : public muster::actor<tick> {
  public:
-  explicit client(receptionist::handle desk) : desk_{std::move(desk)} {}
+  explicit client(muster::actor_ref<ticket_request> tickets) : tickets_{std::move(tickets)} {}
 
-  void on_start(context& self) override { self.every(100ms, tick{}); }
+  void on_start(context& self) override { self.self().tell({}); }
 
   void receive(context& self, tick) override {
-    if (asks_) return;
-    const auto found = desk_.lookup(coordinator_key);  // a read of what this node knows: no message, no waiting
-    if (found.refs.empty()) return;
-    asks_ = true;
-    self.ask<ticket>(
-        found.refs[0],
-        [this](auto reply_to) {
-          return ticket_request{last_, reply_to};
-        },
-        500ms,
-        [this](const muster::result<ticket>& got) {
-          asks_ = false;
-          if (!got) return;  // the coordinator is lost, or slow: the next tick asks whoever it is then
-          last_ = std::max(last_, got->number);
-          say("ticket {} from {}", got->number, got->by);
-        });
+    const auto request = [this](auto reply_to) { return ticket_request{last_, reply_to}; };
+    self.ask<ticket>(tickets_, request, 2s, [this, &self](const muster::result<ticket>& got) {
+      self.after(100ms, {});
+      if (!got) return;  // the request may have been lost with the coordinator's node
+      last_ = got->number;
+      say("ticket {} from {}", got->number, got->by);
+    });
   }
 
  private:
-  receptionist::handle desk_;
-  bool asks_{false};
+  muster::actor_ref<ticket_request> tickets_;
   std::int64_t last_{0};
 };
 
 void run(const arguments& read) {
-  const auto pool = muster::os::actor_pool::make({}).value();
-  muster::actor_system system{"examples", {.runs_on = pool}};
+  muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
   const auto cluster = muster::cluster::join(
       system, {.name = read.name, .listen = read.listen, .seeds = read.seeds, .keep_majority = true});
-  const auto desk = receptionist::start(system, cluster);
+  const auto services = muster::receptionist::start(system, cluster);
   say("{} listens: {}", read.name, cluster->address());
 
-  system.spawn<candidate>("candidate", desk, read.name);
-  system.spawn<client>("client", desk);
+  // Two of three: a node that starts alone must not make a second coordinator.
+  const muster::cluster::singleton tickets{system, cluster, services, coordinator_key, {.members_min = 2}};
+  tickets.host<coordinator>(read.name);
+  system.spawn<client>("client", tickets.ref());
   wait_for_end_of_input();
 }
 

@@ -32,28 +32,28 @@ class greeter : public muster::actor<hello> {
   std::string name_;
 };
 
-void offer(muster::actor_system& system, const receptionist::handle& desk, const std::string& name) {
+void offer(muster::actor_system& system, const receptionist::handle& services, const std::string& name) {
   const auto service = system.spawn<greeter>("greeter", name);
-  // For as long as it lives: a stopped actor is not to be found.
-  desk.tell(receptionist::register_{hello_key, service}.while_alive());
+  // With `while_alive`, the registration ends when the actor stops.
+  services.tell(receptionist::register_{hello_key, service}.while_alive());
   wait_for_end_of_input();
 }
 
-// A consumer: it is told who is there, now and at each change, and asks the first one.
+// A consumer: it subscribes to the key and greets the first service that appears.
 class consumer : public muster::actor<std::variant<muster::listing<hello>, greeting>> {
  public:
-  consumer(receptionist::handle desk, std::string name, std::shared_ptr<std::promise<void>> answered)
-      : desk_{std::move(desk)}, name_{std::move(name)}, answered_{std::move(answered)} {}
+  consumer(receptionist::handle services, std::string name, std::shared_ptr<std::promise<void>> answered)
+      : services_{std::move(services)}, name_{std::move(name)}, answered_{std::move(answered)} {}
 
-  void on_start(context& self) override { desk_.tell(receptionist::subscribe{hello_key, self.self()}); }
+  void on_start(context& self) override { services_.tell(receptionist::subscribe{hello_key, self.self()}); }
 
   void receive(context& self, message_type message) override {
     if (const auto* listing = std::get_if<muster::listing<hello>>(&message)) {
       say("a listing: {} greeters", listing->refs.size());
-      // At first nobody may be there. Never ask an empty listing for its first ref.
+      // The first listing may be empty, so check before using `refs[0]`.
       if (listing->refs.empty() || has_asked_) return;
       has_asked_ = true;
-      desk_.tell(receptionist::unsubscribe{hello_key, self.self()});
+      services_.tell(receptionist::unsubscribe{hello_key, self.self()});
       listing->refs[0].tell({name_, self.self()});
     } else {
       say("an answer: {}", std::get<greeting>(message).text);
@@ -62,28 +62,28 @@ class consumer : public muster::actor<std::variant<muster::listing<hello>, greet
   }
 
  private:
-  receptionist::handle desk_;
+  receptionist::handle services_;
   std::string name_;
   std::shared_ptr<std::promise<void>> answered_;
   bool has_asked_{false};
 };
 
-int ask(muster::actor_system& system, const receptionist::handle& desk, const std::string& name) {
-  // A find is answered by what this node knows at that moment, which may be nothing yet: it has just begun to join.
+int ask(muster::actor_system& system, const receptionist::handle& services, const std::string& name) {
+  // A find returns this node's current view. That may be empty, because the node has only begun to join.
   const auto found = system
                          .ask<muster::listing<hello>>(
-                             desk.ref(),
+                             services.ref(),
                              [](auto reply_to) {
                                return receptionist::find{hello_key, reply_to};
                              },
                              1s)
                          .get();
   say("found at once: {} greeters", found ? found->refs.size() : 0);
-  // To wait for somebody, subscribe.
+  // To wait for a service, subscribe.
   const auto answered = std::make_shared<std::promise<void>>();
-  system.spawn<consumer>("consumer", desk, name, answered);
+  system.spawn<consumer>("consumer", services, name, answered);
   if (answered->get_future().wait_for(60s) == std::future_status::ready) return 0;
-  say("nobody has answered");
+  say("no greeter has answered within 60 s");
   return 1;
 }
 
@@ -91,11 +91,11 @@ int run(const arguments& read) {
   const auto pool = muster::os::actor_pool::make({}).value();
   muster::actor_system system{"examples", {.runs_on = pool}};
   const auto cluster = muster::cluster::join(system, {.name = read.name, .listen = read.listen, .seeds = read.seeds});
-  const auto desk = receptionist::start(system, cluster);
+  const auto services = receptionist::start(system, cluster);
   say("{} listens: {}", read.name, cluster->address());
 
-  if (read.words == std::vector<std::string>{"ask"}) return ask(system, desk, read.name);
-  offer(system, desk, read.name);
+  if (read.words == std::vector<std::string>{"ask"}) return ask(system, services, read.name);
+  offer(system, services, read.name);
   return 0;
 }
 

@@ -1,4 +1,4 @@
-// What the examples need besides muster: a command line, a line on the terminal, an end.
+// Helpers of the examples: reading the command line, printing, and waiting for the end of the input.
 #pragma once
 
 #include <cstdio>
@@ -15,8 +15,8 @@
 
 namespace example {
 
-/// The words that come before the options are the example's own. The first node of a cluster needs no --seed; the
-/// others name a node that is there already, by the address that it has printed.
+/// `words` are the positional arguments. The first node of a cluster needs no --seed. The others pass the address that
+/// a running node has printed.
 struct arguments {
   std::vector<std::string> words;
   std::string name;  ///< of this node, unique in the cluster
@@ -51,7 +51,7 @@ struct arguments {
   return read;
 }
 
-/// One line, whole: actors print from several threads.
+/// Prints a line with a single write, because actors print from several threads.
 template <typename... Args>
 void say(fmt::format_string<Args...> text, Args&&... args) {
   const auto line = fmt::format(text, std::forward<Args>(args)...) + '\n';
@@ -59,7 +59,7 @@ void say(fmt::format_string<Args...> text, Args&&... args) {
   std::fflush(stdout);
 }
 
-/// Until somebody closes the input, with Ctrl-D on a terminal.
+/// Returns when standard input is closed (Ctrl-D on a terminal).
 inline void wait_for_end_of_input() {
   std::string line;
   while (std::getline(std::cin, line)) {

@@ -1,5 +1,4 @@
-// What the nodes of an example share: the messages of its services, and the keys that they are found by. Both sides of
-// a service include the same header, so neither can mistake what the other takes.
+// The messages and keys of the examples. A service and its clients include the same header, so their types agree.
 #pragma once
 
 #include <cstdint>
@@ -13,14 +12,14 @@ namespace example {
 // --- hello.cpp ---
 
 struct greeting {
-  static constexpr std::string_view message_name = "example.greeting";  // once, and for good: nodes compare it
+  static constexpr std::string_view message_name = "example.greeting";  // never change it: nodes compare it
   std::string text;
 };
 
 struct hello {
   static constexpr std::string_view message_name = "example.hello";
   std::string from;
-  muster::actor_ref<greeting> reply_to;  // a ref travels, too: the answer finds its way to the asking node
+  muster::actor_ref<greeting> reply_to;  // refs work across nodes, so the answer reaches the sender
 };
 
 inline const muster::cluster_key<hello> hello_key{"hello"};
@@ -43,11 +42,6 @@ inline const muster::cluster_key<job> worker_key{"workers"};
 
 // --- coordinator.cpp ---
 
-struct candidacy {
-  static constexpr std::string_view message_name = "example.candidacy";
-  std::string note;
-};
-
 struct ticket {
   static constexpr std::string_view message_name = "example.ticket";
   std::int64_t number{0};
@@ -60,7 +54,6 @@ struct ticket_request {
   muster::actor_ref<ticket> reply_to;
 };
 
-inline const muster::cluster_key<candidacy> candidate_key{"candidates"};
 inline const muster::cluster_key<ticket_request> coordinator_key{"coordinator"};
 
 }  // namespace example

@@ -1,5 +1,5 @@
-// The bytes of changes and of rows: what a slave takes from the wire and a replica from its disk. Whatever can be read
-// can be written and read again, and can be applied to a catalog without harm.
+// Encoded changes and rows, as a slave receives them and a replica reads them from its disk. Any input that decodes
+// must survive a round trip, and must be safe to apply to a catalog.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,29 +17,30 @@ using muster::byte_view;
 using muster::bytes;
 namespace catalog = muster::catalog;
 
-void apply_and_load(const catalog::change& one) {
+void apply_and_load(const catalog::change& decoded) {
   catalog::state current;
   std::vector<catalog::row> rows;
-  if (!catalog::apply(current, one, 1, rows)) return;
+  if (!catalog::replay(current, decoded, 1, rows)) return;
   catalog::loader loading;
   for (const auto& row : rows) {
-    if (row.value)
-      MUSTER_INVARIANT(loading.add(row.table, row.key, *row.value).has_value(), "what was written can be read");
+    if (row.value) {
+      MUSTER_INVARIANT(loading.add(row.table, row.key, *row.value).has_value(), "written rows can be read");
+    }
   }
   const auto loaded = loading.finish();
-  MUSTER_INVARIANT(loaded.has_value(), "what was written can be loaded");
-  MUSTER_INVARIANT(*loaded == current, "what is loaded is what was written");
+  MUSTER_INVARIANT(loaded.has_value(), "written rows can be loaded");
+  MUSTER_INVARIANT(*loaded == current, "loading gives the state that was written");
 }
 
 void read_change(byte_view content) {
-  const auto one = catalog::decode(content);
-  if (!one) return;
-  const bytes encoded = catalog::encode(*one);
+  const auto decoded = catalog::decode(content);
+  if (!decoded) return;
+  const bytes encoded = catalog::encode(*decoded);
   const auto again = catalog::decode(encoded);
-  MUSTER_INVARIANT(again.has_value(), "what was encoded can be decoded");
-  MUSTER_INVARIANT(catalog::encode(*again) == encoded, "and is the same");
-  MUSTER_INVARIANT(!catalog::describe(*one).empty(), "every change can be described");
-  apply_and_load(*one);
+  MUSTER_INVARIANT(again.has_value(), "an encoded value can be decoded");
+  MUSTER_INVARIANT(catalog::encode(*again) == encoded, "a round trip gives the same value");
+  MUSTER_INVARIANT(!catalog::describe(*decoded).empty(), "every change can be described");
+  apply_and_load(*decoded);
 }
 
 void read_row(std::uint8_t table, byte_view content) {
@@ -48,8 +49,8 @@ void read_row(std::uint8_t table, byte_view content) {
   const auto loaded = loading.finish();
   if (!added || !loaded) return;
   catalog::row_cursor cursor{*loaded};
-  MUSTER_INVARIANT(cursor.next().has_value(), "what was loaded has a row");
-  MUSTER_INVARIANT(!cursor.next().has_value(), "and one only");
+  MUSTER_INVARIANT(cursor.next().has_value(), "the loaded state has a row");
+  MUSTER_INVARIANT(!cursor.next().has_value(), "the loaded state has only one row");
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
-// What a node of a cluster takes from others: frames, and in them messages of membership, of gossip and between actors.
-// Whatever can be read can be written, and is then read as the same.
+// Cluster frames, and the membership, gossip and actor messages in them. Any input that decodes must survive a round
+// trip.
 //
-// The first byte of an input says which of them the rest is.
+// The first byte of the input selects the decoder.
 
 #include <cstddef>
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include "muster/base/invariant.hpp"
 #include "muster/cluster/actor_messages.hpp"
 #include "muster/cluster/frame.hpp"
+#include "muster/cluster/roles.hpp"
 #include "muster/gossip/message_codec.hpp"
 #include "muster/membership/message_codec.hpp"
 
@@ -21,48 +22,45 @@ namespace gossip = muster::gossip;
 namespace membership = muster::membership;
 
 void read_membership(byte_view content) {
-  const auto one = membership::decode(content);
-  if (!one) {
-    return;
-  }
-  const bytes encoded = membership::encode(*one);  // whose bytes the second one's views are of
+  const auto decoded = membership::decode(content);
+  if (!decoded) return;
+  const bytes encoded = membership::encode(*decoded);  // `again` has views into these bytes
   const auto again = membership::decode(encoded);
-  MUSTER_INVARIANT(again.has_value() && *again == *one, "what was encoded is read as the same");
+  MUSTER_INVARIANT(again.has_value() && *again == *decoded, "a round trip gives the same value");
 }
 
 void read_gossip(byte_view content) {
-  const auto one = gossip::decode(content);
-  if (!one) {
-    return;
-  }
-  const auto again = gossip::decode(gossip::encode(*one));
-  MUSTER_INVARIANT(again.has_value() && *again == *one, "what was encoded is read as the same");
+  const auto decoded = gossip::decode(content);
+  if (!decoded) return;
+  const auto again = gossip::decode(gossip::encode(*decoded));
+  MUSTER_INVARIANT(again.has_value() && *again == *decoded, "a round trip gives the same value");
 }
 
 void read_actors(byte_view content) {
-  const auto one = cluster::decode_actor_envelope(content);
-  if (!one) {
-    return;
-  }
-  const auto again = cluster::decode_actor_envelope(cluster::encode(*one));
-  MUSTER_INVARIANT(again.has_value() && *again == *one, "what was encoded is read as the same");
+  const auto decoded = cluster::decode_actor_envelope(content);
+  if (!decoded) return;
+  const auto again = cluster::decode_actor_envelope(cluster::encode(*decoded));
+  MUSTER_INVARIANT(again.has_value() && *again == *decoded, "a round trip gives the same value");
+}
+
+void read_roles(byte_view content) {
+  const auto decoded = cluster::unpack_roles(content);
+  MUSTER_INVARIANT(cluster::unpack_roles(cluster::pack_roles(decoded)) == decoded, "a round trip gives the same value");
 }
 
 void read_frame(byte_view content) {
-  const auto one = cluster::decode_frame(content);
-  if (!one) {
-    return;
-  }
-  const bytes again = cluster::encode_frame(one->header, one->payload);
+  const auto decoded = cluster::decode_frame(content);
+  if (!decoded) return;
+  const bytes again = cluster::encode_frame(decoded->header, decoded->payload);
   const auto twice = cluster::decode_frame(again);
-  MUSTER_INVARIANT(twice.has_value() && twice->header.name == one->header.name &&
-                       twice->header.incarnation == one->header.incarnation &&
-                       twice->payload.size() == one->payload.size(),
-                   "what was encoded is read as the same");
-  switch (one->header.about) {
-    case cluster::channel::membership: read_membership(one->payload); return;
-    case cluster::channel::gossip: read_gossip(one->payload); return;
-    case cluster::channel::actors: read_actors(one->payload); return;
+  MUSTER_INVARIANT(twice.has_value() && twice->header.name == decoded->header.name &&
+                       twice->header.incarnation == decoded->header.incarnation &&
+                       twice->payload.size() == decoded->payload.size(),
+                   "a round trip gives the same value");
+  switch (decoded->header.about) {
+    case cluster::channel::membership: read_membership(decoded->payload); return;
+    case cluster::channel::gossip: read_gossip(decoded->payload); return;
+    case cluster::channel::actors: read_actors(decoded->payload); return;
   }
 }
 
@@ -70,10 +68,9 @@ void read_frame(byte_view content) {
 
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  if (size == 0) {
-    return 0;
-  }
+  if (size == 0) return 0;
   const byte_view content{data + 1, size - 1};
+  read_roles(content);  // any bytes are a valid meta
   switch (data[0] % 4) {
     case 0: read_frame(content); break;
     case 1: read_membership(content); break;

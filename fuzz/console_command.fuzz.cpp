@@ -1,4 +1,4 @@
-// Lines that are typed to a node on the command line.
+// The command lines that `muster receptionist` reads.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,39 +17,41 @@ using namespace muster::apps;
 
 std::string quoted(std::string_view text) {
   std::string out = "\"";
-  for (const char one : text) {
-    const auto byte = static_cast<unsigned char>(one);
+  for (const char character : text) {
+    const auto byte = static_cast<unsigned char>(character);
     if (byte < 0x20) {
       out += fmt::format("\\u{:04x}", byte);
     } else {
-      if (one == '"' || one == '\\') out += '\\';
-      out += one;
+      if (character == '"' || character == '\\') out += '\\';
+      out += character;
     }
   }
   return out + '"';
 }
 
-std::string followed(std::string_view command, const subscribe_key& what) {
-  return fmt::format("{} {}{}", command, quoted(what.key), what.name ? " " + quoted(*what.name) : "");
+std::string followed(std::string_view command, const subscribe_key& parsed) {
+  return fmt::format("{} {}{}", command, quoted(parsed.key), parsed.name ? " " + quoted(*parsed.name) : "");
 }
 
 /// The command as a line, with all its words in quotes.
 struct writer {
-  std::string operator()(const register_actor& what) const {
-    return fmt::format("register {} {}{}", quoted(what.key), quoted(what.name), what.keeps ? " --keep" : "");
+  std::string operator()(const register_actor& parsed) const {
+    return fmt::format("register {} {}{}", quoted(parsed.key), quoted(parsed.name), parsed.keeps ? " --keep" : "");
   }
-  std::string operator()(const deregister_actor& what) const {
-    return fmt::format("deregister {} {}", quoted(what.key), quoted(what.name));
+  std::string operator()(const deregister_actor& parsed) const {
+    return fmt::format("deregister {} {}", quoted(parsed.key), quoted(parsed.name));
   }
-  std::string operator()(const stop_actor& what) const { return "stop " + quoted(what.name); }
-  std::string operator()(const find_key& what) const { return "find " + quoted(what.key); }
-  std::string operator()(const subscribe_key& what) const { return followed("subscribe", what); }
-  std::string operator()(const unsubscribe_key& what) const { return followed("unsubscribe", {what.key, what.name}); }
-  std::string operator()(const send_text& what) const {
-    return fmt::format("send {} {}", quoted(what.key), quoted(what.text));
+  std::string operator()(const stop_actor& parsed) const { return "stop " + quoted(parsed.name); }
+  std::string operator()(const find_key& parsed) const { return "find " + quoted(parsed.key); }
+  std::string operator()(const subscribe_key& parsed) const { return followed("subscribe", parsed); }
+  std::string operator()(const unsubscribe_key& parsed) const {
+    return followed("unsubscribe", {parsed.key, parsed.name});
   }
-  std::string operator()(const watch_key& what) const { return "watch " + quoted(what.key); }
-  std::string operator()(const show_keys& what) const { return "keys " + quoted(what.prefix); }
+  std::string operator()(const send_text& parsed) const {
+    return fmt::format("send {} {}", quoted(parsed.key), quoted(parsed.text));
+  }
+  std::string operator()(const watch_key& parsed) const { return "watch " + quoted(parsed.key); }
+  std::string operator()(const show_keys& parsed) const { return "keys " + quoted(parsed.prefix); }
   std::string operator()(const show_members&) const { return "members"; }
   std::string operator()(const show_stats&) const { return "stats"; }
   std::string operator()(const leave_cluster&) const { return "leave"; }
@@ -69,7 +71,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!*command) return 0;
   const std::string line = std::visit(writer{}, **command);
   const auto again = parse_console_command(line);
-  MUSTER_INVARIANT(again && *again && std::visit(writer{}, **again) == line,
-                   "what was read can be written and read again");
+  MUSTER_INVARIANT(again && *again && std::visit(writer{}, **again) == line, "a round trip gives the same value");
   return 0;
 }

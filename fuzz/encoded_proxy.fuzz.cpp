@@ -18,7 +18,7 @@ void read_proxies(byte_view content) {
   byte_view rest = content;
   const auto first = catalog::parse_front(rest);
   if (!first) return;
-  MUSTER_INVARIANT(first->all.size() + rest.size() == content.size(), "what is read and what is left are the whole");
+  MUSTER_INVARIANT(first->all.size() + rest.size() == content.size(), "the proxy and the rest add up to the input");
   const auto proxy = encoded_proxy::read(first->all).value();
   MUSTER_INVARIANT(proxy.with_identity(first->identity) == proxy, "the identity stands in front");
 
@@ -26,8 +26,8 @@ void read_proxies(byte_view content) {
   const std::array several{*first, second ? *second : *first, *first};
   const auto merged = encoded_proxy::with_endpoints_of(*first, several);
   const auto view = catalog::parse(merged.content());
-  MUSTER_INVARIANT(view.has_value(), "what was merged is a proxy");
-  MUSTER_INVARIANT(view->identity == first->identity, "that of the first");
+  MUSTER_INVARIANT(view.has_value(), "merging gives a valid proxy");
+  MUSTER_INVARIANT(view->identity == first->identity, "merging keeps the first identity");
   MUSTER_INVARIANT(encoded_proxy::with_endpoints_of(*view, std::array{*view, *view}) == merged,
                    "merging again adds nothing");
 }

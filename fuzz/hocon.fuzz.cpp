@@ -14,13 +14,13 @@ namespace {
 
 std::string quoted(std::string_view text) {
   std::string out = "\"";
-  for (const char one : text) {
-    const auto byte = static_cast<unsigned char>(one);
+  for (const char character : text) {
+    const auto byte = static_cast<unsigned char>(character);
     if (byte < 0x20) {
       out += fmt::format("\\u{:04x}", byte);
     } else {
-      if (one == '"' || one == '\\') out += '\\';
-      out += one;
+      if (character == '"' || character == '\\') out += '\\';
+      out += character;
     }
   }
   return out + '"';
@@ -37,10 +37,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     MUSTER_INVARIANT(values.error().message.starts_with("input"), "a refusal says where");
     return 0;
   }
-  // As JSON they are the same values. A name in quotes holds its dots.
+  // Written as JSON, the values must read back the same. A quoted name keeps its dots.
   std::string json = "{";
   for (const auto& [name, value] : *values) json += quoted(name) + ": " + quoted(value) + ",\n";
   const auto again = muster::config::read_hocon(json + "}", "output", bounds);
-  MUSTER_INVARIANT(again && *again == *values, "what was read can be written and read again");
+  MUSTER_INVARIANT(again && *again == *values, "a round trip gives the same value");
   return 0;
 }

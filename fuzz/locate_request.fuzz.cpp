@@ -1,5 +1,5 @@
-// The in-parameters of operations that are dispatched from their bytes, and the writers of their replies: whatever is
-// read is answered in the encoding that it came in.
+// The raw in-parameters of locate operations, and the writers of their replies. A reply must use the request's
+// encoding.
 
 #include <cstddef>
 #include <cstdint>
@@ -46,7 +46,7 @@ void read_all(byte_view params) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const byte_view input{data, size};
   read_all(input);
-  // The same behind a header that fits, so that the search need not find one.
+  // Repeat with a valid header, so that the fuzzer does not have to find one.
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
     bytes params;
     const std::size_t at = muster::locator::begin_encapsulation(params, version);

@@ -13,6 +13,7 @@
 #include "muster/message/remote_actor.hpp"
 #include "muster/message/test_content.hpp"
 #include "muster/message/test_sample.hpp"
+#include "muster/placement/status.hpp"
 
 namespace {
 
@@ -20,15 +21,15 @@ using muster::message::testing::content_of;
 using muster::message::testing::message_of;
 using muster::message::testing::sample;
 
-struct letter {
+struct nested_message {
   static constexpr std::string_view message_name = "fuzz.letter";
   muster::actor_ref<std::int32_t> reply_to;
   muster::any_ref about;
   std::vector<sample> enclosed;
 };
 
-/// Where there is no communicator, what is not a null proxy is looked at and then refused.
-struct cards {
+/// Without a communicator, a non-null proxy is parsed and then rejected.
+struct proxy_list {
   static constexpr std::string_view message_name = "fuzz.cards";
   std::vector<std::shared_ptr<Ice::ObjectPrx>> all;
 };
@@ -38,16 +39,17 @@ struct cards {
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static muster::testing::test_system process{"fuzz"};
-  const auto read = message_of<letter>({data, size}, &process.system);
+  const auto read = message_of<nested_message>({data, size}, &process.system);
   if (read) {
-    const auto again = message_of<letter>(content_of(*read), &process.system);
-    MUSTER_INVARIANT(again.has_value(), "what was read can be written and read");
+    const auto again = message_of<nested_message>(content_of(*read), &process.system);
+    MUSTER_INVARIANT(again.has_value(), "a decoded message survives a round trip");
     MUSTER_INVARIANT(again->reply_to == read->reply_to && again->about == read->about, "refs stay the same");
   }
-  // An item alone is reached with fewer bytes.
+  // Short inputs can reach the decoder of a single item.
   (void)message_of<sample>({data, size});
-  if (const auto none = message_of<cards>({data, size})) {
-    for (const auto& one : none->all) MUSTER_INVARIANT(one == nullptr, "a proxy is made by a communicator only");
+  (void)message_of<muster::placement::status>({data, size});
+  if (const auto none = message_of<proxy_list>({data, size})) {
+    for (const auto& item : none->all) MUSTER_INVARIANT(item == nullptr, "a proxy is made by a communicator only");
   }
   return 0;
 }

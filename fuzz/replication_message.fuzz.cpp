@@ -1,7 +1,7 @@
-// What a replica takes from its peers and from its own files: messages, the frames they travel in, the description of
-// its database, the file of a diverged tail. Whatever can be read can be written, and is then read as the same.
+// A replica's inputs from peers and files: messages, frames, database metadata and diverged tails. Any input that
+// decodes must survive a round trip.
 //
-// The first byte of an input says which of them the rest is.
+// The first byte of the input selects the decoder.
 
 #include <algorithm>
 #include <cstddef>
@@ -21,17 +21,15 @@ using muster::bytes;
 namespace replication = muster::replication;
 
 void read_message(byte_view content) {
-  const auto one = replication::decode(content);
-  if (!one) {
-    return;
-  }
-  const bytes encoded = replication::encode(*one, replication::supported_versions.max);
+  const auto decoded = replication::decode(content);
+  if (!decoded) return;
+  const bytes encoded = replication::encode(*decoded, replication::supported_versions.max);
   const auto again = replication::decode(encoded);
-  MUSTER_INVARIANT(again.has_value(), "what was encoded can be decoded");
-  MUSTER_INVARIANT(*again == *one, "and is the same");
+  MUSTER_INVARIANT(again.has_value(), "an encoded value can be decoded");
+  MUSTER_INVARIANT(*again == *decoded, "a round trip gives the same value");
 }
 
-/// The input is cut into frames by length bytes, and they are put together.
+/// Splits the input into frames by length bytes, and reassembles them.
 void read_frames(byte_view content) {
   constexpr std::size_t bytes_max = 4096;
   replication::frame_assembly assembly{bytes_max};
@@ -52,38 +50,30 @@ void cut_and_assemble(byte_view content) {
   for (const bytes& frame : replication::to_frames(original, 1, 7)) {
     const auto whole = assembly.add(frame);
     MUSTER_INVARIANT(whole.has_value(), "a frame that was cut can be read");
-    if (*whole) {
-      MUSTER_INVARIANT(**whole == original, "what arrives is what was sent");
-    }
+    if (*whole) MUSTER_INVARIANT(**whole == original, "reassembly gives the original");
   }
 }
 
 void read_meta(byte_view content) {
-  const auto one = replication::decode_meta(content);
-  if (!one) {
-    return;
-  }
-  const auto again = replication::decode_meta(replication::encode(*one));
-  MUSTER_INVARIANT(again.has_value() && *again == *one, "what was encoded is read as the same");
-  MUSTER_INVARIANT(replication::mark_restored(content).has_value(), "whatever can be read can be restored");
+  const auto decoded = replication::decode_meta(content);
+  if (!decoded) return;
+  const auto again = replication::decode_meta(replication::encode(*decoded));
+  MUSTER_INVARIANT(again.has_value() && *again == *decoded, "a round trip gives the same value");
+  MUSTER_INVARIANT(replication::mark_restored(content).has_value(), "valid metadata can be marked as restored");
 }
 
 void read_tail(byte_view content) {
-  const auto one = replication::decode_tail(content);
-  if (!one) {
-    return;
-  }
-  const auto again = replication::decode_tail(replication::encode(*one));
-  MUSTER_INVARIANT(again.has_value() && *again == *one, "what was encoded is read as the same");
+  const auto decoded = replication::decode_tail(content);
+  if (!decoded) return;
+  const auto again = replication::decode_tail(replication::encode(*decoded));
+  MUSTER_INVARIANT(again.has_value() && *again == *decoded, "a round trip gives the same value");
 }
 
 }  // namespace
 
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  if (size == 0) {
-    return 0;
-  }
+  if (size == 0) return 0;
   const byte_view content{data + 1, size - 1};
   switch (data[0] % 5) {
     case 0: read_message(content); break;

@@ -1,4 +1,4 @@
-# Read by cpack before it makes packages. Without dpkg-shlibdeps it would make one that depends on nothing, and say nothing.
+# Read by cpack before it makes packages. Without dpkg-shlibdeps it would silently omit their dependencies.
 if(CPACK_GENERATOR STREQUAL "DEB")
   find_program(SHLIBDEPS_EXECUTABLE dpkg-shlibdeps)
   find_program(FILE_EXECUTABLE file)

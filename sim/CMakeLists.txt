@@ -1,6 +1,6 @@
 # The simulator: the cores under a seeded faulty network and disk. main.cpp is the program bin/muster-sim.
-file(GLOB sources CONFIGURE_DEPENDS *.cpp replicas/*.cpp peers/*.cpp)
-file(GLOB tests CONFIGURE_DEPENDS *.test.cpp replicas/*.test.cpp peers/*.test.cpp)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
+file(GLOB_RECURSE tests CONFIGURE_DEPENDS *.test.cpp)
 set(main ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
 list(REMOVE_ITEM sources ${main} ${tests})
 
@@ -10,15 +10,15 @@ muster_compile_together(muster_sim replicas/brief.cpp peers/brief.cpp)
 muster_busy(muster_sim)
 target_include_directories(muster_sim PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(muster_sim PUBLIC muster_catalog muster_replication muster_registry
-    muster_cluster muster_receptionist)
+    muster_grid_node muster_cluster muster_receptionist muster_placement muster_routing)
 
 add_executable(muster-sim ${main})
 target_link_libraries(muster-sim PRIVATE muster_warnings muster_sim)
 
 if(MUSTER_SANITIZE)
-  # That a seed replays, that all there is comes up and that each sabotage is found: no sanitizer changes these, and
-  # what it has to look at are the cores, in the runs below.
-  list(REMOVE_ITEM tests ${CMAKE_CURRENT_SOURCE_DIR}/replicas/run.test.cpp ${CMAKE_CURRENT_SOURCE_DIR}/peers/run.test.cpp)
+  # These tests check replay, coverage and sabotages, which no sanitizer affects. The runs below put the cores under
+  # the sanitizers.
+  list(FILTER tests EXCLUDE REGEX "/run\\.test\\.cpp$")
 endif()
 muster_test(sim_test LABEL sim SOURCES ${tests} LIBRARIES muster_sim)
 muster_compile_together(sim_test)
@@ -26,11 +26,19 @@ muster_compile_together(sim_test)
 # ./dev sim runs 10,000 of each. A seed takes four times as long or more under a sanitizer.
 set(seeds_of_replicas 500)
 set(seeds_of_peers 200)
+set(seeds_of_nodes 500)
+set(seeds_of_allocations 500)
+set(seeds_of_placement 200)
+set(seeds_of_routing 200)
 if(MUSTER_SANITIZE)
   set(seeds_of_replicas 50)
   set(seeds_of_peers 20)
+  set(seeds_of_nodes 50)
+  set(seeds_of_allocations 50)
+  set(seeds_of_placement 20)
+  set(seeds_of_routing 10)
 endif()
-foreach(world replicas peers)
+foreach(world replicas peers nodes allocations placement routing)
   set(name ${MUSTER_TEST_PREFIX}sim.seeds_of_${world})
   add_test(NAME ${name} COMMAND muster-sim --world ${world} --seeds ${seeds_of_${world}} --quiet)
   set_tests_properties(${name} PROPERTIES LABELS sim TIMEOUT 900 PROCESSORS 2 COST 1000)

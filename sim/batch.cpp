@@ -28,15 +28,15 @@ constexpr std::size_t sentence_bytes_max = 2000;
 constexpr std::size_t failures_kept_max = 256;
 constexpr unsigned jobs_max = 256;
 
-/// Lies in memory that all processes share; only plain values and atomics.
-struct board {
+/// Lives in shared memory, so it holds only plain values and atomics.
+struct shared_results {
   struct failure {
     std::atomic<bool> whole;
     std::uint64_t seed;
-    std::array<char, sentence_bytes_max> what;
+    std::array<char, sentence_bytes_max> violation;
   };
   struct worker {
-    std::atomic<std::uint64_t> seed;  ///< that it runs now
+    std::atomic<std::uint64_t> seed;  ///< the seed being run
     std::atomic<std::uint64_t> done;
     std::atomic<std::uint64_t> events;
     std::atomic<std::uint64_t> achieved;
@@ -56,18 +56,18 @@ std::uint64_t cpu_us() {
   return static_cast<std::uint64_t>(now.tv_sec) * 1'000'000 + static_cast<std::uint64_t>(now.tv_nsec) / 1000;
 }
 
-void report(board& shared, std::uint64_t seed, std::string_view what) {
+void report(shared_results& shared, std::uint64_t seed, std::string_view text) {
   const std::uint64_t slot = shared.failed.fetch_add(1);
   if (slot >= failures_kept_max) return;
   auto& place = shared.failures[slot];
   place.seed = seed;
-  const std::size_t length = std::min(what.size(), sentence_bytes_max - 1);
-  std::copy_n(what.data(), length, place.what.data());
-  place.what[length] = '\0';
+  const std::size_t length = std::min(text.size(), sentence_bytes_max - 1);
+  std::copy_n(text.data(), length, place.violation.data());
+  place.violation[length] = '\0';
   place.whole.store(true);
 }
 
-void work(board& shared, board::worker& mine, const batch_options& options) {
+void work(shared_results& shared, shared_results::worker& worker, const batch_options& options) {
   const std::uint64_t end = options.first + options.seeds;
   while (shared.failed.load() < options.failures_max) {
     const std::uint64_t seed = shared.next.fetch_add(1);
@@ -75,51 +75,51 @@ void work(board& shared, board::worker& mine, const batch_options& options) {
     if (options.shows_progress && seed > options.first && (seed - options.first) % 1000 == 0) {
       fmt::print(stderr, "{} of {} seeds\n", seed - options.first, options.seeds);
     }
-    mine.seed.store(seed);
+    worker.seed.store(seed);
     const std::uint64_t before = cpu_us();
     const run_outcome out = options.run(seed);
     const std::uint64_t took = cpu_us() - before;
-    if (took > mine.slowest_us.load()) {
-      mine.slowest_us.store(took);
-      mine.slowest.store(seed);
+    if (took > worker.slowest_us.load()) {
+      worker.slowest_us.store(took);
+      worker.slowest.store(seed);
     }
-    mine.events.fetch_add(out.events);
-    mine.achieved.fetch_add(out.achieved);
-    mine.virtual_ms.fetch_add(
+    worker.events.fetch_add(out.events);
+    worker.achieved.fetch_add(out.achieved);
+    worker.virtual_ms.fetch_add(
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(out.virtual_time).count()));
-    mine.done.fetch_add(1);
+    worker.done.fetch_add(1);
     if (!out.violation.empty()) report(shared, seed, out.violation);
   }
 }
 
-pid_t begin_worker(board& shared, unsigned index, const batch_options& options) {
+pid_t begin_worker(shared_results& shared, unsigned index, const batch_options& options) {
   std::fflush(nullptr);
   const pid_t child = fork();
   MUSTER_INVARIANT(child >= 0, "the system lets us make a process for each job");
   if (child == 0) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);  // Who ends the parent means all of it.
+    prctl(PR_SET_PDEATHSIG, SIGKILL);  // Ends the worker with its parent.
     work(shared, shared.workers[index], options);
-    // Not exit(): what the parent has in its buffers and handlers is the parent's.
+    // exit() would flush the parent's buffers and run its exit handlers.
     _exit(0);
   }
   return child;
 }
 
-batch_outcome collect(const board& shared) {
+batch_outcome collect(const shared_results& shared) {
   batch_outcome out;
-  for (const auto& one : shared.workers) {
-    out.seeds_run += one.done.load();
-    out.events += one.events.load();
-    out.achieved += one.achieved.load();
-    out.virtual_seconds += static_cast<double>(one.virtual_ms.load()) / 1000;
-    const double slowest = static_cast<double>(one.slowest_us.load()) / 1'000'000;
+  for (const auto& worker : shared.workers) {
+    out.seeds_run += worker.done.load();
+    out.events += worker.events.load();
+    out.achieved += worker.achieved.load();
+    out.virtual_seconds += static_cast<double>(worker.virtual_ms.load()) / 1000;
+    const double slowest = static_cast<double>(worker.slowest_us.load()) / 1'000'000;
     if (slowest > out.cpu_seconds_max) {
       out.cpu_seconds_max = slowest;
-      out.slowest = one.slowest.load();
+      out.slowest = worker.slowest.load();
     }
   }
-  for (const auto& one : shared.failures) {
-    if (one.whole.load()) out.failures.push_back({one.seed, one.what.data()});
+  for (const auto& failure : shared.failures) {
+    if (failure.whole.load()) out.failures.push_back({failure.seed, failure.violation.data()});
   }
   std::ranges::sort(out.failures, {}, &batch_failure::seed);
   return out;
@@ -128,9 +128,9 @@ batch_outcome collect(const board& shared) {
 }  // namespace
 
 batch_outcome run_batch(const batch_options& options) {
-  void* memory = mmap(nullptr, sizeof(board), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  void* memory = mmap(nullptr, sizeof(shared_results), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   MUSTER_INVARIANT(memory != MAP_FAILED, "the system gives us memory that processes share");
-  auto& shared = *::new (memory) board{};
+  auto& shared = *::new (memory) shared_results{};
   shared.next.store(options.first);
 
   std::map<pid_t, unsigned> running;
@@ -148,17 +148,17 @@ batch_outcome run_batch(const batch_options& options) {
     const unsigned index = found->second;
     running.erase(found);
     if (WIFSIGNALED(status) || WEXITSTATUS(status) != 0) {
-      board::worker& mine = shared.workers[index];
-      report(shared, mine.seed.load(),
+      shared_results::worker& worker = shared.workers[index];
+      report(shared, worker.seed.load(),
              WIFSIGNALED(status)
                  ? fmt::format("the process was ended by signal {} ({})", WTERMSIG(status), strsignal(WTERMSIG(status)))
                  : fmt::format("the process ended with exit code {}", WEXITSTATUS(status)));
-      mine.done.fetch_add(1);
+      worker.done.fetch_add(1);
       running.emplace(begin_worker(shared, index, options), index);
     }
   }
   batch_outcome out = collect(shared);
-  munmap(memory, sizeof(board));
+  munmap(memory, sizeof(shared_results));
   return out;
 }
 

@@ -14,14 +14,14 @@ struct batch_options {
   std::uint64_t first{1};
   std::uint64_t seeds{10'000};
   unsigned jobs{1};
-  std::size_t failures_max{1};  ///< stop after so many
+  std::size_t failures_max{1};  ///< stop after this many failures
   bool shows_progress{false};   ///< on standard error
   std::function<run_outcome(std::uint64_t seed)> run;
 };
 
 struct batch_failure {
   std::uint64_t seed{0};
-  std::string what;
+  std::string violation;
 };
 
 struct batch_outcome {
@@ -34,8 +34,8 @@ struct batch_outcome {
   std::vector<batch_failure> failures;  ///< by seed
 };
 
-/// Runs the seeds first, first + 1, ... in `jobs` processes. A process of their own, because a core that breaks an
-/// invariant of its own aborts: then the seed is known, and the others go on.
+/// Runs the seeds first, first + 1, ... in `jobs` child processes. A broken invariant aborts only one child, so its
+/// seed is known and the batch continues.
 [[nodiscard]] batch_outcome run_batch(const batch_options& options);
 
 }  // namespace muster::sim

@@ -11,10 +11,10 @@
 
 namespace muster::sim {
 
-/// A machine of the simulated site; its processes come and go.
+/// A simulated machine, which outlives its processes.
 using node_index = std::size_t;
 
-/// What the way from one machine to another does to messages.
+/// The delay, loss and duplication of a link.
 struct link_quality {
   duration delay_min{std::chrono::microseconds{100}};
   duration delay_max{std::chrono::milliseconds{2}};
@@ -22,11 +22,11 @@ struct link_quality {
   std::uint32_t doubled_per_thousand{0};
 };
 
-/// What lies between machines, whatever travels there: cuts in either direction, and the chance by which a message is
-/// late, lost or doubled. The networks of the worlds are built on it.
+/// The links between machines: cuts in either direction, and random delay, loss and duplication. Each world builds its
+/// network on this.
 class links {
  public:
-  links(std::size_t nodes, prng& draws) : nodes_{nodes}, draws_{draws}, cuts_(nodes * nodes, false) {}
+  links(std::size_t nodes, prng& random) : nodes_{nodes}, random_{random}, cuts_(nodes * nodes, false) {}
 
   void set_quality(const link_quality& all) noexcept { quality_ = all; }
   [[nodiscard]] const link_quality& quality() const noexcept { return quality_; }
@@ -36,14 +36,14 @@ class links {
 
   [[nodiscard]] duration delay() {
     const auto span = static_cast<std::uint64_t>((quality_.delay_max - quality_.delay_min).count());
-    return quality_.delay_min + duration{static_cast<duration::rep>(draws_.below(span + 1))};
+    return quality_.delay_min + duration{static_cast<duration::rep>(random_.below(span + 1))};
   }
-  [[nodiscard]] bool loses() { return draws_.chance(quality_.lost_per_thousand, 1000); }
-  [[nodiscard]] bool doubles() { return draws_.chance(quality_.doubled_per_thousand, 1000); }
+  [[nodiscard]] bool loses() { return random_.chance(quality_.lost_per_thousand, 1000); }
+  [[nodiscard]] bool doubles() { return random_.chance(quality_.doubled_per_thousand, 1000); }
 
  private:
   std::size_t nodes_;
-  prng& draws_;
+  prng& random_;
   link_quality quality_;
   std::vector<bool> cuts_;
 };

@@ -1,4 +1,4 @@
-// muster-sim: runs the cores of both planes under a seeded faulty network, disk and clock. See docs/simulation.md.
+// muster-sim: runs the cores under a seeded faulty network, disk and clock. See docs/simulation.md.
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -32,13 +32,13 @@ struct arguments {
   bool nightly{false};
   bool is_long{false};
   bool quiet{false};
-  std::string world_name{"both"};
+  std::string world_name{"all"};
   std::string sabotage_name{"none"};
   std::vector<std::size_t> scales;
   std::string plot;
 };
 
-/// The command that replays one seed, for a person to paste.
+/// The command that replays one seed.
 std::string replay_command(std::uint64_t seed, const world& in, const arguments& given) {
   return fmt::format("./dev sim --world {} --seed {}{}{}", in.name, seed, given.is_long ? " --long" : "",
                      given.sabotage_name == "none" ? "" : " --sabotage " + given.sabotage_name);
@@ -66,14 +66,14 @@ bool run_many(const world& in, std::size_t defect, const arguments& given) {
   fmt::print("{}: {} seeds, {} events, {} {}, {:.0f} s of virtual time, slowest seed {} with {:.2f} s\n", in.name,
              out.seeds_run, out.events, out.achieved, in.achieves, out.virtual_seconds, out.slowest,
              out.cpu_seconds_max);
-  for (const auto& one : out.failures) {
-    fmt::print(stderr, "FAILED {} seed {} {}\n  replay it: {}\n", in.name, one.seed, one.what,
-               replay_command(one.seed, in, given));
+  for (const auto& failure : out.failures) {
+    fmt::print(stderr, "FAILED {} seed {} {}\n  replay it: {}\n", in.name, failure.seed, failure.violation,
+               replay_command(failure.seed, in, given));
   }
   return out.failures.empty();
 }
 
-/// Where the defect stands in the world's list; nothing if it has no such defect.
+/// The index of the requested sabotage in this world, if it has one of that name.
 std::optional<std::size_t> find_defect(const world& in, const arguments& given) {
   const auto found = std::ranges::find(in.sabotages, std::string_view{given.sabotage_name});
   if (found == in.sabotages.end()) return std::nullopt;
@@ -81,7 +81,9 @@ std::optional<std::size_t> find_defect(const world& in, const arguments& given) 
 }
 
 bool check_defect(const std::vector<const world*>& chosen, const arguments& given) {
-  if (std::ranges::any_of(chosen, [&](const world* one) { return find_defect(*one, given).has_value(); })) return true;
+  if (std::ranges::any_of(chosen, [&](const world* candidate) { return find_defect(*candidate, given).has_value(); })) {
+    return true;
+  }
   fmt::print(stderr, "--sabotage takes one of");
   for (const world* one : chosen) {
     for (const auto name : one->sabotages) fmt::print(stderr, " {}", name);
@@ -90,7 +92,7 @@ bool check_defect(const std::vector<const world*>& chosen, const arguments& give
   return false;
 }
 
-/// Of this process so far.
+/// The resources that this process has used so far.
 std::string processor_time_and_memory() {
   rusage used{};
   if (::getrusage(RUSAGE_SELF, &used) != 0) return "unknown";
@@ -99,7 +101,7 @@ std::string processor_time_and_memory() {
                      kilobytes / 1000);
 }
 
-/// Big clusters, one after the other; their table on standard output.
+/// Runs large clusters one after another, and prints a table for each.
 bool run_scales(const arguments& given) {
   std::vector<muster::sim::peers::scale_report> all;
   bool is_whole = true;
@@ -127,36 +129,39 @@ int main(int argc, char** argv) {
       "Runs the cores under a simulated network, disk and clock that fail, and checks after every step that no "
       "promise\n"
       "is broken: of a registry's replicas, that no acknowledged change is lost; of a cluster's peers, that every\n"
-      "listing is what was registered. Once the faults stop all must become equal."};
+      "listing is what was registered; of a grid's nodes, that they run what is deployed.\n"
+      "Once the faults stop all must become equal."};
   app.name("muster-sim");
-  auto* one = app.add_option("--seed", given.seed, "Run this seed alone and show its trace");
+  auto* seed_option = app.add_option("--seed", given.seed, "Run this seed alone and show its trace");
   app.add_option("--seeds", given.seeds, "How many seeds to run")->capture_default_str()->check(CLI::PositiveNumber);
-  app.add_option("--first", given.first, "The first of them")->capture_default_str();
+  app.add_option("--first", given.first, "The first seed")->capture_default_str();
   app.add_option("--jobs", given.jobs, "Processes at once")->capture_default_str()->check(CLI::Range(1U, 256U));
-  app.add_option("--failures", given.failures_max, "Stop after so many failures")
+  app.add_option("--failures", given.failures_max, "Stop after this many failures")
       ->capture_default_str()
       ->check(CLI::Range(1, 256));
-  app.add_option("--world", given.world_name, "replicas (of a registry), peers (of a cluster), or both")
+  app.add_option("--world", given.world_name,
+                 "replicas (of a registry), peers (of a cluster), nodes (of a grid), allocations (of sessions), "
+                 "placement (of singletons and entities), routing (to paths and topics), or all")
       ->capture_default_str()
-      ->check(CLI::IsMember({"replicas", "peers", "both"}));
-  auto* nightly = app.add_flag("--nightly", given.nightly, "A run for a night: 200,000 seeds, each six times as long");
-  nightly->excludes(one);
-  app.add_flag("--long", given.is_long, "Six times the time for troubles in each seed");
+      ->transform(CLI::IsMember({"replicas", "peers", "nodes", "allocations", "placement", "routing", "all"}))
+      ->transform([](const std::string& name) { return name == "both" ? "all" : name; });
+  auto* nightly = app.add_flag("--nightly", given.nightly, "A long run: 200,000 seeds, each six times as long");
+  nightly->excludes(seed_option);
+  app.add_flag("--long", given.is_long, "Make the fault phase of each seed six times as long");
   app.add_flag("--quiet", given.quiet, "No trace and no progress");
-  app.add_option("--sabotage", given.sabotage_name, "Put this defect in, to see it found (docs/simulation.md)");
+  app.add_option("--sabotage", given.sabotage_name, "Inject this defect to test the checker (docs/simulation.md)");
   auto* scale =
-      app.add_option(
-             "--scale", given.scales,
-             "Instead of seeds: clusters of so many nodes, to see how fast news spread in them and what they cost")
+      app.add_option("--scale", given.scales,
+                     "Instead of running seeds, measure the spread and cost of changes in clusters of these sizes")
           ->check(CLI::Range(20, 20'000))
-          ->excludes(one);
+          ->excludes(seed_option);
   app.add_option("--plot", given.plot, "Write a picture of the scale run (SVG) to this file")->needs(scale);
   CLI11_PARSE(app, argc, argv);
 
   if (!given.scales.empty()) return run_scales(given) ? 0 : 1;
   std::vector<const world*> chosen;
   for (const world& in : muster::sim::worlds()) {
-    if (given.world_name == "both" || given.world_name == in.name) chosen.push_back(&in);
+    if (given.world_name == "all" || given.world_name == in.name) chosen.push_back(&in);
   }
   if (!check_defect(chosen, given)) return 1;
   if (given.nightly) {
@@ -167,7 +172,7 @@ int main(int argc, char** argv) {
   for (const world* in : chosen) {
     const auto defect = find_defect(*in, given);
     if (!defect) continue;
-    passed = (one->count() != 0 ? run_one(*in, *defect, given) : run_many(*in, *defect, given)) && passed;
+    passed = (seed_option->count() != 0 ? run_one(*in, *defect, given) : run_many(*in, *defect, given)) && passed;
   }
   return passed ? 0 : 1;
 }

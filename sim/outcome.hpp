@@ -10,19 +10,19 @@
 
 namespace muster::sim {
 
-/// What became of one seed, in whichever world.
+/// The result of one seed in any world.
 struct run_outcome {
   std::uint64_t seed{0};
   std::string violation;  ///< which promise was broken, and when; empty if none was
-  std::string how;        ///< what the seed decided, for people
+  std::string scenario;   ///< a description of the seed's scenario
   std::uint64_t trace_hash{0};
   std::uint64_t events{0};
-  std::uint64_t achieved{0};  ///< what the world's users got done: changes answered, listings told
+  std::uint64_t achieved{0};  ///< useful work done, such as changes answered or listings sent
   duration virtual_time{};
   std::vector<std::uint64_t> events_of_kind;  ///< how often each kind of event of the world's core came up
 };
 
-/// The life is over: what broke it, if anything did, and what it came to.
+/// Completes the outcome at the end of a run.
 void close(run_outcome& out, const std::string& violation, const scheduler& clock, trace& log);
 
 }  // namespace muster::sim

@@ -20,11 +20,11 @@ constexpr double bottom = 50;
 constexpr double inner_width = width - left - right;
 constexpr double inner_height = height - top - bottom;
 
-// Told apart by people who see colours differently (Okabe and Ito, "Color Universal Design", 2008).
+// A palette for colour-blind readers (Okabe and Ito, "Color Universal Design", 2008).
 constexpr std::array<std::string_view, 7> colours{"#0072b2", "#d55e00", "#009e73", "#cc79a7",
                                                   "#e69f00", "#56b4e9", "#888888"};
 
-/// 1, 2 or 5 times a power of ten, so that about six of them make the whole.
+/// The step between ticks: 1, 2 or 5 times a power of ten, giving about six ticks.
 double tick_of(double whole) {
   const double about = whole / 6;
   const double power = std::pow(10, std::floor(std::log10(about)));
@@ -52,8 +52,8 @@ std::string escaped(std::string_view text) {
 
 std::string svg_of(const plot_frame& frame, const std::vector<plot_line>& lines) {
   double x_max = 0;
-  for (const plot_line& one : lines) {
-    for (const auto& [x, y] : one.points) x_max = std::max(x_max, x);
+  for (const plot_line& line : lines) {
+    for (const auto& [x, y] : line.points) x_max = std::max(x_max, x);
   }
   if (x_max <= 0) x_max = 1;
   const auto across = [&](double x) { return left + x / x_max * inner_width; };

@@ -16,10 +16,9 @@ class scheduler {
   [[nodiscard]] std::uint64_t events_run() const noexcept { return events_run_; }
   [[nodiscard]] bool empty() const noexcept { return queue_.empty(); }
 
-  /// An instant in the past means now. An event cannot be taken back: who plans one checks on its arrival whether it is
-  /// still wanted.
-  void at(instant when, task what);
-  void after(duration delay, task what) { at(now_ + delay, std::move(what)); }
+  /// An instant in the past means now. An event cannot be cancelled, so it must check whether it is still wanted.
+  void at(instant when, task action);
+  void after(duration delay, task action) { at(now_ + delay, std::move(action)); }
 
   /// Runs the earliest event; false if there is none.
   bool run_one();
@@ -28,7 +27,7 @@ class scheduler {
   struct entry {
     instant when;
     std::uint64_t order;
-    task what;
+    task action;
   };
   struct later {
     bool operator()(const entry& left, const entry& right) const noexcept {

@@ -11,19 +11,19 @@
 
 namespace muster::sim {
 
-/// What happened, one line an event: virtual milliseconds, who, what. Each line enters the hash whether it is shown or
-/// not, so two runs with one hash did the same in the same order.
+/// The log of a run, one line per event: virtual milliseconds, source, text. Every line is hashed, even if it is not
+/// printed, so equal hashes mean equal runs.
 class trace {
  public:
   /// Lines go to `out`; nowhere if that is null.
   explicit trace(std::FILE* out = nullptr) noexcept : out_{out} {}
 
   template <typename... Args>
-  void line(instant now, std::string_view who, fmt::format_string<Args...> what, Args&&... args) {
+  void line(instant now, std::string_view source, fmt::format_string<Args...> format, Args&&... args) {
     buffer_.clear();
     const auto since_start = std::chrono::duration_cast<std::chrono::microseconds>(now.time_since_epoch()).count();
-    fmt::format_to(fmt::appender{buffer_}, "{:>6}.{:03} {:<3} ", since_start / 1000, since_start % 1000, who);
-    fmt::format_to(fmt::appender{buffer_}, what, std::forward<Args>(args)...);
+    fmt::format_to(fmt::appender{buffer_}, "{:>6}.{:03} {:<3} ", since_start / 1000, since_start % 1000, source);
+    fmt::format_to(fmt::appender{buffer_}, format, std::forward<Args>(args)...);
     buffer_.push_back('\n');
     finish_line();
   }

@@ -1,7 +1,11 @@
 #include "sim/worlds.hpp"
 
+#include "sim/allocations/run.hpp"
+#include "sim/nodes/run.hpp"
 #include "sim/peers/run.hpp"
+#include "sim/placement/run.hpp"
 #include "sim/replicas/run.hpp"
+#include "sim/routing/run.hpp"
 
 namespace muster::sim {
 
@@ -14,12 +18,16 @@ std::vector<std::string_view> names_of(std::size_t count) {
   return out;
 }
 
-run_outcome run_replicas(std::uint64_t seed, const run_style& how) {
-  return replicas::run_seed(seed, {static_cast<replicas::sabotage>(how.defect), how.is_long, how.trace});
+run_outcome run_replicas(std::uint64_t seed, const run_style& style) {
+  return replicas::run_seed(seed, {static_cast<replicas::sabotage>(style.defect), style.is_long, style.trace});
 }
 
-run_outcome run_peers(std::uint64_t seed, const run_style& how) {
-  return peers::run_seed(seed, {static_cast<peers::sabotage>(how.defect), how.is_long, how.trace});
+run_outcome run_peers(std::uint64_t seed, const run_style& style) {
+  return peers::run_seed(seed, {static_cast<peers::sabotage>(style.defect), style.is_long, style.trace});
+}
+
+run_outcome run_nodes(std::uint64_t seed, const run_style& style) {
+  return nodes::run_seed(seed, {static_cast<nodes::sabotage>(style.defect), style.is_long, style.trace});
 }
 
 }  // namespace
@@ -27,7 +35,11 @@ run_outcome run_peers(std::uint64_t seed, const run_style& how) {
 const std::vector<world>& worlds() {
   static const std::vector<world> all{
       {"replicas", "changes answered", names_of<replicas::sabotage>(replicas::sabotages), &run_replicas},
-      {"peers", "listings told", names_of<peers::sabotage>(peers::sabotages), &run_peers}};
+      {"peers", "listings told", names_of<peers::sabotage>(peers::sabotages), &run_peers},
+      {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotages), &run_nodes},
+      {"allocations", "objects allocated", allocations::sabotage_names(), &allocations::run_seed},
+      {"placement", "messages handled", placement::sabotage_names(), &placement::run_seed},
+      {"routing", "messages handled", routing::sabotage_names(), &routing::run_seed}};
   return all;
 }
 

@@ -10,22 +10,23 @@
 
 namespace muster::sim {
 
-/// How one seed is run, in whichever world.
+/// The options for running one seed in any world.
 struct run_style {
-  std::size_t defect{0};      ///< its place in the world's `sabotages`
-  bool is_long{false};        ///< six times the time for troubles
+  std::size_t defect{0};      ///< an index into the world's `sabotages`
+  bool is_long{false};        ///< the fault phase lasts six times as long
   std::FILE* trace{nullptr};  ///< where the trace goes; nowhere if null
 };
 
-/// A kind of system that seeds are run in.
+/// A kind of simulated system.
 struct world {
   std::string_view name;
   std::string_view achieves;                ///< what `run_outcome::achieved` counts, in the plural
   std::vector<std::string_view> sabotages;  ///< the first is "none"
-  run_outcome (*run)(std::uint64_t seed, const run_style& how){nullptr};
+  run_outcome (*run)(std::uint64_t seed, const run_style& style){nullptr};
 };
 
-/// `replicas`: a registry's master and slaves; `peers`: a cluster's nodes with their receptionists.
+/// `replicas`: a registry's master and slaves; `peers`: a cluster's nodes with their receptionists; `nodes`: a grid's
+/// nodes with their servers.
 [[nodiscard]] const std::vector<world>& worlds();
 
 }  // namespace muster::sim

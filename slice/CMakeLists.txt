@@ -1,5 +1,5 @@
-# What nodes of a cluster of actors tell each other, and the registry's.
+# The Slice of actor clusters, and the Slice of the registry.
 muster_slice_compile(slice_cluster Muster/Cluster)
 if(MUSTER_REGISTRY)
-  muster_slice_compile(slice ${MUSTER_STOCK_SLICE} Muster/Replica)
+  muster_slice_compile(slice ${MUSTER_STOCK_SLICE} Muster/Replica Muster/Node)
 endif()

@@ -1,6 +1,6 @@
 # Reads a .ice file and writes it with ["amd"] before each interface definition, so that slice2cpp generates
 # asynchronous dispatch for every operation. Local interfaces (they are never dispatched), forward declarations
-# and interfaces that carry the word already are left as they are.
+# and interfaces that already have it are left as they are.
 #
 # Slice allows one bracket of metadata before a definition: where there is one on the line above, "amd" joins it.
 

@@ -1,12 +1,12 @@
-# The rules of the house, for one pass over many sources; called by tools/tidy, which explains them.
-# Prints "file:line: sentence" for each breach and exits with 1 if there was one.
+# Checks the house rules in one pass over many sources. Called by tools/tidy, which explains them.
+# Prints "file:line: sentence" for each violation and exits with 1 if there was one.
 
 function words(list, into, i, n, part) {
     n = split(list, part, " ")
     for (i = 1; i <= n; ++i) into[part[i]] = 1
 }
 
-# The arrows of docs/architecture.md, closed over: who may include a folder may include what it builds on.
+# Records arrows of docs/architecture.md. They are transitive: a folder may also include its targets' targets.
 function arrow(folder, targets, i, n, part, target) {
     arrows[folder, folder] = 1
     n = split(targets, part, " ")
@@ -17,8 +17,8 @@ function arrow(folder, targets, i, n, part, target) {
     known[folder] = 1
 }
 
-# The folder of muster/ that a path leads into, or the room of one that is divided: "ice/base" for muster/ice/base/a.hpp.
-function room_of(path, part, n) {
+# The folder of muster/ that contains a path, with its subfolder if any: "ice/base" for muster/ice/base/a.hpp.
+function library_of(path, part, n) {
     n = split(path, part, "/")
     return n > 3 ? part[2] "/" part[3] : part[2]
 }
@@ -34,35 +34,44 @@ BEGIN {
     arrow("cluster", "actor membership gossip")
     arrow("message", "actor cluster")
     arrow("receptionist", "actor cluster message gossip")
+    arrow("placement", "receptionist")
+    arrow("routing", "receptionist")
     arrow("descriptor", "base")
+    arrow("descriptor/xml", "descriptor")
     arrow("catalog", "descriptor")
+    arrow("transfer", "catalog")
     arrow("replication", "base")
     arrow("locator", "catalog")
     arrow("session", "catalog")
-    arrow("registry", "config/programs catalog replication locator session metrics")
-    arrow("node", "descriptor")
+    arrow("node_protocol", "catalog")
+    arrow("deployment", "node_protocol locator")
+    arrow("observation", "deployment")
+    arrow("grid_node", "node_protocol")
+    arrow("registry", "config/programs catalog replication locator session deployment observation metrics")
     arrow("os/base", "base config actor")
     arrow("os/store", "os/base replication")
     arrow("os/http", "os/base")
+    arrow("os/processes", "os/base grid_node")
     arrow("os/daemon", "os/base config/programs")
-    arrow("os", "os/base") # what programs include by its path of old, see docs/reference.md
+    arrow("os", "os/base") # public headers that keep their path, see docs/reference.md
     arrow("ice/base", "base config")
     arrow("ice/cluster", "ice/base cluster message")
     arrow("ice/locate", "ice/base registry")
-    arrow("ice/admin", "ice/locate")
+    arrow("ice/admin", "transfer ice/locate")
     arrow("ice/replicas", "ice/base registry")
-    # The front door of plane A: what a program joins a cluster by.
-    arrow("runtime", "config actor membership gossip cluster message receptionist ice/cluster os/base")
+    arrow("ice/nodes", "ice/locate grid_node")
+    # The entry point of the actor library, through which a program joins a cluster.
+    arrow("runtime", "config actor membership gossip cluster message receptionist placement routing ice/cluster os/base")
     # Outside muster/: the simulator runs the cores; programs and tests wire everything.
-    arrow("sim", "registry cluster receptionist")
+    arrow("sim", "registry grid_node cluster receptionist placement routing")
     words("apps bench fuzz tests examples", wiring)
 
-    # Folders that may use what belongs to the operating system or to Ice's run time.
+    # Folders that may use the operating system or Ice's run time.
     words("os apps bench fuzz tests examples", system_folders)
     words("os ice runtime metrics apps bench fuzz tests", lock_folders)
     words("ice apps bench fuzz tests", runtime_folders)
-    # Plane B's model is Slice-generated data; others know nothing of Ice.
-    words("descriptor catalog locator session registry node sim ice apps bench fuzz tests message", slice_folders)
+    # The registry's model is Slice-generated data; other folders do not use Ice.
+    words("descriptor catalog transfer locator session deployment observation registry sim ice apps bench fuzz tests message", slice_folders)
     words("metrics os apps bench fuzz tests", metric_folders)
     words("os ice apps bench fuzz tests", crypto_folders)
 
@@ -110,9 +119,9 @@ FNR == 1 {
     held_exception = ""
     n = split(file, part, "/")
     folder = part[1] == "muster" ? part[2] : part[1]
-    room = part[1] == "muster" ? room_of(file) : folder
-    # What programs include to have all of plane A.
-    if (file == "muster/muster.hpp") folder = room = "runtime"
+    library = part[1] == "muster" ? library_of(file) : folder
+    # Programs include this header to get the whole actor library.
+    if (file == "muster/muster.hpp") folder = library = "runtime"
     # The simulator's program, unlike the world that it simulates, has processes and a terminal.
     if (file ~ /^sim\/(main|batch)\.cpp$/) folder = "apps"
     stem = part[n]
@@ -124,12 +133,12 @@ FNR == 1 {
 
 /^#pragma once/ { has_pragma = 1 }
 
-# An exception stands with its reason, on the line or the one above: "// tidy: allow, because ...".
+# An exception gives its reason, on the same line or the one above: "// tidy: allow, because ...".
 /\/\/ tidy: allow, because [^ ]/ { held_exception = $0; held_line = FNR }
 held_exception != "" && held_line < FNR - 1 { held_exception = "" }
 
-/(^|[^A-Za-z0-9_])(TODO|FIXME|XXX)([^A-Za-z0-9_]|$)/ { report(FNR, "unfinished work is not marked in the code but done, or filed.") }
-/GTEST_SKIP|DISABLED_/ { report(FNR, "a test is neither skipped nor disabled.") }
+/(^|[^A-Za-z0-9_])(TODO|FIXME|XXX)([^A-Za-z0-9_]|$)/ { report(FNR, "do not mark unfinished work in the code: finish it, or file an issue.") }
+/GTEST_SKIP|DISABLED_/ { report(FNR, "do not skip or disable a test.") }
 
 {
     code = $0
@@ -159,14 +168,14 @@ held_exception != "" && held_line < FNR - 1 { held_exception = "" }
         if (!(folder in wiring) && folder != "runtime")
             report(FNR, "muster/muster.hpp is for programs: the library includes what it needs.")
     } else if (part[1] == "muster" && n >= 3) {
-        to = room_of(target)
-        if (!(folder in wiring) && !((room, to) in arrows))
-            report(FNR, "the folder " room " may not include muster/" to ": the arrows of docs/architecture.md do not lead there.")
+        to = library_of(target)
+        if (!(folder in wiring) && !((library, to) in arrows))
+            report(FNR, "the folder " library " may not include muster/" to ": the arrows of docs/architecture.md do not lead there.")
     } else if (part[1] == "apps" || part[1] == "sim" || part[1] == "bench" || part[1] == "fuzz" || part[1] == "tests" || part[1] == "examples") {
         if (part[1] != folder && !(folder in wiring) && !(is_test && part[1] == "tests"))
-            report(FNR, "the folder " folder " may not include " part[1] "/: nothing in the library knows its programs and tests.")
+            report(FNR, "the folder " folder " may not include " part[1] "/: the library must not depend on its programs and tests.")
     } else {
-        report(FNR, "an own header is included by its path from the root of the repository, such as \"muster/base/result.hpp\".")
+        report(FNR, "include a header of this project by its path from the root of the repository, such as \"muster/base/result.hpp\".")
     }
 }
 
@@ -179,11 +188,11 @@ held_exception != "" && held_line < FNR - 1 { held_exception = "" }
     if (target ~ /^(mutex|shared_mutex|condition_variable)$/ && !(folder in lock_folders) && !is_test)
         report(FNR, "<" target ">: a core has no locks; it is owned by one strand.")
     if (target ~ /^(lmdb\.h|unistd\.h|fcntl\.h|signal\.h|csignal|poll\.h|netdb\.h|dlfcn\.h|crypt\.h|sys\/.*|netinet\/.*|arpa\/.*|systemd\/.*|spdlog\/.*|boost\/(asio|beast|process).*)$/ && !(folder in system_folders) && !is_test)
-        report(FNR, "<" target ">: the operating system is reached in os/ only.")
+        report(FNR, "<" target ">: only os/ may call the operating system.")
     if (target ~ /^(fstream|filesystem)$/ && !is_test && folder != "sim" && !(folder in system_folders))
         report(FNR, "<" target ">: files are read and written in os/ only.")
     if (target ~ /^(Ice|IceSSL|IceUtil|IceGrid|Glacier2|Muster)\// && !(folder in slice_folders))
-        report(FNR, "<" target ">: the folder " folder " knows nothing of Ice.")
+        report(FNR, "<" target ">: the folder " folder " may not use Ice.")
     if (target ~ /^(IceSSL\/.*|Ice\/(Ice|Communicator|CommunicatorF|Connection|ConnectionF|ObjectAdapter|ObjectAdapterF|Plugin|Incoming|Dispatcher|Service)\.h)$/ && !(folder in runtime_folders))
         report(FNR, "<" target ">: communicators, connections and dispatch stay in muster/ice; include the header of the data type that you need.")
     if (target ~ /^prometheus\// && !(folder in metric_folders))
@@ -195,13 +204,13 @@ held_exception != "" && held_line < FNR - 1 { held_exception = "" }
     next
 }
 
-# --- what the code says ---
+# --- names and statements ---
 
-function check_name(name, line, what, lowered) {
+function check_name(name, line, kind, lowered) {
     lowered = "_" tolower(name) "_"
     if (lowered ~ /_session_manager_/) return # Glacier2's own term
     if (lowered ~ /_(impl|manager|helper|helpers|util|utils)_/ || name ~ /[a-z](Impl|Manager|Helper|Helpers|Util|Utils)$/)
-        report(line, "the " what " name " name " says how little it says: name what it is or does, without Impl, Manager, Helper or Util.")
+        report(line, "the " kind " name " name " is vague: name what it is or does, without Impl, Manager, Helper or Util.")
 }
 
 code ~ /(^|[^A-Za-z0-9_])(class|struct|namespace|enum)[ \t]+[A-Za-z_]/ {
@@ -215,7 +224,7 @@ code ~ /(^|[^A-Za-z0-9_])(class|struct|namespace|enum)[ \t]+[A-Za-z_]/ {
 }
 
 code ~ /(sleep_for|sleep_until|usleep|nanosleep)[ \t]*\(/ {
-    report(FNR, "nothing sleeps for a fixed time: wait on a condition with a generous bound, or use virtual time.")
+    report(FNR, "do not sleep for a fixed time: wait on a condition with a generous bound, or use virtual time.")
 }
 
 code ~ /(system_clock|steady_clock|high_resolution_clock)::now/ && !(folder in system_folders) && !(is_test && folder == "ice") {
@@ -238,7 +247,18 @@ code ~ /(^|[^A-Za-z0-9_])(std::)?(cout|cerr|printf|fprintf)[^A-Za-z0-9_]/ && !is
     report(FNR, "a library does not print: give the caller an error or an event.")
 }
 
-# RapidCheck takes the expression of these macros apart to show its values, by operators of its own: no short circuit.
+# An if that fits on one line with its statement has no braces; any other has them. Nested statements and test macros
+# keep their braces, because compilers warn of an ambiguous else.
+code ~ /^ *if (constexpr )?\(.*\)$/ && gsub(/\(/, "(", code) == gsub(/\)/, ")", code) {
+    report(FNR, "an if that takes more than one line has braces.")
+}
+/^ *}$/ && second_last ~ /^ *if (constexpr )?\(.*\) [{]$/ && last ~ /;$/ && last !~ /^ *(if|for|while|\/\/|EXPECT_|ASSERT_|RC_)/ {
+    sub(/^ */, "", last)
+    if (length(second_last last) - 1 <= 120) report(FNR - 2, "an if that fits on one line has no braces.")
+}
+{ second_last = last; last = $0 }
+
+# RapidCheck overloads the operators in these macros to show the values, so || and && do not short-circuit.
 # The condition is collected from the macro's name on until its parentheses are closed, which may be some lines later.
 asserted != "" { asserted = asserted " " code }
 asserted == "" && match(code, /(^|[^A-Za-z0-9_])RC_(ASSERT|ASSERT_FALSE|PRE|SUCCEED_IF)[ \t]*\(/) {
@@ -256,7 +276,7 @@ function look_into_assertion(i, depth, letter, both, text) {
         else if (letter ~ /[)}\]]/ && --depth == 0) break
         both = substr(text, i, 2)
         if (depth == 1 && (both == "||" || both == "&&")) {
-            report(asserted_line, "RapidCheck evaluates both sides of a " both " that stands outermost in RC_ASSERT or RC_PRE, whatever the first one gives: put it into parentheses of its own.")
+            report(asserted_line, "RapidCheck evaluates both sides of a " both " at the top level of RC_ASSERT or RC_PRE: put the expression in extra parentheses.")
             asserted = ""
             return
         }

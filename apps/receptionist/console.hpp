@@ -28,17 +28,17 @@ struct console_line {
   std::size_t number{0};
   std::string text;
   bool is_too_long{false};
-  std::shared_ptr<const void> held;  ///< let go of when the command has been carried out
+  std::shared_ptr<const void> held;  ///< released when the command has been carried out
 };
-/// Leave and end: the input has ended, or a signal came.
+/// Leaves the cluster and exits, at the end of the input or on a signal.
 struct end_console {};
-/// Nobody reads the output any more: likewise, with a failure.
+/// The output cannot be written. The console leaves and exits with a failure.
 struct output_broken {
   std::string why;
 };
 /// The node has left.
 struct node_left {};
-/// Says what could not be shown, once there is room again.
+/// A timer that retries reporting the count of lost events.
 struct show_lost {};
 
 struct stats_taken {
@@ -65,24 +65,23 @@ using console_message =
 /// How the process ends.
 struct console_end {
   bool is_failure{false};
-  std::string why;  ///< a sentence, where it failed
+  std::string why;  ///< the error message, after a failure
 };
 
 struct console_options {
   actor_system& system;
-  receptionist::handle desk;
+  receptionist::handle services;
   std::shared_ptr<cluster::node> node;
   std::shared_ptr<event_sink> out;
-  /// Once; on a turn of the console.
+  /// Called once, on the console's turn.
   std::function<void(console_end)> on_end;
 };
 
-/// The actor that carries out the commands of one node and shows what happens there: everything that is shown passes
-/// through it, so lines are in the order of their times. It makes the echo actors that commands name, and subscribes
-/// and watches in their user's name.
+/// The actor that runs the commands of `muster receptionist` and prints its events. All output passes through it, so
+/// lines are in time order. It creates the echo actors, and subscribes and watches on the user's behalf.
 class console final : public actor<console_message> {
  public:
-  explicit console(std::shared_ptr<const console_options> how) : how_{std::move(how)} {}
+  explicit console(std::shared_ptr<const console_options> settings) : options_{std::move(settings)} {}
 
   void on_start(context& self) override;
   void receive(context& self, console_message message) override;
@@ -91,86 +90,86 @@ class console final : public actor<console_message> {
   struct echo_state {
     actor_ref<echo_actor::message_type> ref;
     enum class life : std::uint8_t { running, stopping, stopped } now{life::running};
-    /// Registrations that are not answered yet; and one has been made. Without either it has no purpose.
+    /// The number of unanswered registrations. The actor is stopped if all of its registrations are refused.
     std::size_t asked{0};
     bool has_been_registered{false};
-    /// Of this name, to be carried out when the one that is stopping has done so.
+    /// Commands for this name that wait until the old actor has stopped.
     std::vector<std::pair<std::size_t, register_actor>> waiting;
   };
 
-  // What others tell.
+  // Incoming messages.
   void handle(console_line line);
   void handle(const end_console&);
-  void handle(const output_broken& what);
+  void handle(const output_broken& report);
   void handle(const node_left&);
   void handle(const show_lost&);
-  void handle(const stats_taken& what);
-  void handle(keys_taken what);
-  void handle(const echo_received& what);
-  void handle(const echo_answer& what);
-  void handle(const listing_heard& what);
-  void handle(const rejection_heard& what);
-  void handle(const any_listing& what);
-  void handle(const any_subscribe_rejected& what);
-  void handle(const receptionist::registered& what);
-  void handle(const receptionist::register_refused& what);
-  void handle(const receptionist::deregistered& what);
-  void handle(const terminated& what);
-  void handle(const cluster::member_news& what);
-  void handle(const dead_letter& what);
+  void handle(const stats_taken& stats);
+  void handle(keys_taken taken);
+  void handle(const echo_received& report);
+  void handle(const echo_answer& answer);
+  void handle(const listing_heard& report);
+  void handle(const rejection_heard& report);
+  void handle(const any_listing& found);
+  void handle(const any_subscribe_rejected& answer);
+  void handle(const receptionist::registered& answer);
+  void handle(const receptionist::register_refused& answer);
+  void handle(const receptionist::deregistered& answer);
+  void handle(const terminated& notice);
+  void handle(const cluster::member_news& news);
+  void handle(const dead_letter& letter);
 
-  // Commands; `line` is the number of theirs.
-  void run(std::size_t line, const register_actor& what);
-  void run(std::size_t line, const deregister_actor& what);
-  void run(std::size_t line, const stop_actor& what);
-  void run(std::size_t line, const find_key& what);
-  void run(std::size_t line, const subscribe_key& what);
-  void run(std::size_t line, const unsubscribe_key& what);
-  void run(std::size_t line, const send_text& what);
-  void run(std::size_t line, const watch_key& what);
-  void run(std::size_t line, const show_keys& what);
+  // Commands. `line` is the command's line number.
+  void run(std::size_t line, const register_actor& command);
+  void run(std::size_t line, const deregister_actor& command);
+  void run(std::size_t line, const stop_actor& command);
+  void run(std::size_t line, const find_key& command);
+  void run(std::size_t line, const subscribe_key& command);
+  void run(std::size_t line, const unsubscribe_key& command);
+  void run(std::size_t line, const send_text& command);
+  void run(std::size_t line, const watch_key& command);
+  void run(std::size_t line, const show_keys& command);
   void run(std::size_t line, const show_members&);
   void run(std::size_t line, const show_stats&);
   void run(std::size_t line, const leave_cluster&);
   void run(std::size_t line, const quit_console&);
   void run(std::size_t line, const show_commands&);
 
-  /// What the receptionist says after all that it was told before.
+  /// Receives the listing, which reflects all earlier commands.
   using found_listing = std::function<void(const any_listing&)>;
   void find(std::size_t line, const std::string& key, found_listing then);
-  /// The actor of that name; null, and an error is shown, if none runs here.
+  /// Returns the running actor of that name, or shows an error and returns null.
   echo_state* find_running(std::size_t line, std::string_view command, const std::string& name);
-  /// The console itself where no name is given; null, and an error is shown, if no such actor runs here.
+  /// The same, but returns the console itself if no name is given.
   actor_ref<any_listing> find_subscriber(std::size_t line, std::string_view command,
                                          const std::optional<std::string>& name);
-  /// Null if it is none of those made here that are known now.
+  /// Returns null unless the ref is one of the console's current echo actors.
   [[nodiscard]] echo_state* echo_of(const any_ref& ref);
 
-  void show(const console_event& what);
+  void show(const console_event& entry);
   void show_error(std::size_t line, std::string_view sentence);
-  /// `head` stands between the key and the refs.
-  void show_listing(const any_listing& what, const boost::json::object& head);
-  void show_rejection(const any_subscribe_rejected& what, const any_ref* subscriber);
+  /// The fields of `head` go between the key and the refs.
+  void show_listing(const any_listing& found, const boost::json::object& head);
+  void show_rejection(const any_subscribe_rejected& answer, const any_ref* subscriber);
   void show_member(std::string_view status, const actor_node& node, std::string_view address);
   void show_left(std::string_view why);
   void show_lost_count();
   [[nodiscard]] bool spawn(const std::string& name, echo_state& into, std::size_t line);
   void stop(echo_state& which);
-  void begin_end(console_end how);
+  void begin_end(console_end outcome);
   void finish();
 
-  const std::shared_ptr<const console_options> how_;
+  const std::shared_ptr<const console_options> options_;
   context* self_{nullptr};                                 ///< the same in all turns
-  std::map<std::string, echo_state, std::less<>> echoes_;  ///< by name; those that have stopped, too
+  std::map<std::string, echo_state, std::less<>> echoes_;  ///< by name, stopped actors included
   cluster::phase phase_{cluster::phase::joining};
   actor_node self_node_;
-  bool has_members_{false};  ///< the first news have come
+  bool has_members_{false};  ///< the first `member_news` has arrived
   bool is_leaving_{false};
-  bool has_left_{false};  ///< and it was shown
+  bool has_left_{false};  ///< the `left` event was shown
   bool is_ending_{false};
   bool has_ended_{false};
   console_end end_;
-  std::uint64_t lost_{0};  ///< events that found no room
+  std::uint64_t lost_{0};  ///< events dropped because the output was full
 };
 
 }  // namespace muster::apps

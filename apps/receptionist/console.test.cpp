@@ -29,12 +29,12 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 namespace json = boost::json;
 
-/// Keeps what it is given, for as long as the test lets it.
+/// Records events, unless the test makes it refuse them.
 class kept_sink final : public event_sink {
  public:
-  bool write(const console_event& what, instant now) override {
+  bool write(const console_event& written, instant now) override {
     if (!has_room) return false;
-    events.push_back(json::parse(to_json_line(what, now)).as_object());
+    events.push_back(json::parse(to_json_line(written, now)).as_object());
     return true;
   }
   [[nodiscard]] bool is_drained() const override { return drained; }
@@ -48,9 +48,9 @@ std::string text_of(const json::object& event, std::string_view field) {
   return json::value_to<std::string>(event.at(json::string_view{field.data(), field.size()}));
 }
 
-/// What docs/guide-receptionist-command.md says of events: the words in the marks of code.
+/// The events and fields that docs/guide-receptionist-command.md names in backticks.
 struct events_page {
-  std::map<std::string, std::set<std::string>> fields;  ///< by event; fields within fields and named values among them
+  std::map<std::string, std::set<std::string>> fields;  ///< by event, with nested fields and named values
   std::set<std::string> of_a_ref;
 
   static std::set<std::string> code_in(std::string_view text) {
@@ -87,7 +87,7 @@ struct events_page {
   }
 };
 
-/// The names of fields, and of fields within them. What makes a ref is told of once for all.
+/// Field names, including nested ones. The page describes the fields of a ref only once.
 void collect_fields(const json::value& of, std::set<std::string>& into) {
   if (const auto* array = of.if_array()) {
     for (const auto& one : *array) collect_fields(one, into);
@@ -118,7 +118,7 @@ std::set<std::string> values_of() {
   return out;
 }
 
-/// What services of other programs take.
+/// The message type of another program's service.
 struct order {
   static constexpr std::string_view message_name = "shop.order";
   int number{0};
@@ -130,25 +130,25 @@ class at_a_console : public ::testing::Test {
  protected:
   at_a_console() { open(); }
 
-  void open(const receptionist::options& how = {}) {
+  void open(const receptionist::options& settings = {}) {
     c_.start("A");
-    desk_.emplace(receptionist::start(c_.system("A"), c_.at("A").handle, how));
+    services_.emplace(receptionist::start(c_.system("A"), c_.at("A").handle, settings));
     const std::shared_ptr<const console_options> options{
         new console_options{.system = c_.system("A"),
-                            .desk = *desk_,
+                            .services = *services_,
                             .node = c_.at("A").handle,
                             .out = out_,
                             .on_end = [this](console_end end) { end_ = std::move(end); }}};
     console_ = c_.system("A").spawn_system<console>("console", options);
     c_.run(seconds{1});
   }
-  void reopen(const receptionist::options& how) {
+  void reopen(const receptionist::options& settings) {
     c_.kill("A");
     out_->events.clear();
-    open(how);
+    open(settings);
   }
 
-  /// Whatever a test makes the console show is to be found in the page about it.
+  /// Every event that a test provokes must be documented.
   void TearDown() override {
     for (const auto& event : out_->events) {
       const auto& page = events_page::get().fields;
@@ -166,7 +166,7 @@ class at_a_console : public ::testing::Test {
   /// A service of another message type on this node, as a program would have it.
   actor_ref<order> start_shop() {
     auto made = c_.system("A").spawn<order>("shop", [this](const order&) { ++orders_; });
-    desk_->tell(receptionist::register_{order_key, made}.while_alive());
+    services_->tell(receptionist::register_{order_key, made}.while_alive());
     c_.run(milliseconds{20});
     return made;
   }
@@ -192,7 +192,7 @@ class at_a_console : public ::testing::Test {
   test_cluster c_;
   const std::shared_ptr<kept_sink> out_{std::make_shared<kept_sink>()};
   actor_ref<console_message> console_;
-  std::optional<receptionist::handle> desk_;
+  std::optional<receptionist::handle> services_;
   std::optional<console_end> end_;
   std::size_t lines_{0};
   std::size_t orders_{0};
@@ -322,7 +322,7 @@ TEST_F(at_a_console, a_subscription_of_an_actor_is_ended_by_its_name) {
   type("register k three");
   EXPECT_EQ(all("listing").size(), 2U);
   type("subscribe k nobody");
-  EXPECT_EQ(text_of(last("error"), "sentence"), "subscribe: no actor 'nobody' runs here; register makes one");
+  EXPECT_EQ(text_of(last("error"), "sentence"), "subscribe: no actor 'nobody' runs here; create it with register");
 }
 
 TEST_F(at_a_console, registrations_of_every_message_type_are_shown_with_its_name) {
@@ -338,7 +338,7 @@ TEST_F(at_a_console, registrations_of_every_message_type_are_shown_with_its_name
   EXPECT_THAT(typed_refs_of(last("listing")), ElementsAre("/user/one:muster.echo"));
 }
 
-TEST_F(at_a_console, texts_go_to_those_of_the_built_in_type_alone_and_who_is_left_out_is_counted) {
+TEST_F(at_a_console, send_reaches_only_echo_actors_and_counts_the_others) {
   type("register k one");
   type("send k x");
   EXPECT_FALSE(last("sent").contains("left_out"));
@@ -350,7 +350,7 @@ TEST_F(at_a_console, texts_go_to_those_of_the_built_in_type_alone_and_who_is_lef
   EXPECT_EQ(orders_, 0U);
 }
 
-TEST_F(at_a_console, keys_are_shown_in_order_and_by_how_they_begin) {
+TEST_F(at_a_console, keys_are_sorted_and_filtered_by_prefix) {
   type("register printer laser");
   type("register printer ink");
   type("register scanner flat");
@@ -385,7 +385,7 @@ TEST_F(at_a_console, actors_of_every_message_type_are_watched) {
   EXPECT_EQ(text_of(last("terminated").at("ref").as_object(), "path"), "/user/shop");
 }
 
-TEST_F(at_a_console, what_cannot_be_registered_is_refused_with_a_reason_and_the_actor_made_for_it_is_stopped) {
+TEST_F(at_a_console, a_refused_registration_gives_a_reason_and_stops_its_new_actor) {
   type("register \"\" one");
   EXPECT_EQ(text_of(last("refused"), "reason"), "invalid_key");
   EXPECT_EQ(text_of(last("terminated").at("ref").as_object(), "path"), "/user/one");
@@ -415,11 +415,11 @@ TEST_F(at_a_console, a_refusal_leaves_an_actor_alone_that_has_another_registrati
 TEST_F(at_a_console, mistakes_are_errors_that_name_the_line_and_change_nothing) {
   type("regster k one");
   EXPECT_EQ(last("error").at("line").as_int64(), 1);
-  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("'regster' is no command"));
+  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("'regster' is not a command"));
   type("stop one");
   EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("no actor 'one' runs here"));
   type("deregister k one");
-  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("no actor 'one' was made here"));
+  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("no actor 'one' was created here"));
   type("register k \"not a name\"");
   EXPECT_EQ(last("error").at("line").as_int64(), 4);
   console_.tell(console_message{console_line{9, "", true, nullptr}});
@@ -475,7 +475,7 @@ TEST_F(at_a_console, quit_and_the_end_of_the_input_leave_first) {
   EXPECT_TRUE(all("registered").empty()) << "after the end nothing is begun";
 }
 
-TEST_F(at_a_console, what_was_asked_before_the_end_is_answered_before_it) {
+TEST_F(at_a_console, pending_requests_are_answered_before_the_exit) {
   type_at_once({"register k one", "find k", "quit"});
   c_.run(seconds{3});
   ASSERT_TRUE(end_);
@@ -484,7 +484,7 @@ TEST_F(at_a_console, what_was_asked_before_the_end_is_answered_before_it) {
   EXPECT_EQ(text_of(out_->events.back(), "event"), "left");
 }
 
-TEST_F(at_a_console, nobody_who_reads_is_a_failure) {
+TEST_F(at_a_console, a_broken_output_is_a_failure) {
   console_.tell(console_message{output_broken{"the output cannot be written: Broken pipe"}});
   c_.run(seconds{3});
   ASSERT_TRUE(end_);
@@ -492,7 +492,7 @@ TEST_F(at_a_console, nobody_who_reads_is_a_failure) {
   EXPECT_THAT(end_->why, HasSubstr("Broken pipe"));
 }
 
-TEST_F(at_a_console, what_finds_no_room_is_counted_and_told_of_when_there_is_some_again) {
+TEST_F(at_a_console, dropped_events_are_counted_and_reported_later) {
   type("register k one");
   out_->has_room = false;
   out_->drained = false;
@@ -512,7 +512,7 @@ TEST_F(at_a_console, what_finds_no_room_is_counted_and_told_of_when_there_is_som
 
 // --- docs/guide-receptionist-command.md ---
 
-TEST_F(at_a_console, all_that_the_page_says_of_events_is_shown_and_nothing_else) {
+TEST_F(at_a_console, events_match_their_documentation) {
   reopen(receptionist::options{}.max_subscribers_total(2));
   (void)start_shop();
   for (const char* line :

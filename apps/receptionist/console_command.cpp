@@ -54,22 +54,24 @@ result<console_command> make_of_none(words&) {
 
 constexpr auto forms = std::to_array<command_form>({
     {"register", "register KEY NAME [--keep]",
-     "make the actor NAME known under KEY (and make NAME, if there is none); with --keep also beyond its end", 2, 3,
+     "register the actor NAME under KEY, creating it if necessary; --keep: stay registered after it stops", 2, 3,
      &make_register},
-    {"deregister", "deregister KEY NAME", "take it back; the actor lives on", 2, 2, &make_of_two<deregister_actor>},
+    {"deregister", "deregister KEY NAME", "remove the registration; the actor continues to run", 2, 2,
+     &make_of_two<deregister_actor>},
     {"stop", "stop NAME", "stop the actor", 1, 1, &make_of_one<stop_actor>},
-    {"find", "find KEY", "show who is registered, of whatever type, once", 1, 1, &make_of_one<find_key>},
-    {"subscribe", "subscribe KEY [NAME]", "show it now and at each change; with NAME that actor subscribes", 1, 2,
+    {"find", "find KEY", "show the registered actors once", 1, 1, &make_of_one<find_key>},
+    {"subscribe", "subscribe KEY [NAME]", "show them now and after each change; with NAME, that actor subscribes", 1, 2,
      &make_of_key_and_subscriber<subscribe_key>},
-    {"unsubscribe", "unsubscribe KEY [NAME]", "no more", 1, 2, &make_of_key_and_subscriber<unsubscribe_key>},
-    {"send", "send KEY TEXT", "tell TEXT to all of the built-in type who are registered and can be reached", 2, 2,
+    {"unsubscribe", "unsubscribe KEY [NAME]", "end the subscription", 1, 2,
+     &make_of_key_and_subscriber<unsubscribe_key>},
+    {"send", "send KEY TEXT", "send TEXT to all registered and reachable actors of the built-in type", 2, 2,
      &make_of_two<send_text>},
-    {"watch", "watch KEY", "tell of the end of each who is registered now", 1, 1, &make_of_one<watch_key>},
-    {"keys", "keys [PREFIX]", "show the keys that somebody is registered under", 0, 1, &make_keys},
+    {"watch", "watch KEY", "report the end of each actor that is registered now", 1, 1, &make_of_one<watch_key>},
+    {"keys", "keys [PREFIX]", "show the keys with registered actors", 0, 1, &make_keys},
     {"members", "members", "show the cluster", 0, 0, &make_of_none<show_members>},
     {"stats", "stats", "show counters", 0, 0, &make_of_none<show_stats>},
-    {"leave", "leave", "leave the cluster, and stay for questions", 0, 0, &make_of_none<leave_cluster>},
-    {"quit", "quit", "leave, and end", 0, 0, &make_of_none<quit_console>},
+    {"leave", "leave", "leave the cluster, but continue to answer commands", 0, 0, &make_of_none<leave_cluster>},
+    {"quit", "quit", "leave the cluster and exit", 0, 0, &make_of_none<quit_console>},
     {"help", "help", "show this list", 0, 0, &make_of_none<show_commands>},
 });
 
@@ -102,7 +104,7 @@ result<std::string> read_word(config::text_cursor& at) {
   return out;
 }
 
-/// The text of `send`: all that follows, without quotes if it has some around it.
+/// Reads the text of `send`: the rest of the line, without enclosing quotes.
 result<std::string> read_text(config::text_cursor& at) {
   if (at.peek() == '"') {
     auto word = read_word(at);
@@ -131,7 +133,7 @@ std::string all_names() {
 
 result<std::optional<console_command>> parse_console_command(std::string_view line) {
   if (const std::size_t good = utf8_prefix(line); good < line.size()) {
-    return fail(errc::invalid_argument, "byte {} of the line is not UTF-8; a line has to be", good + 1);
+    return fail(errc::invalid_argument, "byte {} of the line is not valid UTF-8", good + 1);
   }
   if (const std::size_t zero = line.find('\0'); zero != std::string_view::npos) {
     return fail(errc::invalid_argument, "byte {} of the line is zero; any other character is allowed", zero + 1);
@@ -145,9 +147,7 @@ result<std::optional<console_command>> parse_console_command(std::string_view li
   for (const auto& one : forms) {
     if (one.name == *name) form = &one;
   }
-  if (form == nullptr) {
-    return fail(errc::invalid_argument, "'{}' is no command; allowed are {}", *name, all_names());
-  }
+  if (form == nullptr) return fail(errc::invalid_argument, "'{}' is not a command; allowed are {}", *name, all_names());
   words given;
   for (pass_blanks(at); !at.at_end(); pass_blanks(at)) {
     const bool is_text = form->name == "send" && given.size() == 1;
@@ -156,8 +156,8 @@ result<std::optional<console_command>> parse_console_command(std::string_view li
     given.push_back(*std::move(word));
   }
   if (given.size() < form->words_min || given.size() > form->words_max) {
-    return fail(errc::invalid_argument, "{}: {} given; it is written: {}", form->name,
-                given.size() < form->words_min ? "too little is" : "too much is", form->usage);
+    return fail(errc::invalid_argument, "{}: too {} arguments; usage: {}", form->name,
+                given.size() < form->words_min ? "few" : "many", form->usage);
   }
   auto made = form->make(given);
   if (!made) return fail(std::move(made).error());

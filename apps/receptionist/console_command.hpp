@@ -9,7 +9,7 @@
 
 namespace muster::apps {
 
-// What a person or a script asks of a node on the command line: one command a line.
+// The commands of `muster receptionist`, one per line.
 
 struct register_actor {
   std::string key;
@@ -28,7 +28,7 @@ struct find_key {
 };
 struct subscribe_key {
   std::string key;
-  std::optional<std::string> name;  ///< of the actor that subscribes; without it, the console does
+  std::optional<std::string> name;  ///< the subscribing actor; by default the console
 };
 struct unsubscribe_key {
   std::string key;
@@ -54,9 +54,9 @@ using console_command =
     std::variant<register_actor, deregister_actor, stop_actor, find_key, subscribe_key, unsubscribe_key, send_text,
                  watch_key, show_keys, show_members, show_stats, leave_cluster, quit_console, show_commands>;
 
-/// Reads one line. Words are parted by blanks; one in double quotes may hold blanks, and the escapes of JSON. The text
-/// of `send` is the rest of the line. Nothing for an empty line and for one that begins with #. `invalid_argument`: a
-/// sentence that names what does not fit and how the command is written.
+/// Parses one line. Blanks separate words; a word in double quotes may hold blanks and JSON escapes. The text of `send`
+/// is the rest of the line. Returns nullopt for an empty line or a # comment. Fails with `invalid_argument` and a
+/// message that names the mistake and the correct usage.
 [[nodiscard]] result<std::optional<console_command>> parse_console_command(std::string_view line);
 
 /// All commands and what they do, a line each.

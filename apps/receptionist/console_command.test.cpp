@@ -51,7 +51,7 @@ TEST(console_command, subscribes_the_console_or_an_actor_by_name) {
   EXPECT_EQ(parse<subscribe_key>("subscribe k laser").name, "laser");
   EXPECT_EQ(parse<unsubscribe_key>("unsubscribe k").name, std::nullopt);
   EXPECT_EQ(parse<unsubscribe_key>("unsubscribe k laser").name, "laser");
-  EXPECT_EQ(refusal_of("subscribe k laser ink"), "subscribe: too much is given; it is written: subscribe KEY [NAME]");
+  EXPECT_EQ(refusal_of("subscribe k laser ink"), "subscribe: too many arguments; usage: subscribe KEY [NAME]");
 }
 
 TEST(console_command, shows_all_keys_or_those_that_begin_alike) {
@@ -89,18 +89,18 @@ TEST(console_command, is_not_found_in_empty_lines_and_comments) {
 
 TEST(console_command, says_what_does_not_fit_and_how_it_is_written) {
   EXPECT_EQ(refusal_of("regster a b"),
-            "'regster' is no command; allowed are register, deregister, stop, find, subscribe, unsubscribe, send, "
+            "'regster' is not a command; allowed are register, deregister, stop, find, subscribe, unsubscribe, send, "
             "watch, keys, members, stats, leave, quit and help");
-  EXPECT_EQ(refusal_of("register a"), "register: too little is given; it is written: register KEY NAME [--keep]");
-  EXPECT_EQ(refusal_of("members all"), "members: too much is given; it is written: members");
+  EXPECT_EQ(refusal_of("register a"), "register: too few arguments; usage: register KEY NAME [--keep]");
+  EXPECT_EQ(refusal_of("members all"), "members: too many arguments; usage: members");
   EXPECT_EQ(refusal_of("register a b --for-ever"),
             "register: '--for-ever' is not known after the name; allowed is --keep");
-  EXPECT_EQ(refusal_of("send k"), "send: too little is given; it is written: send KEY TEXT");
+  EXPECT_EQ(refusal_of("send k"), "send: too few arguments; usage: send KEY TEXT");
   EXPECT_THAT(refusal_of("find \"a"), HasSubstr("column 6: this text is not closed"));
   EXPECT_THAT(refusal_of("find a\"b"), HasSubstr("column 7: a quote within a word"));
   EXPECT_THAT(refusal_of("find \"a\"b"), HasSubstr("column 9: a blank has to follow"));
   EXPECT_THAT(refusal_of("send k \"a\" b"), HasSubstr("column 12: nothing may follow"));
-  EXPECT_EQ(refusal_of("find \xff"), "byte 6 of the line is not UTF-8; a line has to be");
+  EXPECT_EQ(refusal_of("find \xff"), "byte 6 of the line is not valid UTF-8");
   EXPECT_EQ(refusal_of(std::string_view{"find a\0b", 8}), "byte 7 of the line is zero; any other character is allowed");
 }
 

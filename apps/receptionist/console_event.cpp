@@ -8,8 +8,6 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "muster/base/utf8.hpp"
-
 namespace muster::apps {
 namespace {
 
@@ -19,7 +17,7 @@ std::int64_t microseconds(duration of) { return std::chrono::duration_cast<std::
 
 std::string_view view(const json::string& text) { return {text.data(), text.size()}; }
 
-/// A text in a line of others: as it is, or in quotes where that could be misread.
+/// Quotes the text if it would be ambiguous within a line.
 std::string shown(std::string_view text) {
   const bool is_plain = !text.empty() && text.find_first_of(" \t\n\r\"\\=[](),") == std::string_view::npos &&
                         text.find_first_of(std::string_view{"\0\x1b\x7f", 3}) == std::string_view::npos;
@@ -28,8 +26,7 @@ std::string shown(std::string_view text) {
 
 std::string shown(const json::value& value);
 
-/// A ref is its node and path, and in a listing the type of its messages; a member its name, and what is unusual about
-/// it.
+/// Shows a ref as node and path, with its message type in a listing. Shows a member as name and status.
 std::string shown(const json::object& object) {
   if (const auto* path = object.if_contains("path")) {
     const auto* node = object.if_contains("node");
@@ -62,33 +59,20 @@ std::string shown(const json::value& value) {
   return json::serialize(value);
 }
 
-std::string_view colour_of(const console_event& what) {
+std::string_view colour_of(const console_event& entry) {
   constexpr std::string_view red = "\x1b[31m";
   constexpr std::string_view green = "\x1b[32m";
   constexpr std::string_view yellow = "\x1b[33m";
   constexpr std::string_view bold = "\x1b[1m";
   for (const std::string_view bad : {"error", "refused", "rejected", "lost", "left"}) {
-    if (what.name == bad) return red;
+    if (entry.name == bad) return red;
   }
-  if (what.name == "dead_letter" || what.name == "terminated") return yellow;
-  if (what.name == "joined" || what.name == "received") return green;
+  if (entry.name == "dead_letter" || entry.name == "terminated") return yellow;
+  if (entry.name == "joined" || entry.name == "received") return green;
   return bold;
 }
 
 }  // namespace
-
-json::string to_json_text(std::string_view text) {
-  json::string out;
-  while (!text.empty()) {
-    const std::size_t good = utf8_prefix(text);
-    out.append(json::string_view{text.data(), good});
-    text.remove_prefix(good);
-    if (text.empty()) break;
-    out.append(json::string_view{"\xef\xbf\xbd"});
-    text.remove_prefix(1);
-  }
-  return out;
-}
 
 json::string to_json_digits(std::uint64_t number) { return json::string(fmt::format("{}", number)); }
 
@@ -108,23 +92,23 @@ json::object to_json(const actor_node& node) {
   return out;
 }
 
-std::string to_json_line(const console_event& what, instant now) {
+std::string to_json_line(const console_event& entry, instant now) {
   json::object line;
-  line.reserve(what.fields.size() + 2);
-  line["event"] = json::string_view{what.name.data(), what.name.size()};
-  for (const auto& [key, value] : what.fields) line[key] = value;
+  line.reserve(entry.fields.size() + 2);
+  line["event"] = json::string_view{entry.name.data(), entry.name.size()};
+  for (const auto& [key, value] : entry.fields) line[key] = value;
   line["t_us"] = microseconds(now.time_since_epoch());
   return json::serialize(line);
 }
 
-std::string to_people_line(const console_event& what, instant now, const people_style& style) {
+std::string to_text_line(const console_event& entry, instant now, const text_style& style) {
   const std::int64_t since = microseconds(now - style.began);
   std::string out = fmt::format("{:4}.{:06}  ", since / 1'000'000, since % 1'000'000);
-  out +=
-      style.has_colours ? fmt::format("{}{:<12}\x1b[0m", colour_of(what), what.name) : fmt::format("{:<12}", what.name);
-  for (const auto& [key, value] : what.fields) {
-    // Text of several lines stands below.
-    if (what.name == "help") return out + "\n" + std::string{view(value.as_string())};
+  out += style.has_colours ? fmt::format("{}{:<12}\x1b[0m", colour_of(entry), entry.name)
+                           : fmt::format("{:<12}", entry.name);
+  for (const auto& [key, value] : entry.fields) {
+    // The help has several lines, so it goes below.
+    if (entry.name == "help") return out + "\n" + std::string{view(value.as_string())};
     out += fmt::format(" {}={}", std::string_view{key.data(), key.size()}, shown(value));
   }
   return out;

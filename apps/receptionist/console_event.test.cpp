@@ -35,7 +35,7 @@ TEST(console_event, is_one_json_object_with_its_name_first_and_its_time_last) {
 }
 
 TEST(console_event, is_a_short_line_for_people) {
-  EXPECT_EQ(to_people_line(listing(), instant{3s}, {.began = instant{1s - 42us}}),
+  EXPECT_EQ(to_text_line(listing(), instant{3s}, {.began = instant{1s - 42us}}),
             R"(   2.000042  listing      key="third floor" refs=[A/user/laser] all_refs=[A/user/laser])");
 }
 
@@ -46,14 +46,14 @@ TEST(console_event, names_the_type_of_a_ref_in_a_listing_for_people_too) {
   odd["type"] = to_json_text("a\nb");
   json::object plain = to_json(laser);
   plain["type"] = "";
-  EXPECT_EQ(to_people_line({"listing", {{"refs", json::array{named, odd, plain}}}}, instant{}, {}),
+  EXPECT_EQ(to_text_line({"listing", {{"refs", json::array{named, odd, plain}}}}, instant{}, {}),
             R"(   0.000000  listing      refs=[A/user/laser(shop.till) A/user/laser("a\nb") A/user/laser])");
 }
 
 TEST(console_event, has_colours_only_where_asked) {
   const console_event error{"error", {{"sentence", "what a pity"}}};
-  EXPECT_EQ(to_people_line(error, instant{}, {}), R"(   0.000000  error        sentence="what a pity")");
-  EXPECT_EQ(to_people_line(error, instant{}, {.has_colours = true}),
+  EXPECT_EQ(to_text_line(error, instant{}, {}), R"(   0.000000  error        sentence="what a pity")");
+  EXPECT_EQ(to_text_line(error, instant{}, {.has_colours = true}),
             "   0.000000  \x1b[31merror       \x1b[0m sentence=\"what a pity\"");
 }
 
@@ -62,15 +62,15 @@ TEST(console_event, shows_members_by_name_and_status_and_help_as_it_is) {
   member["status"] = "unreachable";
   member["node"] = "B";
   member["address"] = "tcp -h x";
-  EXPECT_EQ(to_people_line({"members", {{"members", json::array{member}}}}, instant{}, {}),
+  EXPECT_EQ(to_text_line({"members", {{"members", json::array{member}}}}, instant{}, {}),
             "   0.000000  members      members=[B(unreachable)]");
-  EXPECT_EQ(to_people_line({"help", {{"text", "one\ntwo\n"}, {"line", 1}}}, instant{}, {}),
+  EXPECT_EQ(to_text_line({"help", {{"text", "one\ntwo\n"}, {"line", 1}}}, instant{}, {}),
             "   0.000000  help        \none\ntwo\n");
 }
 
 TEST(console_event, lets_no_text_of_others_break_the_line_or_the_terminal) {
   const console_event received{"received", {{"text", to_json_text("a\nb\x1b[2Jc \xff")}}};
-  const auto for_people = to_people_line(received, instant{}, {});
+  const auto for_people = to_text_line(received, instant{}, {});
   EXPECT_EQ(for_people.find('\n'), std::string::npos);
   EXPECT_EQ(for_people.find('\x1b'), std::string::npos);
   EXPECT_EQ(to_json_line(received, instant{}),

@@ -8,25 +8,24 @@
 
 namespace muster::apps {
 
-result<std::shared_ptr<console_output>> console_output::open(const options& how) {
-  std::shared_ptr<console_output> made{new console_output{how}};
-  auto lines =
-      os::line_writer::start({.fd = how.fd, .bytes_max = how.bytes_max, .on_broken = [of = made.get()](int cause) {
-                                of->tell_broken(cause);
-                              }});
+result<std::shared_ptr<console_output>> console_output::open(const options& settings) {
+  std::shared_ptr<console_output> made{new console_output{settings}};
+  auto lines = os::line_writer::start({.fd = settings.fd,
+                                       .bytes_max = settings.bytes_max,
+                                       .on_broken = [of = made.get()](int cause) { of->tell_broken(cause); }});
   if (!lines) return fail(std::move(lines).error());
   made->lines_ = std::move(*lines);
   return made;
 }
 
-void console_output::attach(actor_ref<output_broken> who) {
+void console_output::attach(actor_ref<output_broken> listener) {
   const std::lock_guard lock{mutex_};
-  listener_ = std::move(who);
+  listener_ = std::move(listener);
   if (broken_) listener_.tell(output_broken{*broken_});
 }
 
-bool console_output::write(const console_event& what, instant now) {
-  return lines_->write(how_.writes_json ? to_json_line(what, now) : to_people_line(what, now, how_.style));
+bool console_output::write(const console_event& entry, instant now) {
+  return lines_->write(options_.writes_json ? to_json_line(entry, now) : to_text_line(entry, now, options_.style));
 }
 
 void console_output::tell_broken(int cause) {

@@ -11,34 +11,34 @@
 
 namespace muster::apps {
 
-/// Events as lines on a descriptor, each at once. The console writes; when nobody reads any more, it hears of that.
+/// Writes each event as a line to a file descriptor, and tells the console when writing fails.
 class console_output final : public event_sink {
  public:
   struct options {
     int fd{1};
     bool writes_json{false};
-    people_style style{};
+    text_style style{};
     std::size_t bytes_max{std::size_t{16} * 1024 * 1024};
   };
 
-  [[nodiscard]] static result<std::shared_ptr<console_output>> open(const options& how);
+  [[nodiscard]] static result<std::shared_ptr<console_output>> open(const options& settings);
 
-  /// From now on `who` is told that the output has broken, also if that was before.
-  void attach(actor_ref<output_broken> who);
-  bool write(const console_event& what, instant now) override;
+  /// Sets the actor that is told when the output breaks. It is told at once if that has already happened.
+  void attach(actor_ref<output_broken> listener);
+  bool write(const console_event& entry, instant now) override;
   [[nodiscard]] bool is_drained() const override { return lines_->is_empty(); }
   /// Waits until all has been written, but not longer than `bound`.
   bool drain(duration bound) { return lines_->drain(bound); }
 
  private:
-  explicit console_output(const options& how) : how_{how} {}
+  explicit console_output(const options& settings) : options_{settings} {}
   void tell_broken(int cause);
 
-  const options how_;
+  const options options_;
   std::mutex mutex_;
   actor_ref<output_broken> listener_;
   std::optional<std::string> broken_;
-  std::unique_ptr<os::line_writer> lines_;  // the last one: its thread uses what stands above
+  std::unique_ptr<os::line_writer> lines_;  // last, because its thread uses the members above
 };
 
 }  // namespace muster::apps

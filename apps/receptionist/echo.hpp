@@ -14,18 +14,18 @@
 
 namespace muster::apps {
 
-/// What an echo actor answers.
+/// The reply of an echo actor.
 struct echo_answer {
   static constexpr std::string_view message_name = "muster.echo_answer";
   std::string text;
-  // The one that answers.
+  // The address of the replying actor.
   std::string node;
   std::uint64_t node_incarnation{0};
   std::string path;
   std::uint64_t incarnation{0};
 };
 
-/// What is sent to the actors of the command line.
+/// The message that the `send` command sends to echo actors.
 struct echo_message {
   static constexpr std::string_view message_name = "muster.echo";
   std::string text;
@@ -33,26 +33,26 @@ struct echo_message {
   actor_ref<echo_answer> reply_to;
 };
 
-/// Tells whoever made an echo actor what that has received.
+/// Tells the console that an echo actor received a message.
 struct echo_received {
   any_ref by;
-  echo_message what;
+  echo_message message;
 };
-/// Likewise, what it has heard of a key that it subscribes to.
+/// Tells the console that an echo actor received a listing.
 struct listing_heard {
   any_ref by;
-  any_listing what;
+  any_listing message;
 };
 struct rejection_heard {
   any_ref by;
-  any_subscribe_rejected what;
+  any_subscribe_rejected message;
 };
 using echo_news = std::variant<echo_received, listing_heard, rejection_heard>;
 
-/// The built-in type of the actors of the command line: shows what it is told, and sends texts back.
+/// The actor that the `register` command creates. It reports its messages to the console and sends texts back.
 class echo_actor final : public actor<std::variant<echo_message, any_listing, any_subscribe_rejected>> {
  public:
-  explicit echo_actor(actor_ref<echo_news> shows) : shows_{std::move(shows)} {}
+  explicit echo_actor(actor_ref<echo_news> console_ref) : console_{std::move(console_ref)} {}
 
   void receive(context& self, message_type message) override {
     std::visit([&](auto& one) { handle(self, one); }, message);
@@ -63,19 +63,19 @@ class echo_actor final : public actor<std::variant<echo_message, any_listing, an
     const auto own = self.self().address();
     message.reply_to.tell(
         echo_answer{message.text, own.node.name, own.node.incarnation.value(), own.path, own.incarnation.value()});
-    shows_.tell(echo_received{self.self(), std::move(message)});
+    console_.tell(echo_received{self.self(), std::move(message)});
   }
   void handle(context& self, any_listing& message) {
-    // Of a key that changes more often than it can be shown, the newest listing is.
-    const auto way = ways_.try_emplace(message.key, shows_).first;
-    way->second.tell({self.self(), std::move(message)});
+    // If a key changes faster than the console can print, only the newest listing is shown.
+    const auto entry = listing_refs_.try_emplace(message.key, console_).first;
+    entry->second.tell({self.self(), std::move(message)});
   }
   void handle(context& self, any_subscribe_rejected& message) {
-    shows_.tell(rejection_heard{self.self(), std::move(message)});
+    console_.tell(rejection_heard{self.self(), std::move(message)});
   }
 
-  const actor_ref<echo_news> shows_;
-  std::map<any_key, conflated_ref<listing_heard>> ways_;
+  const actor_ref<echo_news> console_;
+  std::map<any_key, conflated_ref<listing_heard>> listing_refs_;
 };
 
 }  // namespace muster::apps

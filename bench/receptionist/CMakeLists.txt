@@ -3,6 +3,7 @@
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_executable(bench-receptionist EXCLUDE_FROM_ALL ${sources})
 add_dependencies(benchmarks bench-receptionist)
+muster_compile_together(bench-receptionist)
 target_compile_definitions(bench-receptionist PRIVATE
     MUSTER_BENCH_PG_SOURCE="${CMAKE_CURRENT_SOURCE_DIR}/pg_peer.erl")
 target_link_libraries(bench-receptionist PRIVATE

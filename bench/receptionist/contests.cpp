@@ -98,7 +98,7 @@ double post_from_a_strand(std::size_t threads) {
   return rate;
 }
 
-// --- there and back ---
+// --- round trips ---
 
 struct ball {
   std::uint64_t left{0};

@@ -6,10 +6,9 @@
 
 namespace muster::bench {
 
-/// The price of a message between actors of one process, beside the bare thing that it is made of: a function posted to
-/// a strand of Boost.Asio on a pool of as many threads.
+/// Compares local actor messages with a baseline: posting a function to a Boost.Asio strand on a pool of the same size.
 struct contest {
-  std::string_view what;
+  std::string_view label;
   std::string_view unit;
   double (*actors)(std::size_t threads);
   double (*bare)(std::size_t threads);

@@ -19,9 +19,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto patience = 60s;
+constexpr auto reply_timeout = 60s;
 
-[[noreturn]] void fail_by_errno(const char* what) { throw std::system_error{errno, std::generic_category(), what}; }
+[[noreturn]] void fail_by_errno(const char* text) { throw std::system_error{errno, std::generic_category(), text}; }
 
 }  // namespace
 
@@ -41,20 +41,20 @@ conversation::~conversation() {
 }
 
 void conversation::say(std::string_view line) {
-  asked_ = line;
-  const std::string all = asked_ + '\n';
+  last_command_ = line;
+  const std::string all = last_command_ + '\n';
   for (std::size_t done = 0; done < all.size();) {
     const auto written = ::write(pipes_.to_child[1], all.data() + done, all.size() - done);
     if (written < 0 && errno == EINTR) continue;
-    if (written < 0) complain("takes no more commands");
+    if (written < 0) throw_error("takes no more commands");
     done += static_cast<std::size_t>(written);
   }
 }
 
-std::vector<std::int64_t> conversation::hear() {
-  const auto line = hear_line();
+std::vector<std::int64_t> conversation::read_answer() {
+  const auto line = read_line();
   std::string_view rest{line};
-  if (!rest.starts_with("ok")) complain(fmt::format("answers: {}", line));
+  if (!rest.starts_with("ok")) throw_error(fmt::format("answers: {}", line));
   rest.remove_prefix(2);
   std::vector<std::int64_t> numbers;
   while (!rest.empty()) {
@@ -62,7 +62,7 @@ std::vector<std::int64_t> conversation::hear() {
     if (rest.empty()) break;
     std::int64_t number = 0;
     const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
-    if (error != std::errc{}) complain(fmt::format("answers with what is no number: {}", line));
+    if (error != std::errc{}) throw_error(fmt::format("answers with an invalid number: {}", line));
     rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
     numbers.push_back(number);
   }
@@ -71,35 +71,35 @@ std::vector<std::int64_t> conversation::hear() {
 
 std::string conversation::ask_text(std::string_view line) {
   say(line);
-  auto answer = hear_line();
-  if (!answer.starts_with("ok ")) complain(fmt::format("answers: {}", answer));
+  auto answer = read_line();
+  if (!answer.starts_with("ok ")) throw_error(fmt::format("answers: {}", answer));
   return answer.substr(3);
 }
 
-std::string conversation::hear_line() {
-  const auto deadline = clock::now() + patience;
+std::string conversation::read_line() {
+  const auto deadline = clock::now() + reply_timeout;
   for (;;) {
-    if (const auto end = heard_.find('\n'); end != std::string::npos) {
-      auto line = heard_.substr(0, end);
-      heard_.erase(0, end + 1);
+    if (const auto end = unread_.find('\n'); end != std::string::npos) {
+      auto line = unread_.substr(0, end);
+      unread_.erase(0, end + 1);
       return line;
     }
     const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - clock::now());
     pollfd from{.fd = pipes_.from_child[0], .events = POLLIN, .revents = 0};
     const int ready = ::poll(&from, 1, static_cast<int>(std::max(left, 0ms).count()));
     if (ready < 0 && errno != EINTR) fail_by_errno("poll");
-    if (ready == 0) complain("does not answer");
+    if (ready == 0) throw_error("does not answer");
     if (ready < 0) continue;
     char buffer[4096];
     const auto got = ::read(pipes_.from_child[0], buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
-    if (got <= 0) complain("has ended");
-    heard_.append(buffer, static_cast<std::size_t>(got));
+    if (got <= 0) throw_error("has ended");
+    unread_.append(buffer, static_cast<std::size_t>(got));
   }
 }
 
-void conversation::complain(std::string_view what) {
-  throw std::runtime_error{fmt::format("{}, asked to \"{}\", {}\n{}", name_, asked_, what, process_.log_tail())};
+void conversation::throw_error(std::string_view text) {
+  throw std::runtime_error{fmt::format("{}, asked to \"{}\", {}\n{}", name_, last_command_, text, process_.log_tail())};
 }
 
 }  // namespace muster::bench

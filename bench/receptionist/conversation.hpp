@@ -11,8 +11,8 @@
 
 namespace muster::bench {
 
-/// A child process that is told a line at a time and answers each with one line: "ok", followed by numbers, or "error"
-/// and what is wrong, which is thrown here.
+/// A child process that answers each command line with one line: "ok" and numbers, or "error" and a reason. An error is
+/// thrown as an exception.
 class conversation {
  public:
   conversation(std::string name, const std::vector<std::string>& command, const std::filesystem::path& log);
@@ -21,33 +21,33 @@ class conversation {
   conversation& operator=(const conversation&) = delete;
 
   void say(std::string_view line);
-  /// The answer to what was said before. Throws when there is none within a minute.
-  [[nodiscard]] std::vector<std::int64_t> hear();
+  /// Reads the answer to the last command. Throws if none comes within a minute.
+  [[nodiscard]] std::vector<std::int64_t> read_answer();
   std::vector<std::int64_t> ask(std::string_view line) {
     say(line);
-    return hear();
+    return read_answer();
   }
-  /// The text of an answer that is no number.
+  /// For commands that answer with text.
   [[nodiscard]] std::string ask_text(std::string_view line);
 
-  [[nodiscard]] process& of() noexcept { return process_; }
+  [[nodiscard]] process& child() noexcept { return process_; }
 
  private:
-  /// Pipes, whose far ends are closed here once the child has them.
+  /// The constructor closes the child's ends after starting it.
   struct pipes {
     pipes();
     int to_child[2] = {-1, -1};
     int from_child[2] = {-1, -1};
   };
 
-  [[nodiscard]] std::string hear_line();
-  [[noreturn]] void complain(std::string_view what);
+  [[nodiscard]] std::string read_line();
+  [[noreturn]] void throw_error(std::string_view text);
 
   std::string name_;
   pipes pipes_;
   process process_;
-  std::string asked_;
-  std::string heard_;  // what came, up to now without the end of its line
+  std::string last_command_;
+  std::string unread_;  // received, but not yet a complete line
 };
 
 }  // namespace muster::bench

@@ -11,13 +11,13 @@
 
 namespace muster::bench {
 
-/// CLOCK_MONOTONIC, as the other processes of a measurement read it, too.
+/// CLOCK_MONOTONIC, which is comparable between the processes of a measurement.
 [[nodiscard]] inline std::int64_t now_ns() {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::steady_clock::now().time_since_epoch())
       .count();
 }
 
-/// What a subscriber was told last of each key, and when. Any thread.
+/// The size and arrival time of the latest listing of each key. Thread-safe.
 class followed_keys {
  public:
   void put(std::string_view key, std::size_t size, std::int64_t time) {
@@ -27,7 +27,7 @@ class followed_keys {
     }
     changed_.notify_all();
   }
-  /// Waits until the last listing of the key had so many refs; when that came.
+  /// Waits until the key's latest listing has `size` refs. Returns its arrival time.
   [[nodiscard]] std::int64_t await(const std::string& key, std::size_t size) {
     std::unique_lock lock{mutex_};
     changed_.wait(lock, [&] {

@@ -1,5 +1,5 @@
 // ./dev bench receptionist: muster's receptionist beside Erlang's pg, in one run on one machine. This program starts
-// all nodes, and is the node of muster itself (--peer); pg_peer.erl is that of the other side.
+// all nodes. With --peer it is a muster node itself; pg_peer.erl is the Erlang node.
 #include <signal.h>
 
 #include <algorithm>
@@ -25,12 +25,17 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"one-change", "register -> listing at a remote subscriber, one change at a time", measure_one_change},
       {"many-changes", "100,000 registrations under different keys -> all visible at a remote node",
        measure_many_changes},
+      {"first-message", "a newcomer's first message, beside a known peer's", measure_first_message},
       {"reads", "lookup and find of a key with 100 remote members", measure_reads},
       {"throughput", "register and deregister on one node, acknowledged", measure_throughput},
       {"loss", "kill -9 of a node with 10 and 200,000 registrations", measure_loss},
       {"idle", "traffic of an idle node with 1,000 and 100,000 registrations", measure_idle_traffic},
       {"memory", "memory a registration, local and remote", measure_memory},
       {"messages", "tell and ping-pong within a process, beside a bare post to a strand", measure_messages},
+      {"path-router", "a message through a path router, beside one by its ref", measure_path_router},
+      {"topic", "the frames of a message to 1,000 subscribers on four nodes", measure_topic},
+      {"entities", "the memory of an entity; a message to one, beside one by a ref", measure_entities},
+      {"singleton", "kill -9 of a singleton's node -> it answers again", measure_singleton},
       {"turns", "the longest turn while a node comes or goes with 200,000 registrations", measure_turns},
   };
   return all;
@@ -56,9 +61,9 @@ std::optional<int> read(int argc, char** argv, arguments& into) {
                "bench-receptionist"};
   const auto is_known = [](const std::string& name) {
     std::string known;
-    for (const auto& each : all_receptionist_measurements()) {
-      if (each.name == name) return std::string{};
-      known += fmt::format("{}{}", known.empty() ? "" : ", ", each.name);
+    for (const auto& entry : all_receptionist_measurements()) {
+      if (entry.name == name) return std::string{};
+      known += fmt::format("{}{}", known.empty() ? "" : ", ", entry.name);
     }
     return fmt::format("there is no measurement \"{}\"; there are {}", name, known);
   };
@@ -71,7 +76,7 @@ std::optional<int> read(int argc, char** argv, arguments& into) {
       ->capture_default_str();
   app.add_option("--json", into.json,
                  "Where to write all figures (default build/bench/receptionist-TIME.json below ./)");
-  app.add_option("--directory", into.directory, "Where logs of the nodes lie while it runs")
+  app.add_option("--directory", into.directory, "The folder for the nodes' temporary logs")
       ->check(CLI::ExistingDirectory)
       ->capture_default_str();
   app.add_option("--products", into.products, "Only pg, or only muster")
@@ -80,10 +85,11 @@ std::optional<int> read(int argc, char** argv, arguments& into) {
   app.add_option("--pg-source", into.pg_source, "The program of Erlang's nodes")
       ->check(CLI::ExistingFile)
       ->capture_default_str();
-  // How this program starts itself.
+  // Hidden options for child processes.
   app.add_option("--peer", into.peer.name)->group("");
   app.add_option("--listen", into.peer.listen)->group("");
   app.add_option("--seed", into.peer.seeds)->group("");
+  app.add_flag("--keep-majority", into.peer.keep_majority)->group("");
   app.add_flag("--raw-peer", into.is_raw_peer)->group("");
   try {
     app.parse(argc, argv);
@@ -95,25 +101,25 @@ std::optional<int> read(int argc, char** argv, arguments& into) {
 
 int measure(const arguments& line, const std::string& command) {
   work_directory folder{line.directory};
-  receptionist_context with{.pairs = line.pairs,
-                            .quick = line.quick,
-                            .own = std::filesystem::read_symlink("/proc/self/exe").string(),
-                            .pg_source = line.pg_source,
-                            .folder = folder};
-  with.sides.clear();
-  for (const auto& name : line.products) with.sides.push_back(name == "pg" ? side::pg : side::muster);
+  receptionist_context env{.pairs = line.pairs,
+                           .quick = line.quick,
+                           .own = std::filesystem::read_symlink("/proc/self/exe").string(),
+                           .pg_source = line.pg_source,
+                           .folder = folder};
+  env.sides.clear();
+  for (const auto& name : line.products) env.sides.push_back(name == "pg" ? side::pg : side::muster);
   campaign all{.program = "bench-receptionist",
                .command = command,
                .file_name = "receptionist-",
                .json = line.json,
                .pairs = line.pairs,
                .names = names_of_sides()};
-  for (const auto& each : all_receptionist_measurements()) {
-    const bool is_named = std::find(line.only.begin(), line.only.end(), each.name) != line.only.end();
+  for (const auto& entry : all_receptionist_measurements()) {
+    const bool is_named = std::find(line.only.begin(), line.only.end(), entry.name) != line.only.end();
     if (!line.only.empty() && !is_named) continue;
-    all.tasks.push_back({each.name, each.text, [&with, &each] { each.run(with); }});
+    all.tasks.push_back({entry.name, entry.text, [&env, &entry] { entry.run(env); }});
   }
-  return measure(all, with.rows);
+  return measure(all, env.rows);
 }
 
 int run(int argc, char** argv) {
@@ -122,10 +128,10 @@ int run(int argc, char** argv) {
   if (line.is_raw_peer) return serve_as_raw_peer();
   if (!line.peer.name.empty()) return serve_as_muster_peer(line.peer);
   if (line.lists) {
-    for (const auto& each : all_receptionist_measurements()) fmt::print("{:16}{}\n", each.name, each.text);
+    for (const auto& entry : all_receptionist_measurements()) fmt::print("{:16}{}\n", entry.name, entry.text);
     return 0;
   }
-  ::signal(SIGPIPE, SIG_IGN);  // a node that has ended is an error to be told
+  ::signal(SIGPIPE, SIG_IGN);  // writing to a dead node should report an error
   std::string command = "bench-receptionist";
   for (int n = 1; n < argc; ++n) command += fmt::format(" {}", argv[n]);
   return measure(line, command);

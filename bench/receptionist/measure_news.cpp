@@ -20,19 +20,19 @@ std::vector<double> p50_and_p99(const std::vector<double>& samples) {
   return {quantile(samples, 0.5), quantile(samples, 0.99)};
 }
 
-// From before the registration, on a, to the subscriber's having the listing, on b. The next one begins when both have
-// told this process, and the one before has been taken back.
-std::vector<double> one_change_at_a_time(receptionist_context& with, side which) {
-  fleet nodes{with, which};
+// The time from registering on a until the subscriber on b has the listing. Each registration is withdrawn before the
+// next one.
+std::vector<double> one_change_at_a_time(receptionist_context& env, side contender) {
+  peer_group nodes{env, contender};
   auto& a = nodes[0];
   auto& b = nodes[1];
   b.ask("follow one-change-key-0");
   std::vector<double> samples;
-  const int count = static_cast<int>(with.scaled(1'000));
+  const int count = static_cast<int>(env.scaled(1'000));
   for (int i = -warm_up; i < count; ++i) {
     b.say("await one-change-key-0 1");
     const auto begin = a.ask("register one-change-key-0").at(0);
-    const auto end = b.hear().at(0);
+    const auto end = b.read_answer().at(0);
     if (i >= 0) samples.push_back(static_cast<double>(end - begin) / per_us);
     a.ask("deregister one-change-key-0");
     b.ask("await one-change-key-0 0");
@@ -40,18 +40,18 @@ std::vector<double> one_change_at_a_time(receptionist_context& with, side which)
   return p50_and_p99(samples);
 }
 
-// The same way with nothing but the transport.
-std::vector<double> raw_one_way(receptionist_context& with) {
-  const auto folder = with.folder.make("raw");
-  conversation a{"raw a", {with.own, "--raw-peer"}, folder / "a.log"};
-  conversation b{"raw b", {with.own, "--raw-peer"}, folder / "b.log"};
+// The same path over the bare transport.
+std::vector<double> raw_one_way(receptionist_context& env) {
+  const auto folder = env.folder.make("raw");
+  conversation a{"raw a", {env.own, "--raw-peer"}, folder / "a.log"};
+  conversation b{"raw b", {env.own, "--raw-peer"}, folder / "b.log"};
   const auto shoot = "shoot " + b.ask_text("address");
   std::vector<double> samples;
-  const int count = static_cast<int>(with.scaled(1'000));
+  const int count = static_cast<int>(env.scaled(1'000));
   for (int i = -warm_up; i < count; ++i) {
     b.say(fmt::format("hit {}", i + warm_up + 1));
     const auto begin = a.ask(shoot).at(0);
-    const auto end = b.hear().at(0);
+    const auto end = b.read_answer().at(0);
     if (i >= 0) samples.push_back(static_cast<double>(end - begin) / per_us);
   }
   return p50_and_p99(samples);
@@ -59,47 +59,65 @@ std::vector<double> raw_one_way(receptionist_context& with) {
 
 }  // namespace
 
-void measure_one_change(receptionist_context& with) {
+void measure_one_change(receptionist_context& env) {
   std::vector<row> rows;
   for (const auto* part : {"p50", "p99"}) {
     rows.push_back({.measurement = "one-change",
-                    .what = fmt::format("register → listing at a remote subscriber, {}", part),
+                    .label = fmt::format("register → listing at a remote subscriber, {}", part),
                     .unit = "µs",
                     .targets = {at_most(1), at_most(3, target::kind::of_constant)}});
   }
   // The bare transport is a third side here.
-  interleaved(with.pairs, with.sides.size() + 1, [&](std::size_t n) {
-    const bool is_raw = n == with.sides.size();
-    const auto samples = is_raw ? raw_one_way(with) : one_change_at_a_time(with, with.sides[n]);
+  interleaved(env.pairs, env.sides.size() + 1, [&](std::size_t n) {
+    const bool is_raw = n == env.sides.size();
+    const auto samples = is_raw ? raw_one_way(env) : one_change_at_a_time(env, env.sides[n]);
     for (std::size_t i = 0; i < rows.size(); ++i) {
-      (is_raw ? rows[i].constant : column_of(rows[i], with.sides[n])).push_back(samples[i]);
+      (is_raw ? rows[i].constant : column_of(rows[i], env.sides[n])).push_back(samples[i]);
     }
   });
-  for (auto& each : rows) with.rows.push_back(std::move(each));
+  for (auto& line : rows) env.rows.push_back(std::move(line));
 }
 
-void measure_many_changes(receptionist_context& with) {
-  const auto count = with.scaled(100'000);
+void measure_first_message(receptionist_context& env) {
+  row first{.measurement = "first-message",
+            .label = "a newcomer's first message to a node that is not its seed",
+            .unit = "µs",
+            .targets = {at_most(1, target::kind::of_constant)},
+            .remark = "limit: a known peer's message and one round trip"};
+  row later{.measurement = "first-message", .label = "a known peer's message", .unit = "µs"};
+  for (int pair = 0; pair < env.pairs; ++pair) {
+    peer_group nodes{env, side::muster};
+    nodes[2].ask("clock");
+    const auto took = nodes.add_newcomer(env).ask("first");
+    first.muster.push_back(static_cast<double>(took.at(0)) / per_us);
+    first.constant.push_back(static_cast<double>(took.at(1) + took.at(2)) / per_us);
+    later.muster.push_back(static_cast<double>(took.at(1)) / per_us);
+  }
+  env.rows.insert(env.rows.end(), {first, later});
+}
+
+void measure_many_changes(receptionist_context& env) {
+  const auto count = env.scaled(100'000);
   const auto last = fmt::format("fill-{:011}", count - 1);
   const row remote{.measurement = "many-changes",
-                   .what = fmt::format("{} registrations under different keys → all visible at a remote node", count),
+                   .label = fmt::format("{} registrations under different keys → all visible at a remote node", count),
                    .unit = "ms",
                    .targets = {at_most(0.5)}};
   const row local{.measurement = "many-changes",
-                  .what = fmt::format("{} registrations under different keys, acknowledged on their node", count),
+                  .label = fmt::format("{} registrations under different keys, acknowledged on their node", count),
                   .unit = "ms"};
-  measure_in_turns(with, {remote, local}, [&](side which) {
-    fleet nodes{with, which};
+  measure_in_turns(env, {remote, local}, [&](side contender) {
+    peer_group nodes{env, contender};
     auto& a = nodes[0];
     auto& b = nodes[1];
     b.ask("follow " + last);
     b.say(fmt::format("await {} 1", last));
     const auto took = a.ask(fmt::format("fill fill- {}", count));
-    const auto end = b.hear().at(0);
+    const auto end = b.read_answer().at(0);
     // Changes of one node become visible in their order, so the last one stands for all.
     const auto seen = b.ask(fmt::format("count fill- {}", count)).at(0);
     if (seen != static_cast<std::int64_t>(count)) {
-      throw std::runtime_error{fmt::format("{}: the last key was there before {} others", to_text(which),
+      throw std::runtime_error{fmt::format("{}: the last key was there before {} others", to_text(contender),
                                            static_cast<std::int64_t>(count) - seen)};
     }
     return std::vector{static_cast<double>(end - took.at(0)) / per_ms,

@@ -17,41 +17,41 @@ double per_second(std::size_t count, std::int64_t took_ns) {
 
 }  // namespace
 
-void measure_reads(receptionist_context& with) {
+void measure_reads(receptionist_context& env) {
   const row lookup{.measurement = "reads",
-                   .what = "lookup of a key with 100 remote members",
+                   .label = "lookup of a key with 100 remote members",
                    .unit = "1/s",
                    .targets = {at_least(20)}};
   const row find{
-      .measurement = "reads", .what = "likewise by message, one at a time", .unit = "1/s", .targets = {at_least(3)}};
-  measure_in_turns(with, {lookup, find}, [&](side which) {
-    fleet nodes{with, which};
+      .measurement = "reads", .label = "likewise by message, one at a time", .unit = "1/s", .targets = {at_least(3)}};
+  measure_in_turns(env, {lookup, find}, [&](side contender) {
+    peer_group nodes{env, contender};
     auto& a = nodes[0];
     auto& b = nodes[1];
     b.ask("follow crowd");
     a.ask(fmt::format("spawn {}", members));
     a.ask("crowd crowd");
     b.ask(fmt::format("await crowd {}", members));
-    const auto lookups = with.scaled(which == side::pg ? 200'000 : 5'000'000);
-    const auto finds = with.scaled(100'000);
+    const auto lookups = env.scaled(contender == side::pg ? 200'000 : 5'000'000);
+    const auto finds = env.scaled(100'000);
     const auto looked = b.ask(fmt::format("lookup crowd {}", lookups));
-    if (looked.at(1) != members) throw std::runtime_error{"a lookup has not found all"};
+    if (looked.at(1) != members) throw std::runtime_error{"a lookup has missed some members"};
     const auto found = b.ask(fmt::format("find crowd {}", finds));
     return std::vector{per_second(lookups, looked.at(0)), per_second(finds, found.at(0))};
   });
 }
 
-void measure_throughput(receptionist_context& with) {
-  const auto count = with.scaled(100'000);
+void measure_throughput(receptionist_context& env) {
+  const auto count = env.scaled(100'000);
   for (const std::size_t nodes : {std::size_t{3}, std::size_t{1}}) {
     const row rate{.measurement = "throughput",
-                   .what = fmt::format("register and deregister on one node {}, acknowledged, 64 outstanding (pg: "
-                                       "synchronous)",
-                                       nodes == 1 ? "that is alone" : "of three"),
+                   .label = fmt::format("register and deregister on one node {}, acknowledged, 64 outstanding (pg: "
+                                        "synchronous)",
+                                        nodes == 1 ? "that is alone" : "of three"),
                    .unit = "1/s",
                    .targets = {at_least(3)}};
-    measure_in_turns(with, {rate}, [&](side which) {
-      fleet these{with, which, nodes};
+    measure_in_turns(env, {rate}, [&](side contender) {
+      peer_group these{env, contender, nodes};
       these[0].ask(fmt::format("churn {} 64", count / 10));  // to warm up
       const auto took = these[0].ask(fmt::format("churn {} 64", count)).at(0);
       return std::vector{per_second(2 * count, took)};

@@ -1,5 +1,5 @@
-// How long others wait for their turn while a node comes or goes with much: the cores alone, driven as their actors
-// drive them.
+// The longest turn while a node with many registrations joins or leaves. Drives the sans-IO objects directly, as their
+// actors do.
 #include <algorithm>
 #include <chrono>
 #include <iterator>
@@ -13,8 +13,8 @@
 
 #include "bench/receptionist/measures.hpp"
 #include "muster/base/prng.hpp"
-#include "muster/gossip/core.hpp"
-#include "muster/receptionist/core.hpp"
+#include "muster/gossip/replicator.hpp"
+#include "muster/receptionist/listing_table.hpp"
 
 namespace muster::bench {
 
@@ -23,7 +23,7 @@ namespace {
 using muster::receptionist::directory_news;
 using muster::receptionist::reachability;
 
-/// The longest of some turns, in milliseconds.
+/// Tracks the longest turn, in milliseconds.
 class longest {
  public:
   template <typename Turn>
@@ -31,9 +31,9 @@ class longest {
     const struct stop_watch {
       ~stop_watch() {
         const std::chrono::duration<double, std::milli> took = std::chrono::steady_clock::now() - began;
-        of.most_ms_ = std::max(of.most_ms_, took.count());
+        owner.most_ms_ = std::max(owner.most_ms_, took.count());
       }
-      longest& of;
+      longest& owner;
       std::chrono::steady_clock::time_point began;
     } watch{*this, std::chrono::steady_clock::now()};
     return std::forward<Turn>(turn)();
@@ -48,14 +48,14 @@ std::string key_of(std::size_t number) { return fmt::format("lost-{:011}", numbe
 
 gossip::entry some_actor() { return {gossip::shared_text{"/user/a"}, 7, gossip::shared_text{"t"}}; }
 
-double longest_turn_with(muster::receptionist::core& desk, directory_news news) {
-  constexpr std::size_t turn_changes_max = 1024;  // as receptionist_actor.cpp has it
-  muster::receptionist::core::news_in_work work{std::move(news)};
+double longest_turn_with(muster::receptionist::listing_table& table, directory_news news) {
+  constexpr std::size_t turn_changes_max = 1024;  // the same as in receptionist_actor.cpp
+  muster::receptionist::listing_table::pending_news work{std::move(news)};
   longest turns;
-  for (bool is_done = false; !is_done || desk.has_changes();) {
+  for (bool is_done = false; !is_done || table.has_changes();) {
     turns.time([&] {
-      is_done = is_done || desk.handle_some(work, turn_changes_max);
-      (void)desk.poll_notices();
+      is_done = is_done || table.handle_some(work, turn_changes_max);
+      (void)table.poll_notices();
     });
   }
   return turns.ms();
@@ -63,34 +63,35 @@ double longest_turn_with(muster::receptionist::core& desk, directory_news news) 
 
 std::vector<double> turns_of_a_receptionist(std::size_t count) {
   const auto lost = gossip::make_origin("n2", 1);
-  muster::receptionist::core desk{{}, std::make_shared<muster::receptionist::published>(), gossip::node_id{"n1"}, {}};
+  muster::receptionist::listing_table table{
+      {}, std::make_shared<muster::receptionist::published>(), gossip::node_id{"n1"}, {}};
   for (std::size_t i = 0; i < 100; ++i) {
-    (void)desk.subscribe(any_key{key_of(i * count / 100)}, muster::receptionist::subscriber_id{1});
+    (void)table.subscribe(any_key{key_of(i * count / 100)}, muster::receptionist::subscriber_id{1});
   }
   std::vector<gossip::change> all;
   for (std::size_t i = 0; i < count; ++i) all.push_back({gossip::shared_text{key_of(i)}, lost, some_actor(), false});
-  std::vector<double> out{longest_turn_with(desk, {.changes = all})};
-  out.push_back(longest_turn_with(desk, {.reach = {{lost, reachability::state::unreachable}}}));
-  for (auto& one : all) one.vanished = true;
-  out.push_back(longest_turn_with(desk, {.changes = std::move(all), .reach = {{lost, reachability::state::gone}}}));
+  std::vector<double> out{longest_turn_with(table, {.changes = all})};
+  out.push_back(longest_turn_with(table, {.reach = {{lost, reachability::state::unreachable}}}));
+  for (auto& subject : all) subject.vanished = true;
+  out.push_back(longest_turn_with(table, {.changes = std::move(all), .reach = {{lost, reachability::state::gone}}}));
   return out;
 }
 
 std::vector<double> turns_of_gossip(std::size_t count) {
   prng random{1};
   const auto lost = gossip::make_origin("n2", 1);
-  const auto left = *gossip::core::make({}, gossip::make_origin("n1", 1), random, instant{});
-  const auto gone = *gossip::core::make({}, lost, random, instant{});
+  const auto left = *gossip::replicator::make({}, gossip::make_origin("n1", 1), random, instant{});
+  const auto gone = *gossip::replicator::make({}, lost, random, instant{});
   for (std::size_t i = 0; i < count; ++i) (void)gone->add(key_of(i), some_actor());
   (void)gone->poll_ready();
   instant now{};
   left->handle_member_up(lost, now);
   gone->handle_member_up(left->self(), now);
   longest taking;
-  const auto deliver = [&](gossip::core& from, gossip::core& to) {
+  const auto deliver = [&](gossip::replicator& from, gossip::replicator& to) {
     const auto effects = from.poll_ready();
-    for (const auto& each : effects.messages) {
-      taking.time([&] { to.handle_message(from.self(), each.what, now); });
+    for (const auto& effect : effects.messages) {
+      taking.time([&] { to.handle_message(from.self(), effect.message, now); });
     }
     return !effects.messages.empty();
   };
@@ -118,23 +119,23 @@ std::vector<double> turns_of_gossip(std::size_t count) {
 
 }  // namespace
 
-void measure_turns(receptionist_context& with) {
-  const auto count = with.scaled(200'000);
+void measure_turns(receptionist_context& env) {
+  const auto count = env.scaled(200'000);
   std::vector<row> rows;
-  for (const auto* what :
+  for (const auto* label :
        {"receptionist: hears of them at once", "receptionist: their node becomes unreachable",
         "receptionist: their node is removed", "gossip: takes them over as a whole", "gossip: forgets their node",
         "gossip: their own node goes on with them under a new incarnation"}) {
     rows.push_back({.measurement = "turns",
-                    .what = fmt::format("longest turn with {} registrations of another node, {}", count, what),
+                    .label = fmt::format("longest turn with {} registrations of another node, {}", count, label),
                     .unit = "ms"});
   }
-  for (int i = 0; i < with.pairs; ++i) {
+  for (int i = 0; i < env.pairs; ++i) {
     auto all = turns_of_a_receptionist(count);
     std::ranges::move(turns_of_gossip(count), std::back_inserter(all));
     for (std::size_t n = 0; n < rows.size(); ++n) rows[n].muster.push_back(all.at(n));
   }
-  for (auto& each : rows) with.rows.push_back(std::move(each));
+  for (auto& line : rows) env.rows.push_back(std::move(line));
 }
 
 }  // namespace muster::bench

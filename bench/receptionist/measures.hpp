@@ -17,19 +17,25 @@ struct receptionist_measurement {
 [[nodiscard]] const std::vector<receptionist_measurement>& all_receptionist_measurements();
 
 // measure_news.cpp
-void measure_one_change(receptionist_context& with);
-void measure_many_changes(receptionist_context& with);
+void measure_one_change(receptionist_context& env);
+void measure_many_changes(receptionist_context& env);
+void measure_first_message(receptionist_context& env);
 // measure_reads.cpp
-void measure_reads(receptionist_context& with);
-// measure_throughput.cpp
-void measure_throughput(receptionist_context& with);
+void measure_reads(receptionist_context& env);
+void measure_throughput(receptionist_context& env);
 // measure_loss.cpp
-void measure_loss(receptionist_context& with);
+void measure_loss(receptionist_context& env);
 // measure_rest.cpp
-void measure_idle_traffic(receptionist_context& with);
-void measure_memory(receptionist_context& with);
-void measure_messages(receptionist_context& with);
+void measure_idle_traffic(receptionist_context& env);
+void measure_memory(receptionist_context& env);
+void measure_messages(receptionist_context& env);
+// measure_routing.cpp
+void measure_path_router(receptionist_context& env);
+void measure_topic(receptionist_context& env);
+// measure_placement.cpp
+void measure_entities(receptionist_context& env);
+void measure_singleton(receptionist_context& env);
 // measure_turns.cpp
-void measure_turns(receptionist_context& with);
+void measure_turns(receptionist_context& env);
 
 }  // namespace muster::bench

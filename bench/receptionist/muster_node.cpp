@@ -11,7 +11,7 @@ namespace muster::bench {
 
 namespace {
 
-/// How many members can be reached, told by the node.
+/// The number of reachable members, as reported by the node.
 class reachable_count {
  public:
   void put(std::size_t count) {
@@ -32,26 +32,28 @@ class reachable_count {
   std::size_t count_{1};
 };
 
-std::shared_ptr<cluster::node> join(actor_system& system, const muster_node_options& how) {
-  if (how.listen.empty()) return nullptr;
+std::shared_ptr<cluster::node> join(actor_system& system, const muster_node_options& settings) {
+  if (settings.listen.empty()) return nullptr;
   cluster::join_options options;
-  options.name = how.name;
-  options.listen = how.listen;
-  options.seeds = how.seeds;
+  options.name = settings.name;
+  options.listen = settings.listen;
+  options.seeds = settings.seeds;
+  options.keep_majority = settings.keep_majority;
+  options.more.membership.majority_delay = muster_node_options::majority_delay;
   return cluster::join(system, options);
 }
 
 }  // namespace
 
 struct muster_node::parts {
-  explicit parts(const muster_node_options& how)
+  explicit parts(const muster_node_options& settings)
       : system{"bench", {.runs_on = os::actor_pool::make({}).value()}},
-        node{join(system, how)},
-        desk{receptionist::start(system, node)} {
+        node{join(system, settings)},
+        services{receptionist::start(system, node)} {
     if (!node) return;
     node->subscribe(system.spawn<cluster::member_news>("members", [seen = seen](const cluster::member_news& news) {
       std::size_t count = 0;
-      for (const auto& one : news.now->members) count += one.is_reachable ? 1 : 0;
+      for (const auto& member : news.now->members) count += member.is_reachable ? 1 : 0;
       seen->put(count);
     }));
   }
@@ -59,14 +61,15 @@ struct muster_node::parts {
   actor_system system;
   std::shared_ptr<reachable_count> seen = std::make_shared<reachable_count>();
   std::shared_ptr<cluster::node> node;
-  receptionist::handle desk;
+  receptionist::handle services;
 };
 
-muster_node::muster_node(const muster_node_options& how) : parts_{std::make_unique<parts>(how)} {}
+muster_node::muster_node(const muster_node_options& settings) : parts_{std::make_unique<parts>(settings)} {}
 muster_node::~muster_node() = default;
 
 actor_system& muster_node::system() noexcept { return parts_->system; }
-const receptionist::handle& muster_node::desk() const noexcept { return parts_->desk; }
+const std::shared_ptr<cluster::node>& muster_node::node() const noexcept { return parts_->node; }
+const receptionist::handle& muster_node::services() const noexcept { return parts_->services; }
 void muster_node::await_members(std::size_t count) {
   if (parts_->node) parts_->seen->await(count);
 }

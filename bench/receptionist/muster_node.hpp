@@ -11,7 +11,7 @@
 
 namespace muster::bench {
 
-/// What is told to the actors that are registered here.
+/// The message type of the registered actors.
 struct work {
   static constexpr std::string_view message_name = "bench.work";
   std::uint64_t number{0};
@@ -22,6 +22,8 @@ struct muster_node_options {
   std::string name;
   std::string listen;              ///< empty: this node alone, without a cluster
   std::vector<std::string> seeds;  ///< endpoints of others
+  bool keep_majority{false};
+  static constexpr std::chrono::seconds majority_delay{2};
 };
 
 struct traffic {
@@ -30,19 +32,20 @@ struct traffic {
   std::uint64_t gossip_bytes_sent{0};
 };
 
-/// A node as a program has it that uses the library: an actor system, its cluster, the receptionist.
+/// A node as an application sets it up: actor system, cluster and receptionist.
 class muster_node {
  public:
-  explicit muster_node(const muster_node_options& how);
+  explicit muster_node(const muster_node_options& settings);
   ~muster_node();
   muster_node(const muster_node&) = delete;
   muster_node& operator=(const muster_node&) = delete;
 
   [[nodiscard]] actor_system& system() noexcept;
-  [[nodiscard]] const receptionist::handle& desk() const noexcept;
-  /// Waits until the cluster has so many members that can be reached.
+  [[nodiscard]] const std::shared_ptr<cluster::node>& node() const noexcept;
+  [[nodiscard]] const receptionist::handle& services() const noexcept;
+  /// Waits until the cluster has `count` reachable members.
   void await_members(std::size_t count);
-  /// Up to now, by the node's own count: frames as they are handed to the transport.
+  /// The frames passed to the transport so far.
   [[nodiscard]] traffic sent() const;
 
  private:

@@ -13,6 +13,8 @@
 
 #include <fmt/format.h>
 
+#include "bench/receptionist/first_message.hpp"
+
 namespace muster::bench {
 
 namespace {
@@ -35,15 +37,15 @@ std::vector<service_key<work>> make_keys(const std::string& prefix, std::size_t 
   return keys;
 }
 
-/// Sees so many acknowledgements come.
+/// Waits for `count` acknowledgements.
 class acknowledged {
  public:
-  acknowledged(actor_system& of, std::size_t count)
-      : ref_{of.spawn<registered>("",
-                                  [left = count, done = done_](const registered&) mutable {
-                                    if (--left == 0) done->set_value();
-                                  })},
-        system_{of} {}
+  acknowledged(actor_system& system, std::size_t count)
+      : ref_{system.spawn<registered>("",
+                                      [left = count, done = done_](const registered&) mutable {
+                                        if (--left == 0) done->set_value();
+                                      })},
+        system_{system} {}
   ~acknowledged() { system_.stop(ref_); }
   acknowledged(const acknowledged&) = delete;
   acknowledged& operator=(const acknowledged&) = delete;
@@ -57,13 +59,13 @@ class acknowledged {
   actor_system& system_;
 };
 
-/// Registers and deregisters again and again, under so many keys at a time.
+/// Registers and deregisters repeatedly, under `outstanding` keys at a time.
 class churner final : public actor<std::variant<registered, deregistered>> {
  public:
-  churner(receptionist::handle desk, actor_ref<work> who, std::size_t count, std::size_t outstanding,
+  churner(receptionist::handle services, actor_ref<work> actor, std::size_t count, std::size_t outstanding,
           std::shared_ptr<std::promise<void>> done)
-      : desk_{std::move(desk)},
-        who_{std::move(who)},
+      : services_{std::move(services)},
+        actor_{std::move(actor)},
         to_begin_{count},
         to_end_{count},
         outstanding_{outstanding},
@@ -72,24 +74,24 @@ class churner final : public actor<std::variant<registered, deregistered>> {
   void on_start(context& self) override {
     for (const auto& key : make_keys("churn-", outstanding_)) begin(self, key);
   }
-  void receive(context& self, message_type what) override {
-    if (const auto* in = std::get_if<registered>(&what)) {
-      desk_.tell(receptionist::deregister{in->key, who_, self.self()});
+  void receive(context& self, message_type message) override {
+    if (const auto* in = std::get_if<registered>(&message)) {
+      services_.tell(receptionist::deregister{in->key, actor_, self.self()});
       return;
     }
     if (--to_end_ == 0) return done_->set_value();
-    begin(self, service_key<work>{std::get<deregistered>(what).key});
+    begin(self, service_key<work>{std::get<deregistered>(message).key});
   }
 
  private:
   void begin(context& self, const service_key<work>& key) {
     if (to_begin_ == 0) return;
     --to_begin_;
-    desk_.tell(receptionist::register_{key, who_, self.self()});
+    services_.tell(receptionist::register_{key, actor_, self.self()});
   }
 
-  receptionist::handle desk_;
-  actor_ref<work> who_;
+  receptionist::handle services_;
+  actor_ref<work> actor_;
   std::size_t to_begin_;
   std::size_t to_end_;
   std::size_t outstanding_;
@@ -98,16 +100,22 @@ class churner final : public actor<std::variant<registered, deregistered>> {
 
 }  // namespace
 
-muster_peer::muster_peer(muster_node& at) : at_{at}, followed_{std::make_shared<followed_keys>()} {
+muster_peer::muster_peer(muster_node& at) : node_{at}, followed_{std::make_shared<followed_keys>()} {
   spawn(1);
-  follower_ = at_.system().spawn<listing<work>>("follower", [followed = followed_](const listing<work>& now) {
+  follower_ = node_.system().spawn<listing<work>>("follower", [followed = followed_](const listing<work>& now) {
     const auto size = now.refs.size();
     const auto time = now_ns();
     followed->put(now.key.id(), size, time);
   });
   const auto number = [](const std::string& word) { return static_cast<std::size_t>(std::stoull(word)); };
   commands_ = {
-      {"members", [=, this](const words& w) { return at_.await_members(number(w.at(1))), numbers{}; }},
+      {"members", [=, this](const words& w) { return node_.await_members(number(w.at(1))), numbers{}; }},
+      {"host",
+       [this](const words&) {
+         singleton_ = host_singleton(node_);
+         return numbers{};
+       }},
+      {"singleton", [this](const words& w) { return numbers{await_singleton(node_, singleton_, w.at(1))}; }},
       {"spawn", [=, this](const words& w) { return spawn(number(w.at(1))); }},
       {"follow", [=, this](const words& w) { return follow(w.at(1)); }},
       {"await", [=, this](const words& w) { return numbers{followed_->await(w.at(1), number(w.at(2)))}; }},
@@ -124,11 +132,17 @@ muster_peer::muster_peer(muster_node& at) : at_{at}, followed_{std::make_shared<
       {"lookup", [=, this](const words& w) { return lookup(w.at(1), number(w.at(2))); }},
       {"find", [=, this](const words& w) { return find(w.at(1), number(w.at(2))); }},
       {"churn", [=, this](const words& w) { return churn(number(w.at(1)), number(w.at(2))); }},
+      {"clock", [this](const words&) { return offer_clock(node_), numbers{}; }},
+      {"first",
+       [this](const words&) {
+         const auto took = time_messages(node_);
+         return numbers{took.first_ns, took.later_ns, took.round_trip_ns};
+       }},
       {"settle", [](const words&) { return (void)::malloc_trim(0), numbers{}; }},
       {"heap", [=, this](const words&) { return heap(); }},
       {"traffic",
        [=, this](const words&) {
-         const auto sent = at_.sent();
+         const auto sent = node_.sent();
          return numbers{static_cast<std::int64_t>(sent.frames_sent), static_cast<std::int64_t>(sent.bytes_sent),
                         static_cast<std::int64_t>(sent.gossip_bytes_sent)};
        }},
@@ -146,7 +160,7 @@ std::string muster_peer::answer(const std::string& line) {
   if (command == commands_.end()) return fmt::format("error there is no command {}", parts.at(0));
   try {
     std::string text = "ok";
-    for (const auto one : command->second(parts)) text += fmt::format(" {}", one);
+    for (const auto argument : command->second(parts)) text += fmt::format(" {}", argument);
     return text;
   } catch (const std::exception& why) {
     return fmt::format("error {}", why.what());
@@ -155,20 +169,20 @@ std::string muster_peer::answer(const std::string& line) {
 
 muster_peer::numbers muster_peer::spawn(std::size_t count) {
   actors_.clear();
-  for (std::size_t i = 0; i < count; ++i) actors_.push_back(at_.system().spawn<work>("", [](const work&) {}));
+  for (std::size_t i = 0; i < count; ++i) actors_.push_back(node_.system().spawn<work>("", [](const work&) {}));
   return {};
 }
 
 muster_peer::numbers muster_peer::follow(const std::string& key) {
-  at_.desk().tell(receptionist::subscribe{service_key<work>{key}, follower_});
+  node_.services().tell(receptionist::subscribe{service_key<work>{key}, follower_});
   return {};
 }
 
 muster_peer::numbers muster_peer::register_one(const std::string& key) {
   const service_key<work> under{key};
   const auto begin = now_ns();
-  auto done = at_.system().ask<registered>(
-      at_.desk().ref(),
+  auto done = node_.system().ask<registered>(
+      node_.services().ref(),
       [&](auto reply_to) {
         return receptionist::register_{under, actors_.front(), reply_to};
       },
@@ -180,8 +194,8 @@ muster_peer::numbers muster_peer::register_one(const std::string& key) {
 muster_peer::numbers muster_peer::deregister_one(const std::string& key) {
   const service_key<work> under{key};
   const auto begin = now_ns();
-  auto done = at_.system().ask<deregistered>(
-      at_.desk().ref(),
+  auto done = node_.system().ask<deregistered>(
+      node_.services().ref(),
       [&](auto reply_to) {
         return receptionist::deregister{under, actors_.front(), reply_to};
       },
@@ -192,10 +206,10 @@ muster_peer::numbers muster_peer::deregister_one(const std::string& key) {
 
 muster_peer::numbers muster_peer::fill(const std::string& prefix, std::size_t count) {
   const auto keys = make_keys(prefix, count);
-  acknowledged all{at_.system(), count};
+  acknowledged all{node_.system(), count};
   const auto begin = now_ns();
   for (std::size_t i = 0; i < count; ++i) {
-    at_.desk().tell(receptionist::register_{keys[i], actors_[i % actors_.size()], all.ref()});
+    node_.services().tell(receptionist::register_{keys[i], actors_[i % actors_.size()], all.ref()});
   }
   all.wait();
   return {begin, now_ns()};
@@ -203,8 +217,8 @@ muster_peer::numbers muster_peer::fill(const std::string& prefix, std::size_t co
 
 muster_peer::numbers muster_peer::crowd(const std::string& key) {
   const service_key<work> under{key};
-  acknowledged all{at_.system(), actors_.size()};
-  for (const auto& one : actors_) at_.desk().tell(receptionist::register_{under, one, all.ref()});
+  acknowledged all{node_.system(), actors_.size()};
+  for (const auto& actor : actors_) node_.services().tell(receptionist::register_{under, actor, all.ref()});
   all.wait();
   return {};
 }
@@ -223,9 +237,9 @@ muster_peer::numbers muster_peer::gone(const std::string& prefix, std::size_t co
   for (const auto& key : samples_) last = std::max(last, followed_->await(key, 0));
   const auto left = remaining(prefix, count);
   for (const auto& key : left) {
-    // Only subscribers are told, and these are more keys than one may subscribe to: so it asks until it holds.
-    while (!at_.desk().lookup(key).refs.empty()) {
-      std::this_thread::sleep_for(100us);  // tidy: allow, because nobody tells of what is waited for
+    // There are too many keys to subscribe to, so poll.
+    while (!node_.services().lookup(key).refs.empty()) {
+      std::this_thread::sleep_for(100us);  // tidy: allow, because there is no notification to wait for
     }
   }
   return {left.empty() ? last : now_ns(), static_cast<std::int64_t>(left.size())};
@@ -233,44 +247,46 @@ muster_peer::numbers muster_peer::gone(const std::string& prefix, std::size_t co
 
 std::vector<service_key<work>> muster_peer::remaining(const std::string& prefix, std::size_t count) const {
   auto keys = make_keys(prefix, count);
-  std::erase_if(keys, [&](const auto& key) { return at_.desk().lookup(key).refs.empty(); });
+  std::erase_if(keys, [&](const auto& key) { return node_.services().lookup(key).refs.empty(); });
   return keys;
 }
 
 muster_peer::numbers muster_peer::lookup(const std::string& key, std::size_t count) {
-  const service_key<work> of{key};
-  const auto size = at_.desk().lookup(of).refs.size();
+  const service_key<work> service{key};
+  const auto size = node_.services().lookup(service).refs.size();
   const auto begin = now_ns();
   for (std::size_t i = 0; i < count; ++i) {
-    if (at_.desk().lookup(of).refs.size() != size) throw std::runtime_error{"the listing has changed meanwhile"};
+    if (node_.services().lookup(service).refs.size() != size) {
+      throw std::runtime_error{"the listing has changed meanwhile"};
+    }
   }
   return {now_ns() - begin, static_cast<std::int64_t>(size)};
 }
 
 muster_peer::numbers muster_peer::find(const std::string& key, std::size_t count) {
-  const service_key<work> of{key};
+  const service_key<work> service{key};
   const auto done = std::make_shared<std::promise<void>>();
-  const auto asker = at_.system().spawn<listing<work>>(
-      "", [desk = at_.desk(), of, left = count, done](auto& self, const listing<work>& found) mutable {
+  const auto asker = node_.system().spawn<listing<work>>(
+      "", [services = node_.services(), service, left = count, done](auto& self, const listing<work>& found) mutable {
         if (found.refs.empty()) return;
         if (--left == 0) return done->set_value();
-        desk.tell(receptionist::find{of, self.self()});
+        services.tell(receptionist::find{service, self.self()});
       });
   const auto begin = now_ns();
-  at_.desk().tell(receptionist::find{of, asker});
+  node_.services().tell(receptionist::find{service, asker});
   done->get_future().wait();
   const auto took = now_ns() - begin;
-  at_.system().stop(asker);
+  node_.system().stop(asker);
   return {took};
 }
 
 muster_peer::numbers muster_peer::churn(std::size_t count, std::size_t outstanding) {
   const auto done = std::make_shared<std::promise<void>>();
   const auto begin = now_ns();
-  const auto who = at_.system().spawn<churner>("", at_.desk(), actors_.front(), count, outstanding, done);
+  const auto worker = node_.system().spawn<churner>("", node_.services(), actors_.front(), count, outstanding, done);
   done->get_future().wait();
   const auto took = now_ns() - begin;
-  at_.system().stop(who);
+  node_.system().stop(worker);
   return {took};
 }
 
@@ -279,8 +295,8 @@ muster_peer::numbers muster_peer::heap() {
   return {static_cast<std::int64_t>(use.uordblks + use.hblkhd)};
 }
 
-int serve_as_muster_peer(const muster_node_options& how) {
-  muster_node node{how};
+int serve_as_muster_peer(const muster_node_options& settings) {
+  muster_node node{settings};
   muster_peer peer{node};
   std::string line;
   while (std::getline(std::cin, line)) {

@@ -9,35 +9,38 @@
 
 #include "bench/receptionist/follower.hpp"
 #include "bench/receptionist/muster_node.hpp"
+#include "bench/receptionist/singleton_host.hpp"
 
 namespace muster::bench {
 
-/// One node with muster's receptionist, as the measurements drive it. What the commands mean, here and in pg_peer.erl:
+/// A muster node that the measurements control. Its commands, which pg_peer.erl has too:
 ///
-///     members N             waits for so many members
-///     spawn N               starts so many actors, which the commands below register
-///     follow KEY            subscribes
-///     await KEY N           waits until the subscriber was told of N actors; when that was
-///     register KEY          registers the first actor, acknowledged; when that began
-///     deregister KEY        likewise
-///     fill PREFIX N         registers the actors in turn under N keys of 16 characters; when that began and ended
-///     crowd KEY             registers all actors under one key
-///     count PREFIX N        how many of these keys have an actor
-///     sample PREFIX N M     follows M of these keys, evenly spread, and waits until all of them have an actor
-///     gone PREFIX N         waits until the followed keys have none; when that was, and how many keys still had one
-///     then
-///                           (for which it waits, too)
-///     lookup KEY N          N reads; nanoseconds, and how many actors there are
-///     find KEY N            N questions by message, one after the other; nanoseconds
-///     churn N M             N times register and deregister, acknowledged, M at a time where that can be; nanoseconds
-///     settle                gives back what memory can be given back
-///     heap                  bytes of memory in use
-///     traffic               frames, bytes and bytes of gossip sent so far (muster only)
+///     members N          waits for N members
+///     spawn N            starts N actors for the commands below
+///     follow KEY         subscribes
+///     await KEY N        waits for a listing with N actors; returns its arrival time
+///     register KEY       registers the first actor and waits for the acknowledgement; returns the start time
+///     deregister KEY     the reverse
+///     fill PREFIX N      registers the actors in turn under N keys of 16 characters; returns start and end times
+///     crowd KEY          registers all actors under one key
+///     count PREFIX N     returns how many of these keys have an actor
+///     sample PREFIX N M  follows M evenly spread keys, and waits until each has an actor
+///     gone PREFIX N      waits until all keys are empty; returns that time, and how many outlasted the followed ones
+///     lookup KEY N       does N lookups; returns nanoseconds and the number of actors
+///     find KEY N         sends N find messages, one at a time; returns nanoseconds
+///     churn N M          registers and deregisters N times, up to M at a time; returns nanoseconds
+///     settle             returns free memory to the system
+///     heap               returns the bytes in use
+///     traffic            returns the frames, bytes and gossip bytes sent so far (muster only)
+///     clock              `offer_clock` (muster only)
+///     first              `time_messages` (muster only)
+///     host               `host_singleton` (muster only)
+///     singleton NODE     `await_singleton` (muster only)
 class muster_peer {
  public:
   explicit muster_peer(muster_node& at);
 
-  /// "ok NUMBER..." or "error WHAT".
+  /// Returns "ok NUMBER..." or "error REASON".
   [[nodiscard]] std::string answer(const std::string& line);
 
  private:
@@ -59,15 +62,16 @@ class muster_peer {
 
   [[nodiscard]] std::vector<service_key<work>> remaining(const std::string& prefix, std::size_t count) const;
 
-  muster_node& at_;
+  muster_node& node_;
   std::map<std::string, std::function<numbers(const words&)>, std::less<>> commands_;
   std::vector<actor_ref<work>> actors_;
   std::shared_ptr<followed_keys> followed_;
   actor_ref<listing<work>> follower_;
   std::vector<std::string> samples_;
+  actor_ref<name_request> singleton_;
 };
 
 /// Answers standard input until it ends.
-int serve_as_muster_peer(const muster_node_options& how);
+int serve_as_muster_peer(const muster_node_options& settings);
 
 }  // namespace muster::bench

@@ -1,6 +1,6 @@
 %% One node with Erlang's pg, as bench-receptionist drives it: a command a line on standard input, and for each exactly
 %% one line on standard output, "ok NUMBER..." or "error WHAT". muster_peer.cpp takes the same commands, and says what
-%% each of them means; here stands how they are done with pg.
+%% each of them means; this file implements them with pg.
 %%
 %% Times are os:perf_counter/1, which on Linux is CLOCK_MONOTONIC: the clock of std::chrono::steady_clock, so that a
 %% time of this process may be compared with one of another.
@@ -95,9 +95,9 @@ do([<<"gone">>, Prefix, Count], State) ->
 do([<<"lookup">>, Key, Count], State) ->
     {apart(fun() -> look(Key, Count) end) ++ [length(pg:get_members(?SCOPE, Key))], State};
 do([<<"find">>, Key, Count], State) ->
-    Desk = spawn(fun desk/0),
-    Took = apart(fun() -> find(Desk, Key, Count) end),
-    exit(Desk, kill),
+    Finder = spawn(fun finder/0),
+    Took = apart(fun() -> find(Finder, Key, Count) end),
+    exit(Finder, kill),
     {Took, State};
 do([<<"churn">>, Count, Outstanding], State) ->
     Keys = list_to_tuple([key(<<"churn-">>, I) || I <- lists:seq(0, Outstanding - 1)]),
@@ -124,7 +124,7 @@ until(Condition) ->
         false -> timer:sleep(?POLL_MS), until(Condition)
     end.
 
-%% In a process of its own, whose heap is fresh; what it took in nanoseconds.
+%% Runs in a new process with a fresh heap. Returns the time in nanoseconds.
 apart(Function) ->
     Self = self(),
     Process = spawn_link(fun() ->
@@ -139,18 +139,18 @@ look(Key, Left) ->
     [_ | _] = pg:get_members(?SCOPE, Key),
     look(Key, Left - 1).
 
-%% pg has no way to be asked by message; this is the least process that answers such a question.
-desk() ->
+%% pg has no lookup by message, so this minimal process provides one.
+finder() ->
     receive
         {find, From, Key} -> From ! {listing, Key, pg:get_members(?SCOPE, Key)}
     end,
-    desk().
+    finder().
 
 find(_, _, 0) -> ok;
-find(Desk, Key, Left) ->
-    Desk ! {find, self(), Key},
+find(Finder, Key, Left) ->
+    Finder ! {find, self(), Key},
     receive {listing, Key, [_ | _]} -> ok end,
-    find(Desk, Key, Left - 1).
+    find(Finder, Key, Left - 1).
 
 churn(_, _, 0) -> ok;
 churn(Keys, Actor, Left) ->
@@ -168,7 +168,7 @@ await(Key, Size, State) ->
     State#state.follower ! {await, self(), Key, Size},
     receive {reached, Key, Time} -> Time end.
 
-%% Known: what each key has, and since when. Asked: who waits for a key to have so many.
+%% Known: the size of each key and its time. Asked: the processes that wait for a size.
 follow(Keys, Known, Asked) ->
     receive
         {follow, Key} ->

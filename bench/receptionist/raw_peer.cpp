@@ -19,10 +19,10 @@ namespace muster::bench {
 
 namespace {
 
-// What a change of one registration takes with a key of 16 characters, all frames and layers counted.
+// The frame size for one registration with a key of 16 characters.
 constexpr std::size_t frame_bytes = 90;
 
-class target final : public cluster::transport_receiver {
+class frame_counter final : public cluster::transport_receiver {
  public:
   void handle_frame(bytes, std::string_view) override {
     const auto time = now_ns();
@@ -59,10 +59,10 @@ class silent final : public event_log {
 
 int serve_as_raw_peer() {
   silent log;
-  ice::cluster_transport_options how;
-  how.now = [] { return os::now(); };
-  const auto over = ice::cluster_transport::make(how, log).value();
-  const auto here = std::make_shared<target>();
+  ice::cluster_transport_options options;
+  options.now = [] { return os::now(); };
+  const auto over = ice::cluster_transport::make(options, log).value();
+  const auto here = std::make_shared<frame_counter>();
   const auto address = over->start(here).value();
   const auto frame = std::make_shared<const bytes>(frame_bytes);
   std::string line;

@@ -2,12 +2,12 @@
 
 namespace muster::bench {
 
-/// One end of the bare transport that carries a cluster: no membership, no registrations, no actors. Answers standard
-/// input until it ends:
+/// One end of the bare cluster transport, without membership, registrations or actors. Answers these commands on
+/// standard input:
 ///
-///     address       where it listens (a text)
-///     shoot ADDRESS sends a frame of the size of one change; when that was
-///     hit N         waits until so many frames have come; when the last of them did
+///     address        returns its address
+///     shoot ADDRESS  sends a frame as large as one change; returns the send time
+///     hit N          waits for N frames in total; returns the last arrival time
 int serve_as_raw_peer();
 
 }  // namespace muster::bench

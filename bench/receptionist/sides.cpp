@@ -15,6 +15,8 @@ namespace {
 
 constexpr const char* cookie = "bench-receptionist";
 
+std::string free_address() { return fmt::format("tcp -h 127.0.0.1 -p {}", free_port()); }
+
 std::string pg_name(std::string_view name) { return fmt::format("{}@127.0.0.1", name); }
 
 std::filesystem::path compile(work_directory& folder, const std::filesystem::path& source) {
@@ -38,17 +40,18 @@ std::vector<std::string> muster_command(const std::string& own, std::string_view
 
 }  // namespace
 
-std::string_view to_text(side which) noexcept { return which == side::pg ? "pg" : "muster"; }
+std::string_view to_text(side contender) noexcept { return contender == side::pg ? "pg" : "muster"; }
 
 side_names names_of_sides() { return {.stock = "pg", .constant = "limit"}; }
 
-pg_ground::pg_ground(work_directory& folder, const std::filesystem::path& source)
+pg_environment::pg_environment(work_directory& folder, const std::filesystem::path& source)
     : compiled_{compile(folder, source)},
       port_{free_port()},
       mapper_{{"epmd", "-address", "127.0.0.1", "-port", std::to_string(port_)}, compiled_ / "epmd.log"} {}
 
-std::vector<std::string> pg_ground::command(const std::string& name, const std::vector<std::string>& others) const {
-  // The log of Erlang goes to standard output, where the answers are.
+std::vector<std::string> pg_environment::command(const std::string& name,
+                                                 const std::vector<std::string>& others) const {
+  // Erlang's log is switched off, because it would mix with the answers on standard output.
   std::vector<std::string> command{"env", fmt::format("ERL_EPMD_PORT={}", port_), "erl", "-noinput"};
   const auto add = [&](std::initializer_list<std::string> words) { command.insert(command.end(), words); };
   add({"-name", pg_name(name), "-setcookie", cookie, "-start_epmd", "false"});
@@ -58,35 +61,45 @@ std::vector<std::string> pg_ground::command(const std::string& name, const std::
   return command;
 }
 
-fleet::fleet(receptionist_context& with, side which, std::size_t count) {
-  const auto folder = with.folder.make(std::string{to_text(which)});
+peer_group::peer_group(receptionist_context& env, side contender, std::size_t count,
+                       const std::vector<std::string>& muster_options) {
+  const auto folder = env.folder.make(std::string{to_text(contender)});
   std::vector<std::string> others;
   for (std::size_t i = 0; i < count; ++i) {
     const std::string name(1, static_cast<char>('a' + i));
     const auto log = folder / (name + ".log");
-    if (which == side::pg) {
-      if (!with.pg) with.pg.emplace(with.folder, with.pg_source);
-      nodes_.emplace_back("pg " + name, with.pg->command(name, others), log);
+    if (contender == side::pg) {
+      if (!env.pg) env.pg.emplace(env.folder, env.pg_source);
+      nodes_.emplace_back("pg " + name, env.pg->command(name, others), log);
       others.push_back(name);
     } else {
-      const auto address = count > 1 ? fmt::format("tcp -h 127.0.0.1 -p {}", free_port()) : std::string{};
-      nodes_.emplace_back("muster " + name, muster_command(with.own, name, address, others), log);
+      const auto address = count > 1 ? free_address() : std::string{};
+      auto command = muster_command(env.own, name, address, others);
+      command.insert(command.end(), muster_options.begin(), muster_options.end());
+      nodes_.emplace_back("muster " + name, command, log);
       others.push_back(address);
+      first_address_ = others.front();
     }
-    // A node of Erlang connects when it starts: those that it names are there by then.
+    // An Erlang node connects at its start, so wait for each node before starting the next.
     nodes_.back().ask(fmt::format("members {}", i + 1));
   }
   for (auto& node : nodes_) node.ask(fmt::format("members {}", count));
 }
 
-void measure_in_turns(receptionist_context& with, std::vector<row> rows,
+conversation& peer_group::add_newcomer(receptionist_context& env) {
+  const auto name = fmt::format("newcomer-{}", nodes_.size());
+  return nodes_.emplace_back("muster " + name, muster_command(env.own, name, free_address(), {first_address_}),
+                             env.folder.make(name) / "log");
+}
+
+void measure_in_turns(receptionist_context& env, std::vector<row> rows,
                       const std::function<std::vector<double>(side)>& sample) {
-  interleaved(with.pairs, with.sides.size(), [&](std::size_t n) {
-    const auto which = with.sides[n];
-    const auto samples = sample(which);
-    for (std::size_t i = 0; i < rows.size(); ++i) column_of(rows[i], which).push_back(samples.at(i));
+  interleaved(env.pairs, env.sides.size(), [&](std::size_t n) {
+    const auto contender = env.sides[n];
+    const auto samples = sample(contender);
+    for (std::size_t i = 0; i < rows.size(); ++i) column_of(rows[i], contender).push_back(samples.at(i));
   });
-  for (auto& each : rows) with.rows.push_back(std::move(each));
+  for (auto& line : rows) env.rows.push_back(std::move(line));
 }
 
 }  // namespace muster::bench

@@ -17,21 +17,20 @@ namespace muster::bench {
 
 enum class side : std::uint8_t { pg, muster };
 
-[[nodiscard]] std::string_view to_text(side which) noexcept;
+[[nodiscard]] std::string_view to_text(side contender) noexcept;
 
-/// How this run's tables call the sides.
+/// The column names for this benchmark.
 [[nodiscard]] side_names names_of_sides();
-[[nodiscard]] inline std::vector<double>& column_of(row& of, side which) {
-  return which == side::pg ? of.stock : of.muster;
+[[nodiscard]] inline std::vector<double>& column_of(row& line, side contender) {
+  return contender == side::pg ? line.stock : line.muster;
 }
 
-/// What nodes of Erlang need beside their program: the compiled module, and a port mapper of this run's own, so that
-/// nothing of it is left behind.
-class pg_ground {
+/// The compiled module and a private port mapper for the Erlang nodes. The mapper ends with the run.
+class pg_environment {
  public:
-  pg_ground(work_directory& folder, const std::filesystem::path& source);
+  pg_environment(work_directory& folder, const std::filesystem::path& source);
 
-  /// What starts a node that connects to the others.
+  /// The command that starts a node and connects it to the others.
   [[nodiscard]] std::vector<std::string> command(const std::string& name, const std::vector<std::string>& others) const;
 
  private:
@@ -40,7 +39,7 @@ class pg_ground {
   process mapper_;
 };
 
-/// What a measurement works with.
+/// The inputs and outputs of a measurement.
 struct receptionist_context {
   int pairs = 5;
   bool quick = false;
@@ -48,26 +47,30 @@ struct receptionist_context {
   std::vector<side> sides{side::pg, side::muster};
   std::filesystem::path pg_source;
   work_directory& folder;
-  std::optional<pg_ground> pg{};
+  std::optional<pg_environment> pg{};
   std::vector<row> rows{};
 
   [[nodiscard]] std::size_t scaled(std::size_t count) const noexcept { return quick ? count / 10 : count; }
 };
 
-/// Nodes of one side that know each other, each a process, named a, b, c.
-class fleet {
+/// A cluster of one product, with one process per node, named a, b, c.
+class peer_group {
  public:
-  fleet(receptionist_context& with, side which, std::size_t count = 3);
+  peer_group(receptionist_context& env, side contender, std::size_t count = 3,
+             const std::vector<std::string>& muster_options = {});
 
   [[nodiscard]] conversation& operator[](std::size_t number) { return nodes_[number]; }
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
+  /// Starts one more node of muster, whose only seed is a. Does not wait until it has joined.
+  [[nodiscard]] conversation& add_newcomer(receptionist_context& env);
 
  private:
   std::deque<conversation> nodes_;
+  std::string first_address_;
 };
 
-/// A row for which each side gives a sample in turns of alternating order.
-void measure_in_turns(receptionist_context& with, std::vector<row> rows,
+/// Fills the rows with samples from each side, in alternating order.
+void measure_in_turns(receptionist_context& env, std::vector<row> rows,
                       const std::function<std::vector<double>(side)>& sample);
 
 }  // namespace muster::bench

@@ -21,11 +21,12 @@ template <typename M>
 class typed_cell;
 }
 
-/// Somebody who handles messages of type M, one at a time. What it owns it need not guard: its functions are called one
-/// after the other, though on changing threads. None of them may block: others wait for the thread.
+/// The base class of an actor that handles messages of type M, one at a time. Its state needs no lock: its functions
+/// never run concurrently, though they may run on different threads. An actor that blocks should say so in
+/// `spawn_options::threads`.
 ///
-/// A `std::variant` as M makes an actor that takes several messages; its ref serves as the ref for each of them.
-/// An exception from any of these functions, or from the constructor, is the supervision's business.
+/// If M is a `std::variant`, the actor accepts each alternative, and its ref converts to a ref for each. An exception
+/// from the constructor or from any of these functions is handled according to the actor's `supervision`.
 template <typename M>
 class actor {
  public:
@@ -40,17 +41,18 @@ class actor {
   /// Before the first message of each instance.
   virtual void on_start(context&) {}
   virtual void receive(context& self, M message) = 0;
-  /// A watched actor is no more. By default it is a message where M has a place for `terminated`, else a dead letter.
-  virtual void on_terminated(context& self, const terminated& what);
+  /// Called when a watched actor has stopped. The default passes `terminated` to `receive` if M can hold it, and makes
+  /// it a dead letter otherwise.
+  virtual void on_terminated(context& self, const terminated& notice);
   /// After `actor_context::call_when_drained`.
   virtual void on_drained(context&) {}
-  /// Once, when the actor stops: its children have stopped, no message follows. Not before a restart; what must be
-  /// released in any case is released by the destructor.
+  /// Called once, after the last message and after all children have stopped. A restart does not call it, so release
+  /// resources in the destructor.
   virtual void on_stop(context&) {}
 };
 
-/// What an actor may do, for use within its functions: not to be kept beyond the actor, nor used on another thread. All
-/// that it begins here ends with the actor, and with the instance when it is restarted.
+/// The operations available to an actor during its turn. Do not keep the context beyond the actor's life or use it from
+/// another thread. Timers, watches, asks and children end when the actor stops or restarts.
 template <typename M>
 class actor_context : public actor_kernel::spawning<actor_context<M>> {
  public:
@@ -61,44 +63,47 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   [[nodiscard]] actor_ref<M> self() const;
   [[nodiscard]] const std::string& path() const noexcept;
   [[nodiscard]] instant now() const;
-  /// This turn takes place within a call that tells the actor something (spawn_options.hpp, `is_brief`).
+  /// True if this turn runs on the sender's thread, inside `tell` (see `spawn_options::is_brief`).
   [[nodiscard]] bool is_at_teller() const noexcept;
-  /// Into the system's log.
-  void write(const event& what) const;
+  /// Writes to the system's log.
+  void write(const event& entry) const;
 
-  /// Has `actor::on_drained` called once, as soon as no message waits; after a thousand more messages at the latest,
-  /// where they come without a pause. For what is cheaper to do once for many messages.
+  /// Requests one call of `actor::on_drained`, when the mailbox is empty or after 1,000 more messages, whichever comes
+  /// first. Use it to batch work over many messages.
   void call_when_drained() noexcept;
 
-  /// Stops the actor after what it handles now. What waits in its mailbox becomes dead letters.
+  /// Stops this actor after the current message. Queued messages become dead letters.
   void stop();
-  /// Asks another one to stop, a child for example.
-  void stop(const any_ref& whom, stop_when when = stop_when::drained) const;
+  /// Asks another actor to stop, for example a child.
+  void stop(const any_ref& target, stop_when when = stop_when::drained) const;
 
-  /// From now on exactly one `terminated` comes when `whom` is no more: at once where that is so already, after all
-  /// that it has told this actor otherwise. To watch twice is to watch once. A null ref is no more.
-  void watch(const any_ref& whom);
-  /// Likewise, but the news is a message of one's own.
-  void watch(const any_ref& whom, M news);
-  /// No news will come, even when it was on its way.
-  void unwatch(const any_ref& whom);
+  /// Delivers exactly one `terminated` when `target` stops, after all messages that it sent to this actor. If it has
+  /// already stopped or is null, the notice comes at once. A second watch of the same actor adds nothing.
+  void watch(const any_ref& target);
+  /// The same, but delivers `news` instead of `terminated`.
+  void watch(const any_ref& target, M news);
+  /// Ends a watch. A notice that is already queued is dropped.
+  void unwatch(const any_ref& target);
 
-  /// Tells this actor the message, once, after `delay`. It does not wait in the mailbox behind others' bound.
+  /// Delivers the message to this actor once, after `delay`, even if the mailbox is full.
   timer_id after(duration delay, M message);
-  /// Tells this actor a copy of the message after each `period`, which must not be zero. A tick that could not be
-  /// handled in time is left out rather than made up for.
+  /// Delivers a copy of the message to this actor after each `period`, which must be above zero. Missed ticks are
+  /// skipped.
   timer_id every(duration period, M message) requires std::copy_constructible<M>;
-  /// True when the timer will go off no more, though it would have; the message does not come even when it was due.
+  /// Cancels a timer, even one that is due but not yet delivered. Returns false if the timer was not pending.
   bool cancel(timer_id which);
 
-  /// Asks: tells `whom` what `make_request(reply_to)` returns, and calls `on_reply(result<Reply>)` on a turn of this
-  /// actor, exactly once while this instance lives: with the first answer, with `timed_out`, with `unavailable` when
-  /// `whom` stops before it has answered, or with `limit_exceeded` when its mailbox refuses. After the last three the
-  /// request may still have been handled, or be handled yet.
+  /// Sends `make_request(reply_to)` to `target`. Calls `on_reply(result<Reply>)` exactly once, on a turn of this actor,
+  /// unless the actor stops or restarts first. The result is the first answer or an error:
+  /// - `timed_out`: no answer came in time.
+  /// - `unavailable`: `target` stopped without answering, or its node is unreachable.
+  /// - `limit_exceeded`: its mailbox is full.
+  ///
+  /// After an error the request may have been handled, or may still be.
   template <typename Reply, typename Request, typename MakeRequest, typename OnReply>
-  void ask(const actor_ref<Request>& whom, MakeRequest&& make_request, duration timeout, OnReply&& on_reply);
+  void ask(const actor_ref<Request>& target, MakeRequest&& make_request, duration timeout, OnReply&& on_reply);
 
-  /// Says of a message of type T that this actor has no place for it: a dead letter.
+  /// Records a dead letter for a message of type T that this actor cannot handle.
   template <typename T>
   void unhandled() const;
 

@@ -31,7 +31,7 @@ struct named {
   static constexpr std::string_view message_name = "shop.named";
 };
 
-/// An account, the usual example of state that nobody guards.
+/// An account: state that needs no lock.
 class account : public actor<account_message> {
  public:
   explicit account(int opening) : balance_{opening} {}
@@ -47,7 +47,7 @@ class account : public actor<account_message> {
   int balance_;
 };
 
-TEST(actor, handles_what_it_is_told_in_the_order_of_telling) {
+TEST(actor, handles_messages_in_the_order_sent) {
   test_system t;
   probe<int> p{t.system};
   for (int i = 0; i < 500; ++i) {
@@ -74,7 +74,7 @@ TEST(actor, of_a_variant_takes_each_alternative_by_its_own_ref) {
   EXPECT_EQ(payments.path(), "/user/savings");
 }
 
-TEST(actor, of_a_wide_variant_may_stand_where_a_narrower_one_is_asked_for) {
+TEST(actor, ref_of_a_wide_variant_converts_to_a_narrower_one) {
   test_system t;
   using wide = std::variant<int, std::string, credit>;
   using narrow = std::variant<credit, int>;
@@ -236,8 +236,8 @@ struct note {
   static constexpr bool dies_with_actor = true;
 };
 
-// Its log warned of them each time a system ended.
-TEST(actor, leaves_no_dead_letters_of_notes_that_mean_nothing_after_its_end) {
+// Otherwise every shutdown would log warnings about them.
+TEST(actor, makes_no_dead_letters_of_messages_marked_dies_with_actor) {
   test_system t;
   probe<std::variant<int, note>> p{t.system};
   t.run();
@@ -249,7 +249,7 @@ TEST(actor, leaves_no_dead_letters_of_notes_that_mean_nothing_after_its_end) {
   EXPECT_EQ(t.system.dead_letters().count(), 1U) << "the number alone";
 }
 
-TEST(actor, that_waits_for_its_children_hurries_them_when_it_is_hurried) {
+TEST(actor, passes_an_immediate_stop_on_to_draining_children) {
   test_system t;
   int handled = 0;
   struct parent : actor<int> {
@@ -267,7 +267,7 @@ TEST(actor, that_waits_for_its_children_hurries_them_when_it_is_hurried) {
     ref.tell(i);
   }
   t.system.stop(ref);
-  // The parent has handed all on and waits; the child has hardly begun.
+  // The parent has forwarded everything and waits for the child, which has barely started.
   for (int turns = 0; turns < 6; ++turns) {
     (void)t.executor->step();
   }
@@ -279,7 +279,7 @@ TEST(actor, that_waits_for_its_children_hurries_them_when_it_is_hurried) {
   EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 50U - static_cast<std::size_t>(handled));
 }
 
-TEST(spawn, refuses_a_name_that_a_living_brother_has) {
+TEST(spawn, refuses_the_name_of_a_living_sibling) {
   test_system t;
   probe<int> first{t.system, {.name = "api"}};
   const auto second = t.system.try_spawn<int>("api", [](int) {});
@@ -340,13 +340,13 @@ TEST(spawn, says_that_an_actor_cannot_restart_whose_arguments_cannot_be_copied) 
   EXPECT_EQ(made.error().code, errc::invalid_argument);
 }
 
-TEST(actor_system, refuses_a_name_or_options_that_cannot_be) {
+TEST(actor_system, refuses_an_invalid_name_or_option) {
   EXPECT_THROW(actor_system("a b", {.runs_on = std::make_shared<manual_executor>()}), refused);
   EXPECT_THROW(actor_system("shop", {}), refused);
   EXPECT_THROW(actor_system("shop", {.runs_on = std::make_shared<manual_executor>(), .batch_max = 0}), refused);
 }
 
-TEST(mailbox_bound, drops_what_is_told_beyond_it_and_says_so_to_who_tries) {
+TEST(mailbox_bound, drops_excess_messages_and_fails_try_tell) {
   test_system t;
   probe<int> p{t.system, {.name = "small", .mailbox = {.capacity = 2}}};
   for (int i = 0; i < 4; ++i) {
@@ -378,7 +378,7 @@ TEST(mailbox_bound, refuses_with_an_error_where_that_is_the_policy) {
   EXPECT_TRUE(p.ref().is_stopped()) << "no signal is refused";
 }
 
-TEST(conflated_ref, replaces_what_still_waits_where_it_stands) {
+TEST(conflated_ref, replaces_a_queued_message_in_place) {
   test_system t;
   using message = std::variant<int, std::string>;
   probe<message> p{t.system};
@@ -433,7 +433,7 @@ TEST(conflated_ref, to_an_actor_that_stops_counts_what_waited_as_a_dead_letter) 
   conflated_ref<int>{}.tell(1);
 }
 
-TEST(actor_ref, that_is_null_names_nobody_and_takes_nothing) {
+TEST(actor_ref, that_is_null_has_no_address_and_accepts_nothing) {
   test_system t;
   const actor_ref<int> null;
   EXPECT_FALSE(null);

@@ -15,8 +15,10 @@ namespace muster {
 
 using node_incarnation = strong<struct node_incarnation_tag, std::uint64_t>;
 using actor_incarnation = strong<struct actor_incarnation_tag, std::uint64_t>;
+/// In an address, stands for the actor that lives at the path when a message or a watch arrives. No actor has it.
+inline constexpr actor_incarnation any_incarnation{0};
 
-/// A process of the cluster. One restarted under the same name has another incarnation: it is somebody else.
+/// A process in a cluster. A process that restarts under the same name has a new incarnation and is a different node.
 struct actor_node {
   std::string name;
   node_incarnation incarnation;
@@ -25,8 +27,8 @@ struct actor_node {
   friend auto operator<=>(const actor_node&, const actor_node&) = default;
 };
 
-/// What tells one actor from all others, ever: an actor started later under the same path has another incarnation,
-/// which no other actor of that node's incarnation has. The order (by node, then path) means nothing but is stable.
+/// Identifies an actor for all time. A later actor at the same path has a different incarnation; a node never reuses
+/// one. Addresses have a stable order: by node, then by path.
 struct actor_address {
   actor_node node;
   std::string path;  ///< "/user/api", "/system/cluster/receptionist"
@@ -36,14 +38,14 @@ struct actor_address {
   friend auto operator<=>(const actor_address&, const actor_address&) = default;
 };
 
-/// "shop/user/api#17": for people.
+/// For display: "shop/user/api#17".
 [[nodiscard]] std::string to_string(const actor_address& of);
 
 namespace actor_kernel {
 
-/// What a name of an actor or of a system may be: 1 to 255 of A-Z a-z 0-9 _ - . : @; that of a node in a cluster is
-/// shorter. `invalid_argument` says what is wrong; `what` begins that sentence.
-[[nodiscard]] result<void> check_name(std::string_view what, std::string_view name, std::size_t length_max = 255);
+/// Checks the name of an actor, system or node: 1 to `length_max` characters of A-Z a-z 0-9 _ - . : @. Fails with
+/// `invalid_argument` and a message that begins with `subject`.
+[[nodiscard]] result<void> check_name(std::string_view subject, std::string_view name, std::size_t length_max = 255);
 
 }  // namespace actor_kernel
 }  // namespace muster
@@ -51,7 +53,7 @@ namespace actor_kernel {
 template <>
 struct std::hash<muster::actor_address> {
   std::size_t operator()(const muster::actor_address& of) const noexcept {
-    // An incarnation is all but unique in a cluster; the path need not be read.
+    // The two incarnations are almost unique in a cluster, so the path need not be hashed.
     return std::hash<std::uint64_t>{}(of.incarnation.value() * 0x9e3779b97f4a7c15U ^ of.node.incarnation.value());
   }
 };

@@ -19,12 +19,11 @@ namespace actor_kernel {
 struct refs;
 }
 
-/// A ref of an actor whatever it takes: to compare, to print, to watch and to stop. A default one is null: it names no
-/// actor, equals other null refs only, and is less than any other.
+/// An untyped actor ref, which can be compared, printed, watched and stopped. A default-constructed ref is null. Null
+/// refs are equal to each other and sort first.
 ///
-/// A ref is a small value, copied at the price of one atomic increment, and may outlive both its actor and the system.
-/// Two refs are equal when node, node's incarnation, path and actor's incarnation are: a ref to an actor that has
-/// stopped never reaches one that was started later under its path.
+/// A copy costs one atomic increment. A ref may outlive its actor and the system. Two refs are equal if their addresses
+/// are, incarnations included, so a ref to a stopped actor never reaches a later actor at the same path.
 class any_ref {
  public:
   any_ref() noexcept = default;
@@ -32,11 +31,11 @@ class any_ref {
   [[nodiscard]] explicit operator bool() const noexcept { return target_ != nullptr; }
   /// "/user/api", or "(null)".
   [[nodiscard]] const std::string& path() const noexcept;
-  /// All that makes the actor itself and no other; empty for a null ref.
+  /// The actor's unique address; empty for a null ref.
   [[nodiscard]] actor_address address() const { return target_ ? target_->address() : actor_address{}; }
-  /// It lives on another node.
+  /// True if the actor is on another node.
   [[nodiscard]] bool is_remote() const noexcept { return target_ && target_->is_remote(); }
-  /// It is known to be no more. A null ref is; of a remote actor it is known only to those who watch it.
+  /// True for a stopped local actor and for a null ref. Always false for a remote actor: watch it to learn of its end.
   [[nodiscard]] bool is_stopped() const noexcept { return !target_ || target_->is_stopped(); }
 
   friend bool operator==(const any_ref& a, const any_ref& b) {
@@ -47,18 +46,18 @@ class any_ref {
     return actor_kernel::order(*a.target_, *b.target_);
   }
   [[nodiscard]] std::size_t hash() const noexcept { return target_ ? target_->hash() : 0; }
-  /// For the containers of Boost.
+  /// For Boost's containers.
   friend std::size_t hash_value(const any_ref& of) noexcept { return of.hash(); }
 
  protected:
   friend struct actor_kernel::refs;
-  explicit any_ref(actor_kernel::endpoint_ptr target, actor_kernel::erased_acceptor way_in = nullptr) noexcept
-      : target_{std::move(target)}, way_in_{way_in} {}
+  explicit any_ref(actor_kernel::endpoint_ptr target, actor_kernel::erased_acceptor accept_message = nullptr) noexcept
+      : target_{std::move(target)}, acceptor_{accept_message} {}
 
   actor_kernel::endpoint_ptr target_;
-  /// What a typed ref tells by; no part of the ref's identity. It is kept here so that a typed ref has no state of its
-  /// own, and loses none when it is copied as an any_ref.
-  actor_kernel::erased_acceptor way_in_{nullptr};
+  /// The function through which a typed ref sends. It is not part of the ref's identity. It is stored here so that
+  /// copying an `actor_ref` to an `any_ref` slices nothing off.
+  actor_kernel::erased_acceptor acceptor_{nullptr};
 };
 
 template <typename M>
@@ -67,9 +66,10 @@ class actor_ref;
 namespace actor_kernel {
 
 template <typename M>
-told accept_by_alternative(endpoint& to, M&& message, if_not otherwise);
+tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal otherwise);
 
-/// The way in for messages of type M. A variant that is only a part of what the actor takes is told by its alternative.
+/// Finds the acceptor for messages of type M, or null. A variant of some of the actor's alternatives is unpacked and
+/// sent as the alternative that it holds.
 template <typename M>
 [[nodiscard]] acceptor<M> acceptor_of(const endpoint& of) noexcept {
   if (const erased_acceptor found = of.find_acceptor(type_of<M>)) return reinterpret_cast<acceptor<M>>(found);
@@ -83,7 +83,7 @@ template <typename M>
 }
 
 template <typename M>
-told accept_by_alternative(endpoint& to, M&& message, if_not otherwise) {
+tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal otherwise) {
   return std::visit(
       [&]<typename A>(A&& held) {
         return acceptor_of<std::remove_cvref_t<A>>(to)(to, std::forward<A>(held), otherwise);
@@ -91,13 +91,13 @@ told accept_by_alternative(endpoint& to, M&& message, if_not otherwise) {
       std::forward<M>(message));
 }
 
-/// What the kernel may do with a ref and others may not.
+/// Gives the kernel access to the internals of refs.
 struct refs {
   [[nodiscard]] static const endpoint_ptr& target(const any_ref& of) noexcept { return of.target_; }
   [[nodiscard]] static any_ref any(endpoint_ptr target) noexcept { return any_ref{std::move(target)}; }
   template <typename M>
-  [[nodiscard]] static actor_ref<M> typed(endpoint_ptr target, acceptor<M> way_in) noexcept {
-    return actor_ref<M>{std::move(target), way_in};
+  [[nodiscard]] static actor_ref<M> typed(endpoint_ptr target, acceptor<M> accept_message) noexcept {
+    return actor_ref<M>{std::move(target), accept_message};
   }
 };
 
@@ -106,7 +106,7 @@ struct refs {
 /// A ref of an actor that takes messages of type M: the actor's own message type, one of its alternatives where that is
 /// a `std::variant`, or a variant of some of them.
 ///
-/// Messages from one sender to one actor arrive in the order of their telling, and at most once. Telling never waits.
+/// Messages from one sender to one actor arrive in order, and at most once. Sending never blocks.
 template <typename M>
 class actor_ref : public any_ref {
  public:
@@ -116,33 +116,35 @@ class actor_ref : public any_ref {
 
   template <typename N>
   requires(!std::same_as<N, M> && actor_kernel::takes<N, M>)
-      // Implicit on purpose: who takes more may stand where less is asked for.
+      // Implicit on purpose: a ref that accepts more types can be used where fewer are needed.
       actor_ref(const actor_ref<N>& wider)  // NOLINT(google-explicit-constructor)
       : actor_ref{actor_kernel::refs::target(wider),
                   wider ? actor_kernel::acceptor_of<M>(*actor_kernel::refs::target(wider)) : nullptr} {
-    MUSTER_INVARIANT(!target_ || way_in_ != nullptr, "who takes a variant takes its alternatives");
+    MUSTER_INVARIANT(!target_ || acceptor_ != nullptr, "an actor that accepts a variant accepts its alternatives");
   }
 
-  /// Puts the message into the actor's mailbox: by a move, never serialised on this node. What cannot be taken (the
-  /// actor has stopped, its mailbox is full) goes to the dead letters; to tell a null ref does nothing.
+  /// Moves the message into the actor's mailbox; a local message is never serialised. If the actor has stopped or its
+  /// mailbox is full, the message becomes a dead letter. Does nothing on a null ref.
   void tell(M&& message) const {
-    if (target_) (void)way_in()(*target_, std::move(message), actor_kernel::if_not::dead_letter);
+    if (target_) (void)accept_message()(*target_, std::move(message), actor_kernel::on_refusal::dead_letter);
   }
-  /// A template, so that M may be incomplete where the ref is only named: a message may hold refs for its own type.
+  /// Sends a copy. This is a template so that M may be incomplete: a message may hold a ref for its own type.
   template <std::same_as<M> N>
   requires std::copy_constructible<N>
   void tell(const N& message) const {
     if (target_) tell(M{message});
   }
 
-  /// Likewise for a sender who wants to know, instead of the dead letters: `unavailable` (stopped, or no way there),
-  /// `limit_exceeded` (a full mailbox that refuses, or too large for another node), `invalid_argument` (a null ref).
+  /// Like `tell`, but returns an error instead of making a dead letter: `unavailable` (stopped or unreachable),
+  /// `limit_exceeded` (mailbox full, or too large for another node), `unsupported` (this type cannot leave the process)
+  /// or `invalid_argument` (null ref).
   [[nodiscard]] result<void> try_tell(M message) const {
-    if (!target_) return fail(errc::invalid_argument, "a null ref names no actor that could be told anything");
-    return actor_kernel::explain(way_in()(*target_, std::move(message), actor_kernel::if_not::report), *target_);
+    if (!target_) return fail(errc::invalid_argument, "cannot send a message to a null ref");
+    return actor_kernel::explain(accept_message()(*target_, std::move(message), actor_kernel::on_refusal::report),
+                                 *target_);
   }
 
-  /// The ref for messages of another type, if this actor takes them: known at run time only.
+  /// Returns a ref for messages of type N if the actor accepts them. The check happens at run time.
   template <typename N>
   [[nodiscard]] std::optional<actor_ref<N>> as() const {
     if (!target_) return std::nullopt;
@@ -155,12 +157,12 @@ class actor_ref : public any_ref {
   actor_ref(actor_kernel::endpoint_ptr target, actor_kernel::acceptor<M> takes) noexcept
       : any_ref{std::move(target), reinterpret_cast<actor_kernel::erased_acceptor>(takes)} {}
 
-  [[nodiscard]] actor_kernel::acceptor<M> way_in() const noexcept {
-    return reinterpret_cast<actor_kernel::acceptor<M>>(way_in_);
+  [[nodiscard]] actor_kernel::acceptor<M> accept_message() const noexcept {
+    return reinterpret_cast<actor_kernel::acceptor<M>>(acceptor_);
   }
 };
 
-/// What a watcher gets, exactly once for each actor that it watches: this one is no more.
+/// Tells a watcher that an actor has stopped. It arrives exactly once for each watched actor.
 struct terminated {
   any_ref ref;
 };

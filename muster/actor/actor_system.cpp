@@ -1,57 +1,85 @@
 #include "muster/actor/actor_system.hpp"
 
+#include "muster/actor/kernel_state.hpp"
+
 #include <utility>
 #include <variant>
 
 namespace muster {
 namespace {
 
-std::shared_ptr<actor_kernel::system_core> make_core(std::string name, const actor_system_options& how) {
+std::shared_ptr<actor_kernel::kernel_state> make_core(std::string name, const actor_system_options& options) {
   if (auto checked = actor_kernel::check_name("the name of an actor system", name); !checked) {
     throw refused{std::move(checked).error()};
   }
-  if (how.runs_on == nullptr) {
-    throw refused{{errc::invalid_argument, fmt::format("the actor system '{}' has nothing to run on", name)}};
+  if (options.runs_on == nullptr) {
+    throw refused{{errc::invalid_argument, fmt::format("the actor system '{}' has no executor; set runs_on", name)}};
   }
-  if (how.batch_max == 0 || how.dead_letter_window <= duration{0} || how.shutdown_timeout < duration{0}) {
+  if (options.batch_max == 0 || options.dead_letter_window <= duration{0} || options.shutdown_timeout < duration{0}) {
     throw refused{{errc::invalid_argument,
                    fmt::format("the actor system '{}' needs a batch of at least 1, a window for dead letters above 0 "
                                "and a shutdown timeout of 0 or more",
                                name)}};
   }
-  actor_kernel::system_core::options inner;
-  inner.node = how.node;
+  actor_kernel::kernel_state::options inner;
+  inner.node = options.node;
   if (inner.node.name.empty()) inner.node.name = name;
   inner.name = std::move(name);
-  inner.log = how.log;
-  inner.batch_max = how.batch_max;
-  inner.dead_letter_lines_max = how.dead_letter_lines_max;
-  inner.dead_letter_window = how.dead_letter_window;
-  return std::make_shared<actor_kernel::system_core>(std::move(inner), *how.runs_on);
+  inner.log = options.log;
+  inner.batch_max = options.batch_max;
+  inner.dead_letter_lines_max = options.dead_letter_lines_max;
+  inner.dead_letter_window = options.dead_letter_window;
+  return std::make_shared<actor_kernel::kernel_state>(std::move(inner), *options.runs_on);
 }
 
 }  // namespace
 
-actor_system::actor_system(std::string name, const actor_system_options& how)
-    : runs_on_{how.runs_on}, shutdown_timeout_{how.shutdown_timeout}, core_{make_core(std::move(name), how)} {}
+actor_system::actor_system(std::string name, const actor_system_options& options)
+    : runs_on_{options.runs_on},
+      shutdown_timeout_{options.shutdown_timeout},
+      kernel_{make_core(std::move(name), options)} {}
 
 actor_system::~actor_system() {
-  // What is late has been logged by its name.
-  (void)core_->shutdown(shutdown_timeout_);
-  core_->wait_for_log();
+  // The result can be ignored: actors that did not stop in time have been logged.
+  (void)kernel_->shutdown(shutdown_timeout_);
+  kernel_->wait_for_log();
 }
 
+const std::string& actor_system::name() const noexcept { return kernel_->name(); }
+
+instant actor_system::now() const { return kernel_->executor().now(); }
+
+muster::dead_letters& actor_system::dead_letters() noexcept { return kernel_->letters(); }
+
+void actor_system::write(const event& entry) { kernel_->write(entry); }
+
+std::size_t actor_system::actor_count() const { return kernel_->actor_count(); }
+
+any_ref actor_system::find(std::string_view path) const { return actor_kernel::refs::any(kernel_->find(path)); }
+
+actor_node actor_system::node() const { return kernel_->node(); }
+
+void actor_system::set_node(actor_node node) { kernel_->set_node(std::move(node)); }
+
+void actor_system::set_route(std::shared_ptr<remote_route> route) { kernel_->set_route(std::move(route)); }
+
+void actor_system::begin_shutdown() { kernel_->begin_shutdown(); }
+
+bool actor_system::has_stopped() const noexcept { return kernel_->has_stopped(); }
+
+result<void> actor_system::shutdown(duration bound) { return kernel_->shutdown(bound); }
+
 result<actor_kernel::endpoint_ptr> actor_system::find_on_this_node(const actor_address& address) const {
-  if (address.node != core_->node()) {
-    return fail(errc::invalid_argument, "{} is not an address on this node, '{}'", address, core_->node().name);
+  if (address.node != kernel_->node()) {
+    return fail(errc::invalid_argument, "{} is not an address on this node, '{}'", address, kernel_->node().name);
   }
-  return core_->find(address.path, address.incarnation);
+  return kernel_->find(address.path, address.incarnation);
 }
 
 result<any_ref> actor_system::resolve(const actor_address& address) const {
   auto found = find_on_this_node(address);
   if (!found) return fail(std::move(found).error());
-  if (*found == nullptr) *found = new actor_kernel::departed<std::monostate>{core_, address};
+  if (*found == nullptr) *found = new actor_kernel::departed<std::monostate>{kernel_, address};
   return actor_kernel::refs::any(*std::move(found));
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstddef>
-// tidy: allow, because who asks from outside of all actors is a thread that waits; the kernel itself waits for nothing.
+// tidy: allow, because a thread that asks from outside the actors waits on a future. The kernel itself does not.
 #include <future>
 #include <memory>
 #include <string>
@@ -14,7 +14,6 @@
 #include "muster/actor/departed.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/remote.hpp"
-#include "muster/actor/system_core.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
@@ -23,18 +22,18 @@
 namespace muster {
 
 struct actor_system_options {
-  /// What runs the turns, such as `os::actor_pool`; several systems may share one. Never null.
+  /// The executor, such as `os::actor_pool`. Required. Several systems may share one.
   std::shared_ptr<actor_executor> runs_on{};
-  /// Outlives the system. It is written to by one thread at a time, which holds no lock: it may tell actors, and one
-  /// that blocks delays nobody else. Without one warnings go to standard error; null: nothing is logged.
+  /// Must outlive the system. One thread at a time writes to it, with no lock held, so it may tell actors or block. The
+  /// default writes warnings to standard error; null turns logging off.
   event_log* log{&standard_error_log()};
-  /// What this process is called among others; without a name it is the system's, with incarnation 0.
+  /// The identity of this process. The default is the system's name, with incarnation 0.
   actor_node node{};
-  /// Messages that one actor takes in a turn before others have theirs.
+  /// The most messages that an actor handles in one turn before it yields.
   std::size_t batch_max{64};
   /// How long the destructor waits for the actors.
   duration shutdown_timeout{std::chrono::seconds{10}};
-  /// Lines about dead letters in the log within each window.
+  /// The most dead letters that are logged in each `dead_letter_window`.
   std::size_t dead_letter_lines_max{10};
   duration dead_letter_window{std::chrono::seconds{10}};
 };
@@ -46,101 +45,102 @@ struct actor_system_options {
 ///     api.tell(api_message{"/index"});
 class actor_system : public actor_kernel::spawning<actor_system> {
  public:
-  /// Throws `refused` when the name or an option cannot be.
-  actor_system(std::string name, const actor_system_options& how);
-  /// As `shutdown(how.shutdown_timeout)`. Not on an actor's turn.
+  /// Throws `refused` if the name or an option is invalid.
+  actor_system(std::string name, const actor_system_options& options);
+  /// Calls `shutdown` with `shutdown_timeout`. Must not run on an actor's turn.
   ~actor_system();
   actor_system(const actor_system&) = delete;
   actor_system& operator=(const actor_system&) = delete;
 
-  /// `spawn` and `try_spawn` start actors at `/user/NAME`; these at `/system/NAME`, which stop after all others, the
-  /// newest first.
+  /// Starts an actor at `/system/NAME`, where `spawn` uses `/user/NAME`. System actors stop after all others, newest
+  /// first.
   template <typename T, typename... Args>
-  auto spawn_system(const spawn_options& how, Args&&... args) {
-    return value_of(try_spawn_system<T>(how, std::forward<Args>(args)...));
+  auto spawn_system(const spawn_options& options, Args&&... args) {
+    return value_of(try_spawn_system<T>(options, std::forward<Args>(args)...));
   }
   template <typename T, typename... Args>
   auto spawn_system(std::string_view name, Args&&... args) {
     return spawn_system<T>(spawn_options{.name = std::string{name}}, std::forward<Args>(args)...);
   }
   template <typename T, typename... Args>
-  [[nodiscard]] auto try_spawn_system(const spawn_options& how, Args&&... args) {
-    return start<T>(actor_kernel::place{.core = core_, .at = actor_kernel::cell::level::system}, how,
+  [[nodiscard]] auto try_spawn_system(const spawn_options& options, Args&&... args) {
+    return start<T>(actor_kernel::place{.kernel = kernel_, .at = actor_kernel::cell::level::system}, options,
                     std::forward<Args>(args)...);
   }
 
-  /// Asks an actor to stop: its children stop first, then its watchers get `terminated`. To stop one that has stopped
-  /// is to do nothing.
-  void stop(const any_ref& whom, stop_when when = stop_when::drained) const {
-    if (whom) actor_kernel::refs::target(whom)->handle_stop(when);
+  /// Asks an actor to stop. Its children stop first, and its watchers then get `terminated`. Does nothing if it has
+  /// already stopped.
+  void stop(const any_ref& target, stop_when when = stop_when::drained) const {
+    if (target) actor_kernel::refs::target(target)->handle_stop(when);
   }
 
-  /// Asks from outside of all actors: tells `whom` what `make_request(reply_to)` returns. The future gets the first
-  /// answer, or `timed_out`, `unavailable`, `limit_exceeded`, `invalid_argument` as `actor_context::ask` says. An actor
-  /// does not wait for a future, it asks by its context.
+  /// Sends `make_request(reply_to)` to `target` from outside any actor. The future holds the first answer or an error,
+  /// as for `actor_context::ask`. An actor should use that function and not wait on a future.
   template <typename Reply, typename Request, typename MakeRequest>
-  [[nodiscard]] std::future<result<Reply>> ask(const actor_ref<Request>& whom, MakeRequest&& make_request,
+  [[nodiscard]] std::future<result<Reply>> ask(const actor_ref<Request>& target, MakeRequest&& make_request,
                                                duration timeout) {
     std::promise<result<Reply>> promise;
     auto answer = promise.get_future();
     actor_kernel::ask<Reply>(
-        core_, whom, std::forward<MakeRequest>(make_request), timeout,
+        kernel_, target, std::forward<MakeRequest>(make_request), timeout,
         [promise = std::move(promise)](result<Reply> got) mutable { promise.set_value(std::move(got)); });
     return answer;
   }
 
-  [[nodiscard]] const std::string& name() const noexcept { return core_->name(); }
-  [[nodiscard]] instant now() const { return core_->executor().now(); }
-  [[nodiscard]] muster::dead_letters& dead_letters() noexcept { return core_->letters(); }
-  /// Into the system's log. Not after its end.
-  void write(const event& what) { core_->write(what); }
-  [[nodiscard]] std::size_t actor_count() const { return core_->actor_count(); }
+  [[nodiscard]] const std::string& name() const noexcept;
+  [[nodiscard]] instant now() const;
+  [[nodiscard]] muster::dead_letters& dead_letters() noexcept;
+  /// Writes to the system's log. Do not call it after shutdown.
+  void write(const event& entry);
+  [[nodiscard]] std::size_t actor_count() const;
 
   /// The actor that lives at this path now, or a null ref.
-  [[nodiscard]] any_ref find(std::string_view path) const { return actor_kernel::refs::any(core_->find(path)); }
-  /// The ref is of an actor of this system, alive or not.
+  [[nodiscard]] any_ref find(std::string_view path) const;
+  /// True if the actor belongs to this system, even if it has stopped.
   [[nodiscard]] bool owns(const any_ref& which) const noexcept {
     const auto& target = actor_kernel::refs::target(which);
-    return target && !target->is_remote() && &target->core() == core_.get();
+    return target && !target->is_remote() && &target->kernel() == kernel_.get();
   }
 
-  // --- for whoever joins nodes to a cluster ---
+  // --- for the cluster layer ---
 
-  [[nodiscard]] actor_node node() const { return core_->node(); }
-  /// What this process is called from now on. Refs to actors of this process stay the same and show the new node.
-  void set_node(actor_node node) { core_->set_node(std::move(node)); }
-  /// The way to other nodes; null for none. Released when the system has ended.
-  void set_route(std::shared_ptr<remote_route> route) { core_->set_route(std::move(route)); }
-  /// The ref for an address on this node: of one that has stopped where nobody with that incarnation lives there.
-  /// `invalid_argument` for an address on another node, `incompatible` when the actor takes no messages of type M.
+  [[nodiscard]] actor_node node() const;
+  /// Changes the identity of this process. Existing local refs stay valid and show the new node.
+  void set_node(actor_node node);
+  /// Sets the route to other nodes, or null for none. The system releases it at shutdown.
+  void set_route(std::shared_ptr<remote_route> route);
+  /// Returns the ref for an address on this node. If no such actor is alive, the ref is that of a stopped actor. Fails
+  /// with `invalid_argument` for another node's address, and with `incompatible` if the actor does not accept M.
   template <typename M>
   [[nodiscard]] result<actor_ref<M>> resolve(const actor_address& address) const;
-  /// Likewise, whatever it takes.
+  /// The same, without a message type.
   [[nodiscard]] result<any_ref> resolve(const actor_address& address) const;
-  [[nodiscard]] const std::shared_ptr<actor_kernel::system_core>& core() const noexcept { return core_; }
+  [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept { return kernel_; }
+  /// Another name for `kernel()`.
+  [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& core() const noexcept { return kernel_; }
 
-  // --- the end ---
+  // --- shutdown ---
 
-  /// In a cluster first withdraws what is registered, and waits until other nodes have stopped sending (bounded by
-  /// `cluster::options::drain_timeout`). Then stops the actors below /user, each after the messages that wait for it
-  /// and after its children, then those below /system, one after the other; from then on no more are spawned but
-  /// children. Returns at once.
-  void begin_shutdown() { core_->begin_shutdown(); }
-  [[nodiscard]] bool has_stopped() const noexcept { return core_->has_stopped(); }
-  /// Likewise, and waits: most of `bound` for mailboxes to drain, then for actors to be done with the message that they
-  /// are busy with. `timed_out` names those that were not, which are given up: nothing reaches them any more, but the
-  /// thread that is busy with one cannot be taken from it. Not on an actor's turn.
-  [[nodiscard]] result<void> shutdown(duration bound) { return core_->shutdown(bound); }
+  /// Starts the shutdown and returns at once. The steps are:
+  /// 1. In a cluster, withdraw registrations and wait for other nodes to stop sending (`drain_timeout` at most).
+  /// 2. Stop the actors below /user, each after its queued messages and its children. Now only children can be spawned.
+  /// 3. Stop the actors below /system, one at a time.
+  void begin_shutdown();
+  [[nodiscard]] bool has_stopped() const noexcept;
+  /// Starts the shutdown and waits up to `bound`. Mailboxes may drain for most of that time; then actors only finish
+  /// their current message. Fails with `timed_out` and the names of the actors that are still busy. These get no more
+  /// messages, but their threads cannot be interrupted. Must not run on an actor's turn.
+  [[nodiscard]] result<void> shutdown(duration bound);
 
-  [[nodiscard]] actor_kernel::place here() const { return {.core = core_}; }
+  [[nodiscard]] actor_kernel::place here() const { return {.kernel = kernel_}; }
 
  private:
   [[nodiscard]] result<actor_kernel::endpoint_ptr> find_on_this_node(const actor_address& address) const;
 
-  // In this order: the core makes use of the executor.
+  // The executor comes first because `kernel_` uses it.
   const std::shared_ptr<actor_executor> runs_on_;
   const duration shutdown_timeout_;
-  const std::shared_ptr<actor_kernel::system_core> core_;
+  const std::shared_ptr<actor_kernel::kernel_state> kernel_;
 };
 
 template <typename M>
@@ -150,14 +150,14 @@ result<actor_ref<M>> actor_system::resolve(const actor_address& address) const {
   auto found = find_on_this_node(address);
   if (!found) return fail(std::move(found).error());
   if (*found == nullptr) {
-    return refs::typed<M>(actor_kernel::endpoint_ptr{new departed<M>{core_, address}},
+    return refs::typed<M>(actor_kernel::endpoint_ptr{new departed<M>{kernel_, address}},
                           &departed<M>::template accept<M>);
   }
-  const auto way_in = actor_kernel::acceptor_of<M>(**found);
-  if (way_in == nullptr) {
+  const auto accept_message = actor_kernel::acceptor_of<M>(**found);
+  if (accept_message == nullptr) {
     return fail(errc::incompatible, "{} takes no messages of type '{}'", address, actor_kernel::type_of<M>.in_log);
   }
-  return refs::typed<M>(*std::move(found), way_in);
+  return refs::typed<M>(*std::move(found), accept_message);
 }
 
 }  // namespace muster

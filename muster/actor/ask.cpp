@@ -1,49 +1,43 @@
 #include "muster/actor/ask.hpp"
 
-#include "muster/actor/system_core.hpp"
+#include "muster/actor/kernel_state.hpp"
 
 namespace muster::actor_kernel {
 
-std::uint64_t next_number(system_core& of) { return of.next_number(); }
+std::uint64_t next_number(kernel_state& of) { return of.next_number(); }
 
-question::question(std::shared_ptr<system_core> core, std::uint64_t number, endpoint_ptr whom, duration timeout)
+question::question(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout)
     : endpoint{fmt::format("/system/ask/{}", number), actor_incarnation{number}, local_hash(actor_incarnation{number})},
-      core_{std::move(core)},
-      whom_{std::move(whom)},
+      kernel_{std::move(kernel)},
+      target_{std::move(target)},
       timeout_{timeout},
-      timer_{due_after(core_->executor().now(), timeout), number} {}
+      timer_{due_after(kernel_->executor().now(), timeout), number} {}
 
-actor_node question::node() const { return core_->node(); }
+actor_node question::node() const { return kernel_->node(); }
 
 void question::begin() {
-  if (!core_->add_question(this)) return handle_system_stopped();
-  core_->timers().add(timer_, this);
-  if (whom_) whom_->add_watcher(this);
-  // It may have ended before it was watching.
-  if (is_stopped()) stand_down();
+  if (!kernel_->add_question(this)) return handle_system_stopped();
+  kernel_->timers().add(timer_, this);
+  if (target_) target_->add_watcher(this);
+  // Another thread may have ended the question before the timer and the watch were added.
+  if (is_stopped()) unregister();
 }
 
-void question::stand_down() {
-  core_->timers().cancel(timer_);
-  if (whom_) whom_->remove_watcher(this);
-  core_->forget_question(*this);
+void question::unregister() {
+  kernel_->timers().cancel(timer_);
+  if (target_) target_->remove_watcher(this);
+  kernel_->forget_question(*this);
 }
 
 void question::handle_system_stopped() {
-  end_with({errc::unavailable, fmt::format("the actor system '{}' has stopped", core_->name())});
+  end_with({errc::unavailable, fmt::format("the actor system '{}' has stopped", kernel_->name())});
 }
 
 bool question::end() {
   if (ended_.exchange(true, std::memory_order_acq_rel)) return false;
   const endpoint_ptr keep{this};
-  stand_down();
-  const auto told = watchers_.with([](watchers& all) {
-    all.ended = true;
-    return std::exchange(all.who, {});
-  });
-  for (const auto& who : told) {
-    who->handle_terminated(keep);
-  }
+  unregister();
+  watchers_.end(keep);
   return true;
 }
 
@@ -53,40 +47,36 @@ void question::end_with(error why) {
 }
 
 void question::handle_terminated(const endpoint_ptr&) {
-  // Both here and in `release_holder` the own mark is set before the other's is read: one of the two sees both.
-  whom_stopped_.store(true);
+  // This function and `release_holder` each write their own variable before reading the other, so at least one of them
+  // sees both writes.
+  target_stopped_.store(true);
   if (holders_.load() <= 0) end_without_answer();
 }
 
 void question::release_holder() {
-  if (holders_.fetch_sub(1) <= 1 && whom_stopped_.load()) end_without_answer();
+  if (holders_.fetch_sub(1) <= 1 && target_stopped_.load()) end_without_answer();
 }
 
 void question::end_without_answer() {
-  end_with(
-      {errc::unavailable, fmt::format("{} stopped before it answered", whom_ ? whom_->address() : actor_address{})});
+  end_with({errc::unavailable,
+            fmt::format("{} stopped before it answered", target_ ? target_->address() : actor_address{})});
 }
 
 void question::handle_alarm(std::uint64_t) {
-  end_with({errc::timed_out, fmt::format("no answer from {} within {} ms", whom_ ? whom_->address() : actor_address{},
-                                         std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count())});
+  end_with(
+      {errc::timed_out, fmt::format("no answer from {} within {} ms", target_ ? target_->address() : actor_address{},
+                                    std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count())});
 }
 
-void question::add_watcher(const endpoint_ptr& who) {
-  const bool ended = watchers_.with([&](watchers& all) {
-    if (!all.ended) all.who.insert(who);
-    return all.ended;
-  });
-  if (ended) who->handle_terminated(this);
-}
+void question::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watcher, *this); }
 
-void question::remove_watcher(const endpoint_ptr& who) {
-  watchers_.with([&](watchers& all) { all.who.erase(who); });
-}
+void question::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove(watcher); }
 
-told question::refuse(const message_type& type, if_not otherwise) {
-  if (otherwise == if_not::dead_letter) core_->letters().publish(refs::any(this), type, dead_letter_reason::stopped);
-  return told::stopped;
+tell_outcome question::refuse(const message_type& type, on_refusal otherwise) {
+  if (otherwise == on_refusal::dead_letter) {
+    kernel_->letters().publish(refs::any(this), type, dead_letter_reason::stopped);
+  }
+  return tell_outcome::stopped;
 }
 
 }  // namespace muster::actor_kernel

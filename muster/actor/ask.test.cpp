@@ -65,12 +65,12 @@ TEST_F(ask, ends_with_timed_out_when_no_answer_comes) {
   EXPECT_TRUE(ended->error().message.ends_with("within 1000 ms"));
 }
 
-TEST_F(ask, ends_at_once_when_whom_is_asked_has_stopped_or_stops) {
+TEST_F(ask, ends_at_once_when_the_target_has_stopped_or_stops) {
   auto waiting = t_.system.ask<int>(silent_.ref(), about(1), 1h);
   t_.run();
   t_.system.stop(silent_.ref());
   t_.run();
-  EXPECT_FALSE(now_in(waiting)) << "somebody else keeps the question, and may answer";
+  EXPECT_FALSE(now_in(waiting)) << "another actor holds reply_to and may answer";
   (void)silent_.take();
   const auto stopped_meanwhile = now_in(waiting);
   ASSERT_TRUE(stopped_meanwhile && !*stopped_meanwhile);
@@ -85,9 +85,9 @@ TEST_F(ask, ends_at_once_when_whom_is_asked_has_stopped_or_stops) {
 
 TEST_F(ask, of_a_null_ref_or_a_full_mailbox_ends_at_once) {
   auto null = t_.system.ask<int>(actor_ref<question>{}, about(1), 1h);
-  const auto nobody = now_in(null);
-  ASSERT_TRUE(nobody && !*nobody);
-  EXPECT_EQ(nobody->error().code, errc::invalid_argument);
+  const auto from_null = now_in(null);
+  ASSERT_TRUE(from_null && !*from_null);
+  EXPECT_EQ(from_null->error().code, errc::invalid_argument);
 
   probe<question> small{t_.system,
                         {.name = "small", .mailbox = {.capacity = 1, .when_full = mailbox_options::overflow::refuse}}};
@@ -123,16 +123,16 @@ TEST_F(ask, ends_when_the_asked_actor_fails_over_the_question) {
 
 TEST_F(ask, within_an_actor_brings_the_answer_on_its_turn) {
   struct asker : actor<int> {
-    asker(actor_ref<question> whom, std::vector<std::string>& seen) : whom_{std::move(whom)}, seen_{seen} {}
+    asker(actor_ref<question> target, std::vector<std::string>& seen) : target_{std::move(target)}, seen_{seen} {}
     void receive(context& self, int number) override {
       ++turns_;
-      self.ask<int>(whom_, about(number), 1s, [this, number](const result<int>& answer) {
+      self.ask<int>(target_, about(number), 1s, [this, number](const result<int>& answer) {
         seen_.push_back(fmt::format("{}: {} after {}", number,
                                     answer ? std::to_string(*answer) : std::string{to_string(answer.error().code)},
                                     turns_));
       });
     }
-    const actor_ref<question> whom_;
+    const actor_ref<question> target_;
     std::vector<std::string>& seen_;
     int turns_{0};
   };
@@ -179,7 +179,7 @@ TEST_F(ask, may_have_one_of_several_answers) {
 
 TEST_F(ask, that_waits_when_the_system_ends_is_ended_too) {
   auto waiting = t_.system.ask<int>(silent_.ref(), about(1), 1h);
-  // It keeps its question, so that nothing but the end of all ends it.
+  // The actor keeps `reply_to`, so only the shutdown can end the ask.
   ASSERT_TRUE(t_.system.shutdown(1min));
   const auto ended = now_in(waiting);
   ASSERT_TRUE(ended && !*ended);

@@ -4,12 +4,12 @@
 #include <exception>
 #include <utility>
 
-#include "muster/actor/system_core.hpp"
+#include "muster/actor/kernel_state.hpp"
 
 namespace muster::actor_kernel {
 namespace {
 
-/// What a teller's thread handles before it goes back to what it has to do.
+/// The most messages that a sender's thread handles before `tell` returns.
 constexpr std::size_t teller_batch_max = 8;
 
 class stop_signal final : public envelope {
@@ -28,11 +28,11 @@ class child_stopped_signal final : public envelope {
 
 class terminated_signal final : public envelope {
  public:
-  explicit terminated_signal(endpoint_ptr who) noexcept : who_{std::move(who)} {}
-  void deliver(cell& to) override { to.deliver_watched(who_); }
+  explicit terminated_signal(endpoint_ptr stopped) noexcept : stopped_{std::move(stopped)} {}
+  void deliver(cell& to) override { to.deliver_watched(stopped_); }
 
  private:
-  const endpoint_ptr who_;
+  const endpoint_ptr stopped_;
 };
 
 class alarm_signal final : public envelope {
@@ -44,29 +44,30 @@ class alarm_signal final : public envelope {
   const std::uint64_t number_;
 };
 
-turn_kind turns_of(const spawn_options& how, cell::level at) noexcept {
-  switch (how.threads) {
+turn_kind turns_of(const spawn_options& options, cell::level at) noexcept {
+  switch (options.threads) {
     case actor_threads::blocking: return turn_kind::blocking;
     case actor_threads::own: return turn_kind::own_thread;
     case actor_threads::shared: break;
   }
-  if (!how.is_brief) return turn_kind::plain;
+  if (!options.is_brief) return turn_kind::plain;
   return at == cell::level::system ? turn_kind::system : turn_kind::brief;
 }
 
 }  // namespace
 
-cell::cell(birth of)
-    : endpoint{std::move(of.path), of.incarnation, local_hash(of.incarnation)},
-      runnable{turns_of(of.how, of.at)},
-      core_{std::move(of.core)},
-      executor_{core_->executor()},
-      parent_{std::move(of.parent)},
-      at_{of.at},
-      supervision_{of.how.on_failure},
-      capacity_{of.how.mailbox.capacity},
-      batch_max_{of.how.batch_max != 0 ? of.how.batch_max : core_->batch_max()},
-      actor_type_{of.actor_type} {}
+cell::cell(init_args args)
+    : endpoint{std::move(args.path), args.incarnation, local_hash(args.incarnation)},
+      runnable{turns_of(args.options, args.at)},
+      kernel_{std::move(args.kernel)},
+      executor_{kernel_->executor()},
+      parent_{std::move(args.parent)},
+      lease_{parent_ ? parent_->lease_ : args.runs_under},
+      at_{args.at},
+      supervision_{args.options.on_failure},
+      capacity_{args.options.mailbox.capacity},
+      batch_max_{args.options.batch_max != 0 ? args.options.batch_max : kernel_->batch_max()},
+      actor_type_{args.actor_type} {}
 
 cell::~cell() {
   while (inbox_ != nullptr) {
@@ -76,80 +77,83 @@ cell::~cell() {
 
 // --- from any thread ---
 
-actor_node cell::node() const { return core_->node(); }
+actor_node cell::node() const { return kernel_->node(); }
 
-void cell::write(const event& what) const { core_->write(what); }
+void cell::write(const event& entry) const { kernel_->write(entry); }
 
-void cell::signal(std::unique_ptr<envelope> what) {
-  switch (mailbox_.push(*what)) {
-    case mailbox::pushed::queued: (void)what.release(); return;
+void cell::signal(std::unique_ptr<envelope> item) {
+  switch (mailbox_.push(*item)) {
+    case mailbox::pushed::queued: (void)item.release(); return;
     case mailbox::pushed::wake:
-      (void)what.release();
+      (void)item.release();
       executor_.execute(*this);
       return;
     case mailbox::pushed::closed: return;
   }
 }
 
+tell_outcome cell::offer(envelope& item) {
+  if (capacity_ != 0 && waiting_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
+    return refuse_full(*item.type(), on_refusal::report);
+  }
+  const mailbox::pushed outcome = mailbox_.push(item);
+  if (outcome == mailbox::pushed::wake) executor_.execute(*this);
+  return outcome == mailbox::pushed::closed ? tell_outcome::stopped : tell_outcome::accepted;
+}
+
 void cell::handle_stop(stop_when when) {
   if (when == stop_when::now) stop_now_.store(true, std::memory_order_relaxed);
-  // For `now` too: it wakes one that sleeps.
+  // `now` needs the signal too, to wake an idle actor.
   signal(std::make_unique<stop_signal>());
 }
 
-void cell::handle_terminated(const endpoint_ptr& who) { signal(std::make_unique<terminated_signal>(who)); }
+void cell::handle_terminated(const endpoint_ptr& stopped) { signal(std::make_unique<terminated_signal>(stopped)); }
 
 void cell::handle_alarm(std::uint64_t number) { signal(std::make_unique<alarm_signal>(number)); }
 
-void cell::add_watcher(const endpoint_ptr& who) {
-  const bool ended = watchers_.with([&](watchers& all) {
-    if (!all.ended) all.who.insert(who);
-    return all.ended;
-  });
-  if (ended) who->handle_terminated(this);
-}
+void cell::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watcher, *this); }
 
-void cell::remove_watcher(const endpoint_ptr& who) {
-  watchers_.with([&](watchers& all) { all.who.erase(who); });
-}
+void cell::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove(watcher); }
 
 void cell::give_up() {
   stop_now_.store(true, std::memory_order_relaxed);
   const auto rest = mailbox_.close();
-  bury(rest.waiting);
-  // One whose turn is running or asked for sees the closed mailbox when it is done with its message.
+  discard_all(rest.waiting);
+  // A turn that is running or scheduled notices the closed mailbox after its current message.
   if (rest.reader_slept) executor_.execute(*this);
 }
 
-told cell::refuse_full(const message_type& type, if_not otherwise) {
+tell_outcome cell::refuse_full(const message_type& type, on_refusal otherwise) {
   waiting_.fetch_sub(1, std::memory_order_relaxed);
   if (mailbox_.closed()) return refuse_stopped(type, otherwise);
-  if (otherwise == if_not::dead_letter) {
-    core_->letters().publish(refs::any(this), type, dead_letter_reason::mailbox_full);
+  if (otherwise == on_refusal::dead_letter) {
+    kernel_->letters().publish(refs::any(this), type, dead_letter_reason::mailbox_full);
   }
-  return told::full;
+  return tell_outcome::full;
 }
 
-told cell::refuse_stopped(const message_type& type, if_not otherwise) {
-  if (otherwise == if_not::dead_letter) core_->letters().publish(refs::any(this), type, dead_letter_reason::stopped);
-  return told::stopped;
+tell_outcome cell::refuse_stopped(const message_type& type, on_refusal otherwise) {
+  if (otherwise == on_refusal::dead_letter) {
+    kernel_->letters().publish(refs::any(this), type, dead_letter_reason::stopped);
+  }
+  return tell_outcome::stopped;
 }
 
 void cell::publish_unhandled(const message_type& type) {
-  core_->letters().publish(refs::any(this), type, dead_letter_reason::unhandled);
+  kernel_->letters().publish(refs::any(this), type, dead_letter_reason::unhandled);
 }
 
-void cell::bury(envelope* list) noexcept {
+void cell::discard_all(envelope* list) noexcept {
   while (list != nullptr) {
-    bury_one(std::unique_ptr<envelope>{std::exchange(list, list->next)});
+    discard(std::unique_ptr<envelope>{std::exchange(list, list->next)});
   }
 }
 
-void cell::bury_one(std::unique_ptr<envelope> what) noexcept {
-  const message_type* type = what->type();
+void cell::discard(std::unique_ptr<envelope> item) noexcept {
+  const message_type* type = item->type();
   if (type == nullptr) return;
   if (capacity_ != 0) waiting_.fetch_sub(1, std::memory_order_relaxed);
-  core_->letters().publish(refs::any(this), *type, dead_letter_reason::stopped);
+  kernel_->letters().publish(refs::any(this), *type, dead_letter_reason::stopped);
 }
 
 // --- the turn ---
@@ -158,10 +162,11 @@ void cell::run() noexcept {
   const bool at_teller = is_at_teller();
   std::size_t budget = at_teller ? std::min(batch_max_, teller_batch_max) : batch_max_;
   while (true) {
-    // A teller's thread neither begins nor ends anything, even if somebody asks for the end meanwhile.
+    // A sender's thread never starts or stops an actor, even if a stop is requested meanwhile.
     if (at_teller) {
       if (!is_for_tellers()) return executor_.execute(*this);
     } else {
+      if (has_lost_lease()) stop_asked_ = true;
       if ((stop_asked_ || stop_now_.load(std::memory_order_relaxed)) && life_ != life::stopping) begin_stop();
       if (life_ == life::stopping && children_.empty()) return end();
       if (may_start()) {
@@ -175,17 +180,17 @@ void cell::run() noexcept {
       inbox_ = mailbox_.take();
       if (inbox_ == nullptr) {
         if (end_drain()) continue;
-        // After a rest nothing here may be touched: another turn may have begun, and ended it.
+        // Touch no member once the mailbox is idle: another turn may already have destroyed the cell.
         if (mailbox_.rest()) return;
         if (mailbox_.closed()) {
-          // Given up: whoever else has not stopped has been given up as well.
+          // The system gave up on this actor and on its children, so do not wait for them.
           children_.clear();
           stop_asked_ = true;
         }
         continue;
       }
     }
-    // In the order of the mailbox all the same: the rest waits for the turn that goes on with it.
+    // To keep the mailbox's order, leave this message and all later ones to the executor.
     if (at_teller && !is_for_tellers()) return executor_.execute(*this);
     if (budget == 0) return executor_.execute(*this);
     --budget;
@@ -200,19 +205,19 @@ void cell::run() noexcept {
 }
 
 bool cell::end_drain() noexcept {
-  if (std::exchange(drain_budget_, 0) == 0 || life_ != life::running) return false;
-  guard("what it does when drained", [&] { call_on_drained(); });
+  if (std::exchange(drain_budget_, 0) == 0 || life_ != life::running || has_lost_lease()) return false;
+  guard("on_drained", [&] { call_on_drained(); });
   return true;
 }
 
-void cell::handle(std::unique_ptr<envelope> what) noexcept {
-  const bool is_message = what->type() != nullptr;
+void cell::handle(std::unique_ptr<envelope> item) noexcept {
+  const bool is_message = item->type() != nullptr;
   if (is_message) {
-    if (life_ == life::stopping) return bury_one(std::move(what));
-    if (life_ == life::due) return stash_.push_back(std::move(what));
+    if (life_ == life::stopping) return discard(std::move(item));
+    if (life_ == life::due) return stash_.push_back(std::move(item));
     if (capacity_ != 0) waiting_.fetch_sub(1, std::memory_order_relaxed);
   }
-  guard(is_message ? what->type()->in_log : "a signal", [&] { what->deliver(*this); });
+  guard(is_message ? item->type()->in_log : "a signal", [&] { item->deliver(*this); });
 }
 
 template <typename Function>
@@ -230,7 +235,7 @@ void cell::start() noexcept {
   life_ = life::running;
   guard("its start", [&] { make_instance(); });
   if (life_ != life::running) return;
-  // What waited for this instance is older than the rest of the inbox.
+  // Stashed messages are older than those in the inbox, so they go first.
   while (!stash_.empty()) {
     stash_.back()->next = inbox_;
     inbox_ = stash_.back().release();
@@ -241,25 +246,25 @@ void cell::start() noexcept {
 void cell::fail(std::string_view doing, std::string_view cause) {
   const bool was_running = life_ == life::running;
   const bool restart = was_running && !stop_asked_ && may_restart();
-  core_->write(event{severity::error, "actor_failed"}
-                   .with("actor", address())
-                   .with("type", actor_type_)
-                   .with("doing", doing)
-                   .with("cause", cause)
-                   .with("then", restart ? "restart" : "stop"));
+  kernel_->write(event{severity::error, "actor_failed"}
+                     .with("actor", address())
+                     .with("type", actor_type_)
+                     .with("doing", doing)
+                     .with("cause", cause)
+                     .with("then", restart ? "restart" : "stop"));
   if (!was_running) return;
   if (!restart) {
     stop_asked_ = true;
     return;
   }
-  end_affairs();
+  cancel_activities();
   drop_instance();
   ++generation_;
   drain_budget_ = 0;
   life_ = life::due;
   if (supervision_.backoff > duration{0}) {
-    backoff_ = {due_after(executor_.now(), supervision_.backoff), core_->next_number()};
-    core_->timers().add(backoff_, this);
+    backoff_ = {due_after(executor_.now(), supervision_.backoff), kernel_->next_number()};
+    kernel_->timers().add(backoff_, this);
   }
 }
 
@@ -271,13 +276,13 @@ bool cell::may_restart() {
   return failures_.size() <= supervision_.restarts_max;
 }
 
-void cell::end_affairs() noexcept {
+void cell::cancel_activities() noexcept {
   for (auto& [number, set] : timers_) {
-    core_->timers().cancel(set.key);
+    kernel_->timers().cancel(set.key);
   }
   timers_.clear();
-  for (const auto& [whom, news] : watched_) {
-    if (whom) refs::target(whom)->remove_watcher(this);
+  for (const auto& [target, news] : watched_) {
+    if (target) refs::target(target)->remove_watcher(this);
   }
   watched_.clear();
   for (const auto& child : children_) {
@@ -287,55 +292,49 @@ void cell::end_affairs() noexcept {
 
 void cell::begin_stop() noexcept {
   life_ = life::stopping;
-  end_affairs();
-  if (backoff_ != timer_key{}) core_->timers().cancel(std::exchange(backoff_, {}));
+  cancel_activities();
+  if (backoff_ != timer_key{}) kernel_->timers().cancel(std::exchange(backoff_, {}));
   for (auto& waiting : std::exchange(stash_, {})) {
-    bury_one(std::move(waiting));
+    discard(std::move(waiting));
   }
 }
 
 void cell::end() noexcept {
-  // The directory lets go of it in here.
+  // The directory drops its reference below.
   const endpoint_ptr keep{this};
-  if (has_instance()) guard("its stop", [&] { call_on_stop(); });
-  // Whatever it began in its last function.
-  end_affairs();
+  if (has_instance() && !has_lost_lease()) guard("its stop", [&] { call_on_stop(); });
+  // `on_stop` may have added timers or watches.
+  cancel_activities();
   drop_instance();
   drop_source();
-  bury(std::exchange(inbox_, nullptr));
-  bury(mailbox_.close().waiting);
+  discard_all(std::exchange(inbox_, nullptr));
+  discard_all(mailbox_.close().waiting);
   if (turns() == turn_kind::own_thread) executor_.dismiss(*this);
-  core_->forget(*this);
-  const auto told = watchers_.with([](watchers& all) {
-    all.ended = true;
-    return std::exchange(all.who, {});
-  });
-  for (const auto& who : told) {
-    who->handle_terminated(keep);
-  }
+  kernel_->forget(*this);
+  watchers_.end(keep);
   if (parent_) parent_->signal(std::make_unique<child_stopped_signal>(keep));
-  core_->handle_ended(*this);
+  kernel_->handle_ended(*this);
 }
 
-// --- what the actor does, and what comes of it ---
+// --- watches, timers and signals ---
 
-void cell::watch(const any_ref& whom, std::unique_ptr<envelope> news) {
-  const auto [place, is_new] = watched_.insert_or_assign(whom, std::move(news));
+void cell::watch(const any_ref& target, std::unique_ptr<envelope> news) {
+  const auto [place, is_new] = watched_.insert_or_assign(target, std::move(news));
   if (!is_new) return;
-  if (whom) {
-    refs::target(whom)->add_watcher(this);
+  if (target) {
+    refs::target(target)->add_watcher(this);
   } else {
     handle_terminated(nullptr);
   }
 }
 
-void cell::unwatch(const any_ref& whom) {
-  if (watched_.erase(whom) != 0 && whom) refs::target(whom)->remove_watcher(this);
+void cell::unwatch(const any_ref& target) {
+  if (watched_.erase(target) != 0 && target) refs::target(target)->remove_watcher(this);
 }
 
-void cell::deliver_watched(const endpoint_ptr& who) {
-  // Not watched, or no more: the news was on its way when the actor lost interest.
-  auto watched = watched_.extract(refs::any(who));
+void cell::deliver_watched(const endpoint_ptr& stopped) {
+  // The actor may have called `unwatch` while this signal was queued.
+  auto watched = watched_.extract(refs::any(stopped));
   if (watched.empty()) return;
   if (watched.mapped()) {
     watched.mapped()->deliver(*this);
@@ -344,17 +343,17 @@ void cell::deliver_watched(const endpoint_ptr& who) {
   }
 }
 
-timer_id cell::set_timer(duration delay, duration period, std::unique_ptr<envelope> what) {
-  const timer_key key{due_after(executor_.now(), delay), core_->next_number()};
-  timers_.emplace(key.number, timer{key, period, std::move(what)});
-  core_->timers().add(key, this);
+timer_id cell::set_timer(duration delay, duration period, std::unique_ptr<envelope> item) {
+  const timer_key key{due_after(executor_.now(), delay), kernel_->next_number()};
+  timers_.emplace(key.number, timer{key, period, std::move(item)});
+  kernel_->timers().add(key, this);
   return timer_id{key.number};
 }
 
 bool cell::cancel_timer(timer_id which) {
   const auto found = timers_.find(which.value());
   if (found == timers_.end()) return false;
-  core_->timers().cancel(found->second.key);
+  kernel_->timers().cancel(found->second.key);
   timers_.erase(found);
   return true;
 }
@@ -367,7 +366,7 @@ void cell::deliver_alarm(std::uint64_t number) {
   const auto found = timers_.find(number);
   if (found == timers_.end()) return;
   // The actor may cancel the timer while it handles the message.
-  const std::shared_ptr<envelope> what = found->second.what;
+  const std::shared_ptr<envelope> item = found->second.content;
   if (found->second.period == duration{0}) {
     timers_.erase(found);
   } else {
@@ -375,14 +374,14 @@ void cell::deliver_alarm(std::uint64_t number) {
     const instant now = executor_.now();
     key.due += period;
     if (key.due <= now) key.due += period * ((now - key.due) / period + 1);
-    core_->timers().add(key, this);
+    kernel_->timers().add(key, this);
   }
-  what->deliver(*this);
+  item->deliver(*this);
 }
 
 void cell::deliver_stop() {
   stop_asked_ = true;
-  // One that waits for its children is in more of a hurry than when it asked them.
+  // A stop with `now` that arrives while the children drain applies to them too.
   if (life_ != life::stopping || !stop_now_.load(std::memory_order_relaxed)) return;
   for (const auto& child : children_) {
     child->handle_stop(stop_when::now);

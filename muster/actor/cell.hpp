@@ -10,25 +10,24 @@
 #include <unordered_map>
 #include <vector>
 
-#include <boost/unordered/unordered_flat_set.hpp>
-
 #include "muster/actor/actor_ref.hpp"
 #include "muster/actor/executor.hpp"
-#include "muster/actor/guarded.hpp"
+#include "muster/actor/lease.hpp"
 #include "muster/actor/mailbox.hpp"
 #include "muster/actor/spawn_options.hpp"
 #include "muster/actor/timer_queue.hpp"
+#include "muster/actor/watcher_set.hpp"
 #include "muster/base/event.hpp"
 
 namespace muster {
 
-/// Names a timer of an actor, for `cancel`. A default one names none.
+/// Identifies a timer for `cancel`. The default value matches no timer.
 using timer_id = strong<struct timer_id_tag, std::uint64_t>;
 
 namespace actor_kernel {
 
-/// A T as what its user needs it for. A `unique_ptr` of each class that is made, as `make_unique` would want, takes a
-/// third of the time to compile what spawns actors.
+/// Creates a T and returns it as a pointer to Base. `make_unique` would instantiate a `unique_ptr` for every T, which
+/// takes a third of the compile time of code that spawns actors.
 template <typename Base, typename T, typename... Args>
 [[nodiscard]] std::unique_ptr<Base> make_as(Args&&... args) {
   return std::unique_ptr<Base>{new T(std::forward<Args>(args)...)};
@@ -38,15 +37,15 @@ template <typename Envelope, typename... Args>
   return make_as<envelope, Envelope>(std::forward<Args>(args)...);
 }
 
-/// The place of one actor, from its spawning to its end: its mailbox, what it began and must not survive it, and its
-/// instance, which supervision may replace. `typed_cell` adds what depends on the type of its messages.
+/// The run-time state of one actor: its mailbox, timers, watches and children, and its instance, which a restart
+/// replaces. `typed_cell` adds the parts that depend on the message type.
 ///
-/// What has a lock or is atomic may be reached from any thread; all else belongs to the actor's turn. There is at most
-/// one turn at a time: `mailbox` says how one is asked for. Until it has ended the system's directory holds the cell,
-/// so a turn that is asked for finds it alive.
+/// Any thread may use the atomic and locked members. Only the actor's turn uses the others, and `mailbox` ensures one
+/// turn at a time. The system's directory keeps the cell alive until the actor has stopped, so a scheduled turn needs
+/// no reference of its own.
 ///
-/// The order of an end: the instance, the mailbox (what waited becomes dead letters), the name (which is free then),
-/// the watchers, the parent.
+/// Stopping has this order: destroy the instance, turn queued messages into dead letters, free the name, notify the
+/// watchers, notify the parent.
 class cell : public endpoint, public runnable {
  public:
   enum class level : std::uint8_t {
@@ -54,43 +53,46 @@ class cell : public endpoint, public runnable {
     system,  ///< /system/...
     child,   ///< of another actor
   };
-  /// Everything but the way to make an instance.
-  struct birth {
-    std::shared_ptr<system_core> core;
+  /// The constructor's arguments.
+  struct init_args {
+    std::shared_ptr<kernel_state> kernel;
     boost::intrusive_ptr<cell> parent;  ///< of a child only
     level at{level::user};
     std::string path;
     actor_incarnation incarnation;
-    spawn_options how;
-    std::string_view actor_type;  ///< for the log
+    spawn_options options;
+    std::string_view actor_type;                ///< for the log
+    std::shared_ptr<const lease> runs_under{};  ///< a child has its parent's
   };
 
   ~cell() override;
 
-  // What an endpoint does. Any thread.
+  // The `endpoint` interface. Any thread.
   [[nodiscard]] actor_node node() const final;
-  [[nodiscard]] const system_core& core() const noexcept final { return *core_; }
+  [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept final { return mailbox_.closed(); }
-  void add_watcher(const endpoint_ptr& who) final;
-  void remove_watcher(const endpoint_ptr& who) final;
+  void add_watcher(const endpoint_ptr& watcher) final;
+  void remove_watcher(const endpoint_ptr& watcher) final;
   void handle_stop(stop_when when) final;
-  void handle_terminated(const endpoint_ptr& who) final;
+  void handle_terminated(const endpoint_ptr& stopped) final;
   void handle_alarm(std::uint64_t number) final;
 
-  /// The first turn makes the instance. Once.
+  /// Schedules the first turn, which creates the instance. Call it once.
   void begin() { executor_.execute(*this); }
-  /// For the kernel's own envelopes: never refused for lack of room; dropped when the mailbox is closed. Any thread.
-  void signal(std::unique_ptr<envelope> what);
-  /// The system has waited long enough: no turn to come will do anything but end. Any thread.
+  /// Queues a kernel signal, ignoring the mailbox's capacity. A closed mailbox drops it. Any thread.
+  void signal(std::unique_ptr<envelope> item);
+  /// Queues a message that has its envelope already, and owns it if the outcome is `accepted`. Any thread.
+  [[nodiscard]] tell_outcome offer(envelope& item);
+  /// Closes the mailbox because the shutdown has timed out. The actor stops as soon as it can run. Any thread.
   void give_up();
   void run() noexcept final;
-  /// On the turn: it takes place within a call that tells the actor something.
+  /// True if the current turn runs on the sender's thread, inside `tell`.
   [[nodiscard]] bool is_at_teller() const noexcept { return suits_tellers() && executor_.is_at_teller(); }
 
   [[nodiscard]] level at() const noexcept { return at_; }
-  [[nodiscard]] const std::shared_ptr<system_core>& shared_core() const noexcept { return core_; }
+  [[nodiscard]] const std::shared_ptr<kernel_state>& shared_kernel() const noexcept { return kernel_; }
   [[nodiscard]] instant now() const { return executor_.now(); }
-  void write(const event& what) const;
+  void write(const event& entry) const;
 
   // For the actor's context, on its turn.
   void stop_self() noexcept { stop_asked_ = true; }
@@ -99,43 +101,43 @@ class cell : public endpoint, public runnable {
   }
   [[nodiscard]] bool takes_children() const noexcept { return life_ == life::running && !stop_asked_; }
   void add_child(boost::intrusive_ptr<cell> child) { children_.push_back(std::move(child)); }
-  /// `news` is delivered in place of a `terminated`; null for the plain one.
-  void watch(const any_ref& whom, std::unique_ptr<envelope> news);
-  void unwatch(const any_ref& whom);
-  /// `period` zero: goes off once.
-  timer_id set_timer(duration delay, duration period, std::unique_ptr<envelope> what);
+  /// If `news` is not null, it is delivered instead of `terminated`.
+  void watch(const any_ref& target, std::unique_ptr<envelope> news);
+  void unwatch(const any_ref& target);
+  /// A timer with a zero `period` fires once.
+  timer_id set_timer(duration delay, duration period, std::unique_ptr<envelope> item);
   bool cancel_timer(timer_id which);
-  /// Rises with each instance: what was begun by another one is none of this one's business.
+  /// Increases with each restart, so that answers meant for an earlier instance can be dropped.
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
 
   // For envelopes, on the actor's turn.
   void deliver_stop();
   void deliver_child_stopped(const endpoint_ptr& which);
-  void deliver_watched(const endpoint_ptr& who);
+  void deliver_watched(const endpoint_ptr& stopped);
   void deliver_alarm(std::uint64_t number);
   [[nodiscard]] bool is_running() const noexcept { return life_ == life::running; }
 
  protected:
-  explicit cell(birth of);
+  explicit cell(init_args args);
 
   /// Puts a message into the mailbox. Any thread.
   template <typename Envelope, typename... Args>
-  [[nodiscard]] told post(const message_type& type, if_not otherwise, Args&&... args) {
+  [[nodiscard]] tell_outcome post(const message_type& type, on_refusal otherwise, Args&&... args) {
     if (capacity_ != 0 && waiting_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
       return refuse_full(type, otherwise);
     }
     auto made = make_envelope<Envelope>(std::forward<Args>(args)...);
-    // Asked now: in the mailbox it is somebody else's.
+    // Read this before the push: afterwards another thread may own the envelope.
     const bool may_be_here = suits_tellers() && made->type()->teller_may_handle;
     switch (mailbox_.push(*made)) {
-      case mailbox::pushed::queued: (void)made.release(); return told::accepted;
+      case mailbox::pushed::queued: (void)made.release(); return tell_outcome::accepted;
       case mailbox::pushed::wake:
         (void)made.release();
         may_be_here ? executor_.execute_here(*this) : executor_.execute(*this);
-        return told::accepted;
+        return tell_outcome::accepted;
       case mailbox::pushed::closed: break;
     }
-    // Of a variant the log is to name what it holds.
+    // For a variant, log the alternative that it holds.
     const message_type* const held = made->type();
     return refuse_stopped(held != nullptr ? *held : type, otherwise);
   }
@@ -146,41 +148,37 @@ class cell : public endpoint, public runnable {
   static constexpr std::size_t drain_messages_max = 1000;
 
   enum class life : std::uint8_t {
-    due,       ///< an instance is to be made when nothing of the last one is left
+    due,       ///< needs an instance; after a failure, waits for the old children and the backoff
     running,   ///< an instance handles messages
     stopping,  ///< waits for its children
-  };
-  struct watchers {
-    boost::unordered_flat_set<endpoint_ptr> who;
-    bool ended{false};
   };
   struct timer {
     timer_key key;
     duration period{0};
-    std::shared_ptr<envelope> what;
+    std::shared_ptr<envelope> content;
   };
 
-  // What depends on the type; called on the turn. What the user's code throws comes out of the first four.
-  virtual void make_instance() = 0;  ///< and starts it
+  // Implemented by `typed_cell` and called on the turn. The first four propagate exceptions from user code.
+  virtual void make_instance() = 0;  ///< also calls `on_start`
   virtual void call_on_stop() = 0;
   virtual void call_on_drained() = 0;
-  virtual void call_on_terminated(terminated what) = 0;
+  virtual void call_on_terminated(terminated notice) = 0;
   virtual void drop_instance() noexcept = 0;
-  /// For good: what the maker of instances holds may refer to this actor, directly or by a question to it.
+  /// Drops the constructor arguments. They may hold a ref to this actor, which would form a cycle.
   virtual void drop_source() noexcept = 0;
   [[nodiscard]] virtual bool has_instance() const noexcept = 0;
 
-  told refuse_full(const message_type& type, if_not otherwise);
-  told refuse_stopped(const message_type& type, if_not otherwise);
+  tell_outcome refuse_full(const message_type& type, on_refusal otherwise);
+  tell_outcome refuse_stopped(const message_type& type, on_refusal otherwise);
 
   template <typename Function>
   void guard(std::string_view doing, Function&& function) noexcept;
   void fail(std::string_view doing, std::string_view cause);
-  /// Counts this failure.
+  /// Records a failure and returns whether the supervision allows another restart.
   [[nodiscard]] bool may_restart();
-  /// Calls `on_drained` if it was asked for. False if it was not.
+  /// Calls `on_drained` if the actor requested it, and returns whether it did.
   bool end_drain() noexcept;
-  /// What comes next may be done on the thread of a teller.
+  /// True if the next step may run on a sender's thread.
   [[nodiscard]] bool is_for_tellers() const noexcept {
     return life_ == life::running && !stop_asked_ && !stop_now_.load(std::memory_order_relaxed) &&
            (inbox_ == nullptr || (inbox_->type() != nullptr && inbox_->type()->teller_may_handle));
@@ -188,19 +186,21 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] bool may_start() const noexcept {
     return life_ == life::due && children_.empty() && backoff_ == timer_key{};
   }
+  [[nodiscard]] bool has_lost_lease() const { return lease_ && lease_->has_expired(executor_); }
   void start() noexcept;
-  void handle(std::unique_ptr<envelope> what) noexcept;
-  /// Ends what the instance began, and asks its children to stop.
-  void end_affairs() noexcept;
+  void handle(std::unique_ptr<envelope> item) noexcept;
+  /// Cancels the instance's timers and watches, and asks its children to stop.
+  void cancel_activities() noexcept;
   void begin_stop() noexcept;
   void end() noexcept;
-  /// Dead letters of what nobody will handle.
-  void bury(envelope* list) noexcept;
-  void bury_one(std::unique_ptr<envelope> what) noexcept;
+  /// Turns undelivered messages into dead letters.
+  void discard_all(envelope* list) noexcept;
+  void discard(std::unique_ptr<envelope> item) noexcept;
 
-  const std::shared_ptr<system_core> core_;
+  const std::shared_ptr<kernel_state> kernel_;
   actor_executor& executor_;
   const boost::intrusive_ptr<cell> parent_;
+  const std::shared_ptr<const lease> lease_;  // null for most actors
   const level at_;
   const supervision supervision_;
   const std::size_t capacity_;
@@ -208,11 +208,11 @@ class cell : public endpoint, public runnable {
   const std::string_view actor_type_;
 
   mailbox mailbox_;
-  std::atomic<std::size_t> waiting_{0};  // of messages, where there is a bound
+  std::atomic<std::size_t> waiting_{0};  // queued messages; counted only if there is a capacity
   std::atomic<bool> stop_now_{false};
-  guarded<watchers> watchers_;
+  watcher_set watchers_;
 
-  // Of the turn alone.
+  // Used only on the turn.
   envelope* inbox_{nullptr};  // taken from the mailbox, the oldest first
   life life_{life::due};
   bool stop_asked_{false};
@@ -223,7 +223,7 @@ class cell : public endpoint, public runnable {
   std::map<std::uint64_t, timer> timers_;
   std::vector<instant> failures_;
   timer_key backoff_{};
-  std::size_t drain_budget_{0};  // messages until `on_drained` is called anyway; 0: nobody has asked for it
+  std::size_t drain_budget_{0};  // messages left until `on_drained` must be called; 0: not requested
 };
 
 }  // namespace actor_kernel

@@ -17,17 +17,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Some actors that do everything at random under a random order of turns; what must hold in spite of it is counted.
+// Actors perform random operations in a random order of turns. Counters check the invariants.
 
 struct work {};
 struct fail_now {};
 struct stop_now {};
 struct have_child {};
 struct watch_one {
-  any_ref whom;
+  any_ref target;
 };
 struct unwatch_one {
-  any_ref whom;
+  any_ref target;
 };
 struct tick {};
 struct set_timer {};
@@ -36,14 +36,14 @@ struct question {
   bool answers{true};
 };
 struct ask_one {
-  actor_ref<question> whom;
+  actor_ref<question> target;
 };
 using message = std::variant<work, fail_now, stop_now, have_child, watch_one, unwatch_one, tick, set_timer, question,
                              ask_one, terminated>;
 
 class worker;
 
-/// What is known from outside.
+/// The test's record of the actors' actions.
 struct ledger {
   std::uint64_t told{0};
   std::uint64_t handled{0};
@@ -51,22 +51,22 @@ struct ledger {
   std::vector<actor_ref<message>> actors;
   std::vector<std::string> broken;
 
-  void tell(const actor_ref<message>& whom, message what) {
+  void tell(const actor_ref<message>& target, message command) {
     ++told;
-    whom.tell(std::move(what));
+    target.tell(std::move(command));
   }
 };
 
 spawn_options random_options(prng& random) {
-  spawn_options how;
-  how.batch_max = 1 + random.below(4);
-  if (random.chance(1, 3)) how.mailbox.capacity = 1 + random.below(4);
+  spawn_options options;
+  options.batch_max = 1 + random.below(4);
+  if (random.chance(1, 3)) options.mailbox.capacity = 1 + random.below(4);
   if (random.chance(1, 2)) {
-    how.on_failure.on_failure = supervision::action::restart;
-    how.on_failure.restarts_max = random.below(4);
-    if (random.chance(1, 2)) how.on_failure.backoff = 10ms;
+    options.on_failure.on_failure = supervision::action::restart;
+    options.on_failure.restarts_max = random.below(4);
+    if (random.chance(1, 2)) options.on_failure.backoff = 10ms;
   }
-  return how;
+  return options;
 }
 
 class worker : public actor<message> {
@@ -74,16 +74,16 @@ class worker : public actor<message> {
   worker(ledger& in, prng& random, int depth) : in_{in}, random_{random}, depth_{depth} { in_.instances.insert(this); }
   ~worker() override { in_.instances.erase(this); }
 
-  void receive(context& self, message what) override {
-    const bool is_told = !std::holds_alternative<tick>(what) && !std::holds_alternative<terminated>(what);
+  void receive(context& self, message command) override {
+    const bool is_told = !std::holds_alternative<tick>(command) && !std::holds_alternative<terminated>(command);
     if (is_told) ++in_.handled;
-    std::visit([&]<typename A>(A& one) { handle(self, one); }, what);
+    std::visit([&]<typename A>(A& one) { handle(self, one); }, command);
   }
 
-  /// When nothing is on its way any more.
+  /// Call this when no message is in flight.
   void check_at_rest() const {
-    for (const auto& whom : watched_) {
-      if (whom.is_stopped()) in_.broken.push_back("no news came of " + whom.path());
+    for (const auto& target : watched_) {
+      if (target.is_stopped()) in_.broken.push_back("no terminated came for " + target.path());
     }
     if (answers_ != asked_) in_.broken.emplace_back("a question has no outcome, or two");
   }
@@ -98,13 +98,13 @@ class worker : public actor<message> {
       in_.actors.push_back(*child);
     }
   }
-  void handle(context& self, const watch_one& what) {
-    self.watch(what.whom);
-    watched_.insert(what.whom);
+  void handle(context& self, const watch_one& command) {
+    self.watch(command.target);
+    watched_.insert(command.target);
   }
-  void handle(context& self, const unwatch_one& what) {
-    self.unwatch(what.whom);
-    watched_.erase(what.whom);
+  void handle(context& self, const unwatch_one& command) {
+    self.unwatch(command.target);
+    watched_.erase(command.target);
   }
   void handle(context&, const tick&) {}
   void handle(context& self, const set_timer&) {
@@ -118,17 +118,17 @@ class worker : public actor<message> {
   void handle(context&, const question& asked) {
     if (asked.answers) (void)asked.reply_to.try_tell(1);
   }
-  void handle(context& self, const ask_one& what) {
+  void handle(context& self, const ask_one& command) {
     ++asked_;
     self.ask<int>(
-        what.whom,
+        command.target,
         [this](actor_ref<int> reply_to) {
           return question{std::move(reply_to), random_.chance(1, 2)};
         },
         20ms, [this](const result<int>&) { ++answers_; });
   }
   void handle(context&, const terminated& gone) {
-    if (watched_.erase(gone.ref) == 0) in_.broken.push_back("news that nobody waits for: " + gone.ref.path());
+    if (watched_.erase(gone.ref) == 0) in_.broken.push_back("terminated for an unwatched actor: " + gone.ref.path());
     if (!gone.ref.is_stopped()) in_.broken.push_back("news of one that lives: " + gone.ref.path());
   }
 
@@ -143,30 +143,30 @@ class worker : public actor<message> {
 
 void do_something(ledger& in, test_system& t, prng& random, std::vector<std::future<result<int>>>& futures) {
   const auto any = [&] { return in.actors[random.below(in.actors.size())]; };
-  const auto whom = any();
+  const auto target = any();
   switch (random.below(12)) {
     case 0:
       in.actors.push_back(t.system.spawn<worker>(random_options(random), std::ref(in), std::ref(random), 2));
       break;
-    case 1: in.tell(whom, fail_now{}); break;
-    case 2: in.tell(whom, stop_now{}); break;
-    case 3: t.system.stop(whom, random.chance(1, 2) ? stop_when::now : stop_when::drained); break;
-    case 4: in.tell(whom, have_child{}); break;
-    case 5: in.tell(whom, watch_one{any()}); break;
-    case 6: in.tell(whom, unwatch_one{any()}); break;
-    case 7: in.tell(whom, set_timer{}); break;
+    case 1: in.tell(target, fail_now{}); break;
+    case 2: in.tell(target, stop_now{}); break;
+    case 3: t.system.stop(target, random.chance(1, 2) ? stop_when::now : stop_when::drained); break;
+    case 4: in.tell(target, have_child{}); break;
+    case 5: in.tell(target, watch_one{any()}); break;
+    case 6: in.tell(target, unwatch_one{any()}); break;
+    case 7: in.tell(target, set_timer{}); break;
     case 8:
       futures.push_back(t.system.ask<int>(
-          actor_ref<question>{whom}, [](actor_ref<int> reply_to) { return question{std::move(reply_to)}; }, 20ms));
+          actor_ref<question>{target}, [](actor_ref<int> reply_to) { return question{std::move(reply_to)}; }, 20ms));
       break;
-    case 9: in.tell(whom, ask_one{any()}); break;
+    case 9: in.tell(target, ask_one{any()}); break;
     case 10:
       // A few turns, not all.
       for (auto turns = random.below(10); turns > 0; --turns) {
         (void)t.executor->step();
       }
       break;
-    default: in.tell(whom, work{}); break;
+    default: in.tell(target, work{}); break;
   }
   if (random.chance(1, 20)) t.advance(std::chrono::milliseconds{random.below(15)});
 }
@@ -181,7 +181,7 @@ RC_GTEST_PROP(chaos, leaves_no_watch_no_question_and_no_actor_behind, (std::uint
     for (int i = 0; i < 300; ++i) {
       do_something(in, t, random, futures);
     }
-    // Beyond every backoff and timeout. Ticks go on, so a rest is only between them.
+    // Advance past every backoff and timeout. Periodic ticks continue, so the actors are idle only between them.
     t.advance(100ms);
     t.run();
     for (const auto* one : in.instances) {
@@ -198,22 +198,22 @@ RC_GTEST_PROP(chaos, leaves_no_watch_no_question_and_no_actor_behind, (std::uint
   RC_ASSERT(in.broken == std::vector<std::string>{});
 }
 
-RC_GTEST_PROP(chaos, handles_or_buries_each_message_that_is_told, (std::uint64_t seed)) {
+RC_GTEST_PROP(chaos, every_message_is_handled_or_becomes_a_dead_letter, (std::uint64_t seed)) {
   prng random{seed};
   ledger in;
   test_system t{"chaos", seed};
   in.actors.push_back(t.system.spawn<worker>("first", std::ref(in), std::ref(random), 2));
   for (int i = 0; i < 300; ++i) {
-    const auto whom = in.actors[random.below(in.actors.size())];
+    const auto target = in.actors[random.below(in.actors.size())];
     switch (random.below(8)) {
       case 0:
         in.actors.push_back(t.system.spawn<worker>(random_options(random), std::ref(in), std::ref(random), 2));
         break;
-      case 1: in.tell(whom, fail_now{}); break;
-      case 2: in.tell(whom, have_child{}); break;
-      case 3: t.system.stop(whom, random.chance(1, 2) ? stop_when::now : stop_when::drained); break;
+      case 1: in.tell(target, fail_now{}); break;
+      case 2: in.tell(target, have_child{}); break;
+      case 3: t.system.stop(target, random.chance(1, 2) ? stop_when::now : stop_when::drained); break;
       case 4: (void)t.executor->step(); break;
-      default: in.tell(whom, work{}); break;
+      default: in.tell(target, work{}); break;
     }
   }
   RC_ASSERT(t.system.shutdown(10s).has_value());

@@ -11,8 +11,8 @@ namespace muster {
 
 namespace actor_kernel {
 
-/// The message of one slot that waits in a mailbox, if any. Each `put` that finds the slot empty brings about one
-/// envelope; whoever handles that envelope takes what is there then.
+/// Holds the newest undelivered message of a `conflated_ref`. A `put` into an empty slot leads to one envelope in the
+/// mailbox. That envelope delivers the message that is in the slot when its turn comes.
 template <typename M>
 class slot {
  public:
@@ -21,7 +21,7 @@ class slot {
   slot& operator=(const slot&) = delete;
   ~slot() { delete waiting_.load(std::memory_order_relaxed); }
 
-  /// False when it took the place of one that waits.
+  /// Returns false if it replaced a waiting message.
   [[nodiscard]] bool put(std::unique_ptr<M> newest) noexcept {
     const std::unique_ptr<M> before{waiting_.exchange(newest.release(), std::memory_order_acq_rel)};
     return before == nullptr;
@@ -34,9 +34,9 @@ class slot {
   std::atomic<M*> waiting_{nullptr};
 };
 
-/// The duty to take the message out of a slot: an actor of this process that takes messages of type M takes this as
-/// well. Exactly one exists while the slot is full; where it ends undone, the slot is emptied, so that the next message
-/// gets a duty of its own.
+/// A token that tells an actor to take the message from a slot. Every local actor that accepts M accepts it. Exactly
+/// one token exists while the slot is full. An unused token empties the slot when it is destroyed, so that the next
+/// message gets a new token.
 template <typename M>
 class fetch {
  public:
@@ -55,10 +55,9 @@ class fetch {
 
 }  // namespace actor_kernel
 
-/// A ref whose messages replace each other: one that still waits in the mailbox is replaced, where it stands, by the
-/// next one told through the same slot (that is, through this object and its copies). For news of which only the newest
-/// counts, such as listings: keep one for each subscriber and key. A slow receiver then holds one message a slot,
-/// however many were told. A remote actor is told every one: what is on the wire cannot be replaced.
+/// A ref that delivers only the newest message. A message sent through this object or its copies replaces the previous
+/// one if that is still queued, and takes its place in the queue. So a slow receiver holds at most one. Use it for
+/// state updates such as listings, with one ref for each subscriber and key. A remote actor gets every message.
 template <typename M>
 class conflated_ref {
  public:
@@ -74,11 +73,12 @@ class conflated_ref {
 
   [[nodiscard]] const actor_ref<M>& ref() const noexcept { return to_; }
 
-  /// As `actor_ref::tell`. A message that was replaced is no dead letter.
+  /// Like `actor_ref::tell`. A replaced message does not count as a dead letter.
   void tell(M message) const {
     if (fetch_ == nullptr) return to_.tell(std::move(message));
     if (slot_->put(std::make_unique<M>(std::move(message)))) {
-      (void)fetch_(*actor_kernel::refs::target(to_), actor_kernel::fetch<M>{slot_}, actor_kernel::if_not::dead_letter);
+      (void)fetch_(*actor_kernel::refs::target(to_), actor_kernel::fetch<M>{slot_},
+                   actor_kernel::on_refusal::dead_letter);
     }
   }
 

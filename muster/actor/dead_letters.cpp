@@ -18,16 +18,25 @@ std::string_view to_string(dead_letter_reason why) noexcept {
   return "unknown";
 }
 
+dead_letter_reason actor_kernel::reason_of(tell_outcome outcome) noexcept {
+  switch (outcome) {
+    case tell_outcome::full: return dead_letter_reason::mailbox_full;
+    case tell_outcome::too_large: return dead_letter_reason::unsendable;
+    case tell_outcome::stopped: return dead_letter_reason::stopped;
+    default: return dead_letter_reason::unreachable;
+  }
+}
+
 std::uint64_t dead_letters::count() const noexcept {
   return std::accumulate(counts_.begin(), counts_.end(), std::uint64_t{0},
                          [](std::uint64_t sum, const auto& one) { return sum + one.load(std::memory_order_relaxed); });
 }
 
-void dead_letters::log(const dead_letter& what, std::uint64_t left_out) const {
+void dead_letters::log(const dead_letter& letter, std::uint64_t left_out) const {
   event line{severity::warning, "dead_letter"};
-  line.with("to", what.to.address()).with("type", what.type).with("reason", to_string(what.reason));
+  line.with("to", letter.to.address()).with("type", letter.type).with("reason", to_string(letter.reason));
   if (left_out != 0) line.with("left_out_before", left_out);
-  how_.log->write(line);
+  options_.log->write(line);
 }
 
 void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason why) {
@@ -35,28 +44,28 @@ void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& 
   count_one(why);
   const dead_letter letter{to, type.in_log, why};
 
-  std::vector<actor_ref<dead_letter>> told;
+  std::vector<actor_ref<dead_letter>> subscribers;
   outlets_.with([&](outlets& out) {
     if (out.closed) return;
-    told = out.subscribers;
-    if (how_.log == nullptr) return;
-    // Asked only here: with the system ends what knows the time.
-    const instant now = how_.now();
+    subscribers = out.subscribers;
+    if (options_.log == nullptr) return;
+    // Read the clock only while open: the executor may be gone after shutdown.
+    const instant now = options_.now();
     if (now >= out.window_end) {
-      out.window_end = now + how_.log_window;
+      out.window_end = now + options_.log_window;
       out.lines = 0;
     }
-    if (out.lines >= how_.log_lines_max) {
+    if (out.lines >= options_.log_lines_max) {
       ++out.left_out;
       return;
     }
     ++out.lines;
-    // Under the lock, so that `close` returns only when the log is used no more.
+    // Log under the lock, so that the log is unused once `close` returns.
     log(letter, std::exchange(out.left_out, 0));
   });
 
-  for (const auto& subscriber : told) {
-    // A letter about a letter would come back as another one.
+  for (const auto& subscriber : subscribers) {
+    // Publishing an undelivered `dead_letter` would loop.
     if (type.name == dead_letter::message_name) return;
     const auto outcome = subscriber.try_tell(letter);
     if (outcome) continue;
@@ -65,16 +74,17 @@ void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& 
   }
 }
 
-void dead_letters::subscribe(actor_ref<dead_letter> who) {
+void dead_letters::subscribe(actor_ref<dead_letter> subscriber) {
   outlets_.with([&](outlets& out) {
-    if (who && !out.closed && std::find(out.subscribers.begin(), out.subscribers.end(), who) == out.subscribers.end()) {
-      out.subscribers.push_back(std::move(who));
+    if (subscriber && !out.closed &&
+        std::find(out.subscribers.begin(), out.subscribers.end(), subscriber) == out.subscribers.end()) {
+      out.subscribers.push_back(std::move(subscriber));
     }
   });
 }
 
-void dead_letters::unsubscribe(const actor_ref<dead_letter>& who) {
-  outlets_.with([&](outlets& out) { std::erase(out.subscribers, who); });
+void dead_letters::unsubscribe(const actor_ref<dead_letter>& subscriber) {
+  outlets_.with([&](outlets& out) { std::erase(out.subscribers, subscriber); });
 }
 
 void dead_letters::close() {

@@ -17,53 +17,57 @@
 namespace muster {
 
 enum class dead_letter_reason : std::uint8_t {
-  stopped,       ///< the actor had stopped, or stopped before it came to the message
-  mailbox_full,  ///< a bounded mailbox, or what may be on its way to a node, had no room
-  unreachable,   ///< no way led to the actor's node
-  unhandled,     ///< the actor has no place for it, such as a `terminated` that it does not take
-  /// Messages of this type have no name, or cannot be written: they stay within their process. Or this one is larger
-  /// than a message between nodes may be.
+  stopped,       ///< the actor stopped before it could handle the message
+  mailbox_full,  ///< the mailbox, or the send queue to the actor's node, was full
+  unreachable,   ///< the actor's node could not be reached
+  unhandled,     ///< the actor does not accept this type of message
+  /// The message cannot go to another node: its type has no name, it cannot be serialised, or it is too large.
   unsendable,
 };
 inline constexpr std::size_t dead_letter_reasons = 5;
 
 [[nodiscard]] std::string_view to_string(dead_letter_reason why) noexcept;
 
-/// A message that nobody handled. The message itself is gone.
+namespace actor_kernel {
+/// The reason for a send that was not accepted.
+[[nodiscard]] dead_letter_reason reason_of(tell_outcome outcome) noexcept;
+}  // namespace actor_kernel
+
+/// Describes a message that was not handled. It does not hold the message.
 struct dead_letter {
   static constexpr std::string_view message_name = "muster.dead_letter";
 
   any_ref to;
-  std::string_view type;  ///< the message's given name, else what the compiler calls it; lives as long as the process
+  std::string_view type;  ///< the `message_name`, or else the C++ type name; has static lifetime
   dead_letter_reason reason{};
 };
 
-/// Where messages end that nobody handled: counted, told to whoever subscribes, and logged, but never as a storm. Any
-/// thread. Lives as long as anything of its system; after the system's end it goes on counting.
+/// Counts undelivered messages, reports them to subscribers, and logs them at a limited rate. Any thread. It lives as
+/// long as any ref into its system; after shutdown it only counts.
 class dead_letters {
  public:
   struct options {
     event_log* log{nullptr};
     std::function<instant()> now;
-    /// At most so many lines in the log in each `log_window`; the next line says how many were left out.
+    /// The most lines that are logged in each `log_window`. The next line says how many were left out.
     std::size_t log_lines_max{10};
     duration log_window{std::chrono::seconds{10}};
   };
-  explicit dead_letters(options how) : how_{std::move(how)} {}
+  explicit dead_letters(options settings) : options_{std::move(settings)} {}
 
   void publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason why);
 
-  /// Each dead letter from now on is told to `who`, until it stops or is taken out. Those to subscribers themselves are
-  /// counted only.
-  void subscribe(actor_ref<dead_letter> who);
-  void unsubscribe(const actor_ref<dead_letter>& who);
+  /// Sends every later dead letter to `subscriber`, until it stops or unsubscribes. A `dead_letter` message that cannot
+  /// be delivered is only counted.
+  void subscribe(actor_ref<dead_letter> subscriber);
+  void unsubscribe(const actor_ref<dead_letter>& subscriber);
 
   [[nodiscard]] std::uint64_t count(dead_letter_reason why) const noexcept {
     return counts_[static_cast<std::size_t>(why)].load(std::memory_order_relaxed);
   }
   [[nodiscard]] std::uint64_t count() const noexcept;
 
-  /// No more is logged or told: the log may end now.
+  /// Stops logging and reporting. The log may be destroyed afterwards.
   void close();
 
  private:
@@ -78,9 +82,9 @@ class dead_letters {
   void count_one(dead_letter_reason why) noexcept {
     counts_[static_cast<std::size_t>(why)].fetch_add(1, std::memory_order_relaxed);
   }
-  void log(const dead_letter& what, std::uint64_t left_out) const;
+  void log(const dead_letter& letter, std::uint64_t left_out) const;
 
-  const options how_;
+  const options options_;
   std::array<std::atomic<std::uint64_t>, dead_letter_reasons> counts_{};
   actor_kernel::guarded<outlets> outlets_;
 };

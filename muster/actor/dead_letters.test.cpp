@@ -17,9 +17,9 @@ struct order {
   int number{0};
 };
 
-class dead_letter_office : public ::testing::Test {
+class dead_letter_reporting : public ::testing::Test {
  protected:
-  dead_letter_office() {
+  dead_letter_reporting() {
     t_.system.stop(gone_.ref());
     t_.run();
   }
@@ -27,7 +27,7 @@ class dead_letter_office : public ::testing::Test {
   probe<order> gone_{t_.system, {.name = "gone"}};
 };
 
-TEST_F(dead_letter_office, tells_its_subscribers_what_was_for_whom_and_why) {
+TEST_F(dead_letter_reporting, reports_recipient_type_and_reason_to_subscribers) {
   probe<dead_letter> reader{t_.system};
   t_.system.dead_letters().subscribe(reader.ref());
   t_.system.dead_letters().subscribe(reader.ref());
@@ -44,7 +44,7 @@ TEST_F(dead_letter_office, tells_its_subscribers_what_was_for_whom_and_why) {
   EXPECT_EQ(t_.system.dead_letters().count(), 2U);
 }
 
-TEST_F(dead_letter_office, names_the_alternative_that_a_variant_held) {
+TEST_F(dead_letter_reporting, names_the_alternative_that_a_variant_held) {
   probe<dead_letter> reader{t_.system};
   t_.system.dead_letters().subscribe(reader.ref());
   const auto ref = t_.system.spawn<std::variant<int, order>>("v", [](const std::variant<int, order>&) {});
@@ -56,7 +56,7 @@ TEST_F(dead_letter_office, names_the_alternative_that_a_variant_held) {
   EXPECT_EQ(reader.messages()[0].type, "shop.order");
 }
 
-TEST_F(dead_letter_office, forgets_a_subscriber_that_has_stopped_and_never_chases_its_own_letters) {
+TEST_F(dead_letter_reporting, drops_a_stopped_subscriber_without_looping) {
   probe<dead_letter> reader{t_.system};
   t_.system.dead_letters().subscribe(reader.ref());
   t_.system.stop(reader.ref());
@@ -74,7 +74,7 @@ TEST_F(dead_letter_office, forgets_a_subscriber_that_has_stopped_and_never_chase
   EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U);
 }
 
-TEST_F(dead_letter_office, logs_some_lines_of_a_storm_and_says_how_many_it_left_out) {
+TEST_F(dead_letter_reporting, logs_some_lines_of_a_storm_and_says_how_many_it_left_out) {
   for (int i = 0; i < 1000; ++i) {
     gone_.ref().tell({i});
   }

@@ -1,12 +1,14 @@
 #include "muster/actor/departed.hpp"
 
-#include "muster/actor/system_core.hpp"
+#include "muster/actor/kernel_state.hpp"
 
 namespace muster::actor_kernel {
 
-told departed_target::refuse(const message_type& type, if_not otherwise) {
-  if (otherwise == if_not::dead_letter) core_->letters().publish(refs::any(this), type, dead_letter_reason::stopped);
-  return told::stopped;
+tell_outcome departed_target::refuse(const message_type& type, on_refusal otherwise) {
+  if (otherwise == on_refusal::dead_letter) {
+    kernel_->letters().publish(refs::any(this), type, dead_letter_reason::stopped);
+  }
+  return tell_outcome::stopped;
 }
 
 }  // namespace muster::actor_kernel

@@ -6,35 +6,34 @@
 
 namespace muster::actor_kernel {
 
-/// An actor of this node that is no more, known by its address only: where a ref leads that comes back from another
-/// node too late.
+/// Stands in for a stopped local actor, for example when another node sends back a ref to it.
 class departed_target : public endpoint {
  public:
-  departed_target(std::shared_ptr<system_core> core, const actor_address& of)
-      : endpoint{of.path, of.incarnation, local_hash(of.incarnation)}, core_{std::move(core)}, node_{of.node} {}
+  departed_target(std::shared_ptr<kernel_state> kernel, const actor_address& of)
+      : endpoint{of.path, of.incarnation, local_hash(of.incarnation)}, kernel_{std::move(kernel)}, node_{of.node} {}
 
   [[nodiscard]] actor_node node() const final { return node_; }
-  [[nodiscard]] const system_core& core() const noexcept final { return *core_; }
+  [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept final { return true; }
-  void add_watcher(const endpoint_ptr& who) final { who->handle_terminated(this); }
+  void add_watcher(const endpoint_ptr& watcher) final { watcher->handle_terminated(this); }
   void remove_watcher(const endpoint_ptr&) final {}
 
  protected:
-  told refuse(const message_type& type, if_not otherwise);
+  tell_outcome refuse(const message_type& type, on_refusal otherwise);
 
  private:
-  const std::shared_ptr<system_core> core_;
+  const std::shared_ptr<kernel_state> kernel_;
   const actor_node node_;
 };
 
-/// Takes messages of type M, to their end.
+/// Refuses messages of type M as `stopped`.
 template <typename M>
 class departed final : public departed_target {
  public:
   using departed_target::departed_target;
 
   template <typename A>
-  static told accept(endpoint& to, A&&, if_not otherwise) {
+  static tell_outcome accept(endpoint& to, A&&, on_refusal otherwise) {
     return static_cast<departed&>(to).refuse(type_of<A>, otherwise);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& wanted) const noexcept override {

@@ -11,30 +11,30 @@ bool same(const endpoint& a, const endpoint& b) {
 
 std::strong_ordering order(const endpoint& a, const endpoint& b) {
   if (&a == &b) return std::strong_ordering::equal;
-  // Names of nodes need not be looked up among the actors of one system, which most comparisons are between.
-  if (a.is_remote() || b.is_remote() || &a.core() != &b.core()) {
+  // Most comparisons are within one system, where the nodes are equal and need no lookup.
+  if (a.is_remote() || b.is_remote() || &a.kernel() != &b.kernel()) {
     if (const auto nodes = a.node() <=> b.node(); nodes != 0) return nodes;
   }
   if (const auto paths = a.path() <=> b.path(); paths != 0) return paths;
   return a.incarnation() <=> b.incarnation();
 }
 
-result<void> explain(told outcome, const endpoint& to) {
+result<void> explain(tell_outcome outcome, const endpoint& to) {
   switch (outcome) {
-    case told::accepted: return {};
-    case told::full:
-      return fail(errc::limit_exceeded, "as many messages wait for {} as may; this one was not taken", to.address());
-    case told::stopped: return fail(errc::unavailable, "{} has stopped", to.address());
-    case told::unsendable:
+    case tell_outcome::accepted: return {};
+    case tell_outcome::full:
+      return fail(errc::limit_exceeded, "the queue of messages for {} is full; try again later", to.address());
+    case tell_outcome::stopped: return fail(errc::unavailable, "{} has stopped", to.address());
+    case tell_outcome::unsendable:
       return fail(errc::unsupported,
-                  "messages of this type stay in their process, and {} lives in another one: they need "
+                  "this message cannot be sent to {} on another node: its type needs "
                   "a message_name and members that can be written",
                   to.address());
-    case told::too_large:
+    case tell_outcome::too_large:
       return fail(errc::limit_exceeded,
-                  "the message is larger than one for {}, on another node, may be (cluster.frame-bytes-max)",
-                  to.address());
-    case told::unreachable: return fail(errc::unavailable, "no way leads to the node of {} now", to.address());
+                  "the message for {} is too large to send; shorten it or raise cluster.frame-bytes-max", to.address());
+    case tell_outcome::unreachable:
+      return fail(errc::unavailable, "the node of {} cannot be reached now", to.address());
   }
   MUSTER_INVARIANT(false, "every outcome has been named");
 }

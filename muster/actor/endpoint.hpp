@@ -18,35 +18,34 @@ namespace muster {
 
 /// When an actor that is asked to stop does so.
 enum class stop_when : std::uint8_t {
-  drained,  ///< after the messages that wait for it now
-  now,      ///< after the message that it is busy with; those that wait become dead letters
+  drained,  ///< after the messages that are queued now
+  now,      ///< after the current message; queued messages become dead letters
 };
 
 namespace actor_kernel {
 
 class endpoint;
-class system_core;
+class kernel_state;
 using endpoint_ptr = boost::intrusive_ptr<endpoint>;
 
-/// What became of a message at once. Accepted is not handled: the actor may stop before it comes to it.
-enum class told : std::uint8_t {
+/// The immediate outcome of a send. An accepted message is still lost if the actor stops before handling it.
+enum class tell_outcome : std::uint8_t {
   accepted,
-  full,         ///< a bound of the mailbox, or of what may be on its way to the node
-  stopped,      ///< the actor is no more
-  unreachable,  ///< no way leads to the actor's node
+  full,         ///< the mailbox, or the send queue to the node, is full
+  stopped,      ///< the actor has stopped
+  unreachable,  ///< the actor's node cannot be reached
   unsendable,   ///< messages of this type stay within their process
   too_large,    ///< for a message between nodes
 };
-/// Who hears of a message that is not accepted: the dead letters, or the teller alone.
-enum class if_not : std::uint8_t { dead_letter, report };
+/// Whether a refused message becomes a dead letter or is only reported to the sender.
+enum class on_refusal : std::uint8_t { dead_letter, report };
 
-/// Takes a message of type M for an endpoint that is known to take such. The message is moved from, at most once.
+/// Passes a message to an endpoint that is known to accept type M. It may move from the message.
 template <typename M>
-using acceptor = told (*)(endpoint&, M&&, if_not);
+using acceptor = tell_outcome (*)(endpoint&, M&&, on_refusal);
 using erased_acceptor = void (*)();
 
-/// What a ref points to: an actor's cell, a question that waits for its answer, or the way to an actor of another node.
-/// Any thread calls any function; each says by its own means what happens on which turn.
+/// The target of a ref: a local actor's cell, a pending question, or a remote actor. All functions are thread-safe.
 class endpoint {
  public:
   endpoint(const endpoint&) = delete;
@@ -54,14 +53,14 @@ class endpoint {
 
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   [[nodiscard]] actor_incarnation incarnation() const noexcept { return incarnation_; }
-  /// The node that it lives on: for an actor of this process what the node is called now.
+  /// The endpoint's node. For a local actor, this is the current identity of this process.
   [[nodiscard]] virtual actor_node node() const = 0;
   [[nodiscard]] virtual bool is_remote() const noexcept { return false; }
-  /// The system of this process that knows it.
-  [[nodiscard]] virtual const system_core& core() const noexcept = 0;
+  /// The local system that created this endpoint.
+  [[nodiscard]] virtual const kernel_state& kernel() const noexcept = 0;
   [[nodiscard]] actor_address address() const { return {node(), path_, incarnation_}; }
   [[nodiscard]] std::size_t hash() const noexcept { return hash_; }
-  /// For endpoints of this process, whose incarnations differ.
+  /// The hash of a local endpoint, whose incarnation is unique in its system.
   [[nodiscard]] static std::size_t local_hash(actor_incarnation of) noexcept {
     return static_cast<std::size_t>(of.value() * 0x9e3779b97f4a7c15U);
   }
@@ -69,29 +68,29 @@ class endpoint {
   /// The `acceptor` of messages of that type, or null if it takes none.
   [[nodiscard]] virtual erased_acceptor find_acceptor(const message_type& wanted) const noexcept = 0;
 
-  /// It is known to be no more.
+  /// True if it is known to have stopped.
   [[nodiscard]] virtual bool is_stopped() const noexcept = 0;
-  /// `who->handle_terminated(this)` is called when it ends, or from within this call if it has. Once for each watcher;
-  /// adding one again adds nothing.
-  virtual void add_watcher(const endpoint_ptr& who) = 0;
-  virtual void remove_watcher(const endpoint_ptr& who) = 0;
-  /// Does nothing where there is nothing to be stopped from here.
+  /// Calls `watcher->handle_terminated(this)` when this endpoint stops, or at once if it has stopped. Adding a watcher
+  /// twice has no effect.
+  virtual void add_watcher(const endpoint_ptr& watcher) = 0;
+  virtual void remove_watcher(const endpoint_ptr& watcher) = 0;
+  /// Asks the endpoint to stop. Only actors react.
   virtual void handle_stop(stop_when) {}
 
-  /// One that it watches is no more. It may hear so more than once, and after it has lost interest.
+  /// A watched endpoint has stopped. This may be called more than once, and after the watch was removed.
   virtual void handle_terminated(const endpoint_ptr&) {}
-  /// A timer is due that was set with this number.
+  /// The timer with this number is due.
   virtual void handle_alarm(std::uint64_t) {}
 
-  /// A ref to it goes to another node, in a message.
+  /// A ref to this endpoint is being sent to another node.
   virtual void handle_sent_away() {}
-  /// Another node that got such a ref holds it no more, and has told nothing by it.
+  /// Another node has dropped such a ref without sending to it.
   virtual void handle_unanswered() {}
-  /// What was asked for is refused, with a reason that the message type of an answer has no place for. False where
-  /// nobody waits to hear it.
+  /// Fails a pending ask with an error that its reply type cannot express. Returns false if this endpoint is not the
+  /// `reply_to` of an ask.
   virtual bool handle_refusal(const error&) { return false; }
 
-  /// Called by the last pointer to it.
+  /// Runs when the last `endpoint_ptr` is released.
   virtual ~endpoint() = default;
 
  protected:
@@ -112,11 +111,11 @@ class endpoint {
   mutable std::atomic<std::size_t> references_{0};
 };
 
-/// The same actor, though perhaps by way of two objects.
+/// True if both endpoints stand for the same actor.
 [[nodiscard]] bool same(const endpoint& a, const endpoint& b);
 
-/// What `endpoint::find_acceptor` gives for an Endpoint that takes messages of type M, and so each alternative where
-/// that is a variant: by `Endpoint::accept<A>`.
+/// Implements `find_acceptor` for an Endpoint that accepts M and, if M is a variant, each of its alternatives. Returns
+/// `Endpoint::accept<A>` for the wanted type A, or null.
 template <typename M, typename Endpoint>
 [[nodiscard]] erased_acceptor acceptor_among(const message_type& wanted) noexcept {
   if (&wanted == &type_of<M>) return reinterpret_cast<erased_acceptor>(&Endpoint::template accept<M>);
@@ -134,8 +133,9 @@ template <typename M, typename Endpoint>
 
 [[nodiscard]] std::strong_ordering order(const endpoint& a, const endpoint& b);
 
-/// `told` as a result: `limit_exceeded` when full or too large, `unsupported` when unsendable, `unavailable` otherwise.
-[[nodiscard]] result<void> explain(told outcome, const endpoint& to);
+/// `tell_outcome` as a result: `limit_exceeded` when full or too large, `unsupported` when unsendable, `unavailable`
+/// otherwise.
+[[nodiscard]] result<void> explain(tell_outcome outcome, const endpoint& to);
 
 }  // namespace actor_kernel
 }  // namespace muster

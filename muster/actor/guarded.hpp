@@ -1,13 +1,13 @@
 #pragma once
 
-// tidy: allow, because the kernel's tables are reached from all threads that run turns: here is its only lock.
+// tidy: allow, because all threads that run turns share the kernel's tables. This is the kernel's only mutex.
 #include <mutex>
 #include <utility>
 
 namespace muster::actor_kernel {
 
-/// A value that is reached under its own lock only. What runs under the lock is short, calls nothing of a user's, and
-/// takes no other lock of the kernel but a timer's alarm; what a value owned is destroyed after the lock is released.
+/// A value with its mutex. Code under the lock must be short and must not call user code. It takes no other kernel
+/// lock, except to set a timer's alarm. Destroy removed elements after the lock is released.
 template <typename T>
 class guarded {
  public:

@@ -6,12 +6,12 @@ namespace muster::actor_kernel {
 namespace {
 
 constexpr std::size_t waiting_max = 4096;
-/// Written in one turn, before others have theirs.
+/// The most events that one turn writes before it yields.
 constexpr int events_in_a_turn = 64;
 
 }  // namespace
 
-void log_relay::write(const event& what) {
+void log_relay::write(const event& entry) {
   if (to_ == nullptr) return;
   const bool must_run = state_.with([&](state& now) {
     if (now.is_closed) return false;
@@ -19,7 +19,7 @@ void log_relay::write(const event& what) {
       ++now.lost;
       return false;
     }
-    now.waiting.push_back(what);
+    now.waiting.push_back(entry);
     return !std::exchange(now.has_turn, true);
   });
   if (must_run) executor_.execute(*this);
@@ -48,9 +48,9 @@ std::unique_ptr<event> log_relay::next() {
   });
 }
 
-void log_relay::hand_over(const event& what) const noexcept {
+void log_relay::hand_over(const event& entry) const noexcept {
   try {
-    if (to_->wants(what.level)) to_->write(what);
+    if (to_->wants(entry.level)) to_->write(entry);
   } catch (...) {  // NOLINT(bugprone-empty-catch): there is no log to tell it to
   }
 }

@@ -17,21 +17,21 @@ namespace {
 /// A user's log.
 class given_log final : public event_log {
  public:
-  explicit given_log(std::function<void(const event&)> how) : how_{std::move(how)} {}
+  explicit given_log(std::function<void(const event&)> on_write) : on_write_{std::move(on_write)} {}
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
-  void write(const event& what) override { how_(what); }
+  void write(const event& entry) override { on_write_(entry); }
 
  private:
-  std::function<void(const event&)> how_;
+  std::function<void(const event&)> on_write_;
 };
 
 TEST(a_log, that_tells_an_actor_which_has_stopped_does_not_deadlock) {
   const auto executor = std::make_shared<manual_executor>();
   actor_ref<std::string> writer;
   std::vector<std::string> seen;
-  given_log log{[&](const event& what) {
-    seen.emplace_back(what.name);
-    if (seen.size() < 10) writer.tell(std::string{what.name});
+  given_log log{[&](const event& entry) {
+    seen.emplace_back(entry.name);
+    if (seen.size() < 10) writer.tell(std::string{entry.name});
   }};
   actor_system system{"shop", {.runs_on = executor, .log = &log}};
   writer = system.spawn<std::string>("writer", [](const std::string&) {});
@@ -43,7 +43,7 @@ TEST(a_log, that_tells_an_actor_which_has_stopped_does_not_deadlock) {
   writer = {};
 }
 
-TEST(a_log, that_throws_is_written_to_on) {
+TEST(a_log, that_throws_still_gets_later_events) {
   const auto executor = std::make_shared<manual_executor>();
   int written = 0;
   given_log log{[&](const event&) {

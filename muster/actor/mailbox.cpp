@@ -14,7 +14,7 @@ envelope* mailbox::oldest_first(envelope* newest) noexcept {
 }
 
 envelope* mailbox::take() noexcept {
-  // Not a plain exchange: a system that gives an actor up may close its mailbox during a turn.
+  // A plain exchange could overwrite the closed mark, which `cell::give_up` may set during a turn.
   envelope* top = top_.load(std::memory_order_acquire);
   do {
     if (top == nullptr || top == closed_mark()) return nullptr;
@@ -22,7 +22,7 @@ envelope* mailbox::take() noexcept {
   return oldest_first(top);
 }
 
-mailbox::rest_of mailbox::close() noexcept {
+mailbox::close_result mailbox::close() noexcept {
   envelope* top = top_.exchange(closed_mark(), std::memory_order_acq_rel);
   if (top == idle_mark()) return {.reader_slept = true};
   return {.waiting = top == closed_mark() ? nullptr : oldest_first(top)};

@@ -9,7 +9,7 @@ namespace muster::actor_kernel {
 
 class cell;
 
-/// What waits in a mailbox: a message, or a signal of the kernel. Owned by the mailbox, then by the turn that takes it.
+/// An item in a mailbox: a message or a kernel signal. The mailbox owns it until a turn takes it.
 class envelope {
  public:
   envelope() = default;
@@ -17,20 +17,20 @@ class envelope {
   envelope& operator=(const envelope&) = delete;
   virtual ~envelope() = default;
 
-  /// On the actor's turn, once. What the actor throws comes out.
+  /// Runs on the actor's turn. Propagates the actor's exceptions.
   virtual void deliver(cell& to) = 0;
-  /// The type of a message; null for a signal, which is no dead letter when nobody takes it.
+  /// The message's type, or null for a signal. An undelivered signal is not a dead letter.
   [[nodiscard]] virtual const message_type* type() const noexcept { return nullptr; }
 
   envelope* next{nullptr};
 };
 
-/// A queue of many writers and one reader, which also knows whether its reader sleeps: an intrusive stack that the
-/// reader takes as a whole and turns round (Treiber, "Systems Programming: Coping with Parallelism", 1986; with no
-/// single pops there is no ABA problem). A tell is one compare-and-swap; a turn takes all that waits by one more. The
-/// order of one writer's envelopes is kept.
+/// A lock-free queue with many writers and one reader, which also records whether the reader is idle. It is an
+/// intrusive stack that the reader takes whole and reverses (Treiber, "Systems Programming: Coping with Parallelism",
+/// 1986). Without single pops there is no ABA problem. `push` and `take` cost one compare-and-swap each. Each writer's
+/// envelopes stay in order.
 ///
-/// The reader is the turn that is running or has been asked for: at most one. A new mailbox has one.
+/// The reader is the one turn that is running or scheduled. A new mailbox assumes that a turn is scheduled.
 class mailbox {
  public:
   mailbox() = default;
@@ -40,33 +40,33 @@ class mailbox {
 
   enum class pushed : std::uint8_t {
     queued,
-    wake,    ///< queued, and the reader sleeps: the caller asks for its turn
+    wake,    ///< queued, and the reader was idle: the caller must schedule a turn
     closed,  ///< the caller keeps the envelope
   };
   /// Any thread.
-  [[nodiscard]] pushed push(envelope& what) noexcept {
+  [[nodiscard]] pushed push(envelope& item) noexcept {
     envelope* top = top_.load(std::memory_order_relaxed);
     do {
       if (top == closed_mark()) return pushed::closed;
-      what.next = top == idle_mark() ? nullptr : top;
-    } while (!top_.compare_exchange_weak(top, &what, std::memory_order_acq_rel, std::memory_order_acquire));
+      item.next = top == idle_mark() ? nullptr : top;
+    } while (!top_.compare_exchange_weak(top, &item, std::memory_order_acq_rel, std::memory_order_acquire));
     return top == idle_mark() ? pushed::wake : pushed::queued;
   }
 
-  /// All that waits, the oldest first; null when nothing does, or when the mailbox is closed. Reader only.
+  /// Takes all envelopes, oldest first. Returns null if the mailbox is empty or closed. Reader only.
   [[nodiscard]] envelope* take() noexcept;
-  /// Lets the reader sleep. False when something waits, or the mailbox is closed: then it goes on. After true the
-  /// reader touches nothing of the actor any more: the next turn may have begun. Reader only.
+  /// Marks the reader idle. Returns false if the mailbox is not empty or is closed; the reader then continues. After
+  /// true it must not touch the actor, because the next turn may have begun. Reader only.
   [[nodiscard]] bool rest() noexcept {
     envelope* expected = nullptr;
     return top_.compare_exchange_strong(expected, idle_mark(), std::memory_order_acq_rel, std::memory_order_acquire);
   }
-  struct rest_of {
+  struct close_result {
     envelope* waiting{nullptr};  ///< the oldest first
     bool reader_slept{false};
   };
-  /// Takes no more. Gives what waited to the first one who closes it. Any thread.
-  [[nodiscard]] rest_of close() noexcept;
+  /// Refuses all later pushes. The first caller gets the queued envelopes. Any thread.
+  [[nodiscard]] close_result close() noexcept;
   [[nodiscard]] bool closed() const noexcept { return top_.load(std::memory_order_acquire) == closed_mark(); }
 
  private:
@@ -80,7 +80,7 @@ class mailbox {
   };
   static inline mark marks[2];
 
-  /// The newest that waits; null: none, and the reader is awake; or a mark.
+  /// The newest envelope, or a mark, or null if the mailbox is empty and the reader is awake.
   std::atomic<envelope*> top_{nullptr};
 };
 

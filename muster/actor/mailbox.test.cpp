@@ -21,7 +21,7 @@ class numbered final : public envelope {
   const int number;
 };
 
-const numbered& as_numbered(const envelope& what) { return static_cast<const numbered&>(what); }
+const numbered& as_numbered(const envelope& item) { return static_cast<const numbered&>(item); }
 
 std::vector<int> numbers_of(envelope* list) {
   std::vector<int> out;
@@ -32,7 +32,7 @@ std::vector<int> numbers_of(envelope* list) {
   return out;
 }
 
-TEST(mailbox, gives_what_waits_in_the_order_of_its_coming) {
+TEST(mailbox, returns_envelopes_in_arrival_order) {
   mailbox box;
   for (int i = 0; i < 5; ++i) {
     EXPECT_EQ(box.push(*new numbered{0, i}), mailbox::pushed::queued);
@@ -41,7 +41,7 @@ TEST(mailbox, gives_what_waits_in_the_order_of_its_coming) {
   EXPECT_EQ(box.take(), nullptr);
 }
 
-TEST(mailbox, asks_for_its_reader_only_when_that_sleeps) {
+TEST(mailbox, wakes_only_an_idle_reader) {
   mailbox box;
   ASSERT_TRUE(box.rest());
   EXPECT_EQ(box.push(*new numbered{0, 1}), mailbox::pushed::wake);
@@ -71,10 +71,10 @@ TEST(mailbox, says_when_its_reader_slept_as_it_was_closed) {
   EXPECT_TRUE(box.close().reader_slept);
 }
 
-TEST(mailbox, deletes_what_nobody_took) {
+TEST(mailbox, deletes_unread_envelopes) {
   mailbox box;
   ASSERT_EQ(box.push(*new numbered{0, 1}), mailbox::pushed::queued);
-  // Memory checkers say the rest.
+  // The leak sanitizer does the checking.
 }
 
 TEST(mailbox, keeps_each_writers_order_and_loses_nothing_under_contention) {
@@ -99,7 +99,7 @@ TEST(mailbox, keeps_each_writers_order_and_loses_nothing_under_contention) {
       if (list == nullptr) {
         if (!box.rest()) continue;
         ++rests;
-        // One who rests is woken once: that is what lets a single turn be asked for.
+        // An idle reader is woken exactly once, so only one turn is scheduled.
         while (wakes.load() < rests) std::this_thread::yield();
         continue;
       }

@@ -22,8 +22,8 @@ consteval std::string_view given_name() {
 
 }  // namespace actor_kernel
 
-/// The name by which messages of type T are known outside this process: given once, and kept for good, because nodes of
-/// different builds compare it. A Slice type id, or a name of one's own. Given in the type,
+/// The name that identifies type T between nodes: a Slice type id or any name you choose. Never change it, because
+/// nodes of different builds compare it. Declare it in the type,
 ///
 ///     struct api_message { static constexpr std::string_view message_name = "shop.api"; std::string path; };
 ///
@@ -31,12 +31,12 @@ consteval std::string_view given_name() {
 ///
 ///     template <> inline constexpr std::string_view muster::message_name<api_message> = "::Shop::ApiMessage";
 ///
-/// Empty for a type without a name, which then cannot leave the process. Never derived from the type's members or from
-/// what the compiler calls it: a field added in a rolling upgrade must not make another service of it.
+/// It is empty for a type without a name, and such a type cannot leave the process. It is never derived from the C++
+/// name or the members, so adding a field in a rolling upgrade does not create a different service.
 template <typename T>
 inline constexpr std::string_view message_name = actor_kernel::given_name<T>();
 
-// Replies are often no more than one value: these have the names that Slice gives them, and two more.
+// A reply is often a single value, so basic types have names: those of Slice, plus "uint" and "ulong".
 template <>
 inline constexpr std::string_view message_name<bool> = "bool";
 template <>
@@ -64,7 +64,7 @@ concept named_message = !message_name<T>.empty();
 
 namespace actor_kernel {
 
-/// What the compiler calls T: for the log of this process, and for nothing that leaves it.
+/// The C++ name of T. It differs between compilers, so it is for logs only.
 template <typename T>
 consteval std::string_view compiler_name() {
   constexpr std::string_view all = __PRETTY_FUNCTION__;
@@ -74,8 +74,8 @@ consteval std::string_view compiler_name() {
   return all.substr(begin, end - begin);
 }
 
-/// A note that an actor, or whoever serves it, tells it, and that means nothing when it has stopped: no dead letter
-/// then. Given in the type: `static constexpr bool dies_with_actor = true;`.
+/// True for an internal message that has no meaning once its actor has stopped, and so does not become a dead letter
+/// then. A type opts in with `static constexpr bool dies_with_actor = true;`.
 template <typename T>
 consteval bool dies_with_actor() {
   if constexpr (requires { T::dies_with_actor; }) {
@@ -85,9 +85,9 @@ consteval bool dies_with_actor() {
   }
 }
 
-/// A message of an actor of the system's own that may be handled within the call that tells it, on the teller's thread
-/// (`spawn_options::is_brief` says when): nothing of a user's runs while it is, so it does not matter which locks the
-/// teller holds. Given in the type: `static constexpr bool teller_may_handle = true;`.
+/// True for a message that a system actor may handle on the sender's thread, inside `tell` (see
+/// `spawn_options::is_brief`). Its handler must run no user code, because the sender may hold locks. A type opts in
+/// with `static constexpr bool teller_may_handle = true;`.
 template <typename T>
 consteval bool teller_may_handle() {
   if constexpr (requires { T::teller_may_handle; }) {
@@ -97,10 +97,10 @@ consteval bool teller_may_handle() {
   }
 }
 
-/// Stands for a type at run time: there is one of each in a process, so its address is the type's identity.
+/// Describes a message type at run time. Each type has one instance, whose address identifies the type.
 struct message_type {
-  std::string_view in_log;  ///< the given name, else what the compiler calls it
-  std::string_view name;    ///< the given name or empty
+  std::string_view in_log;  ///< the `message_name`, or else the C++ name
+  std::string_view name;    ///< the `message_name`; may be empty
   bool dies_with_actor{false};
   bool teller_may_handle{false};
 };
@@ -122,7 +122,7 @@ inline constexpr bool takes<std::variant<Ms...>, A> = (std::is_same_v<Ms, A> || 
 template <typename... Ms, typename... As>
 inline constexpr bool takes<std::variant<Ms...>, std::variant<As...>> = (takes<std::variant<Ms...>, As> && ...);
 
-/// The message of an actor that takes M, made of one of its alternatives or of M itself.
+/// Converts an M, or one of its alternatives, to M.
 template <typename M, typename A>
 [[nodiscard]] M widened(A&& message) {
   if constexpr (std::is_same_v<M, std::remove_cvref_t<A>>) {

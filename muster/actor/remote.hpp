@@ -12,7 +12,7 @@
 
 namespace muster {
 
-/// A message on its way out of the process, to be read within the call that hands it over.
+/// A message for another node. It is valid only during the call that receives it.
 class outbound_message {
  public:
   outbound_message() = default;
@@ -26,14 +26,14 @@ class outbound_message {
   ~outbound_message() = default;
 };
 
-/// One watch over a remote actor: a value that the route keeps until it uses it or is told to forget it.
+/// A watch on a remote actor. The route keeps it until it fires or `unwatch` is called.
 class death_watch {
  public:
   death_watch(actor_kernel::endpoint_ptr target, actor_kernel::endpoint_ptr watcher) noexcept
       : target_{std::move(target)}, watcher_{std::move(watcher)} {}
 
   [[nodiscard]] actor_address target() const { return target_->address(); }
-  /// The actor is no more, or its node is not: the watcher is told. Any thread; more than once does no harm.
+  /// Tells the watcher that the actor or its node is gone. Any thread; repeated calls are harmless.
   void terminated() const { watcher_->handle_terminated(target_); }
 
   friend bool operator==(const death_watch& a, const death_watch& b) {
@@ -45,7 +45,7 @@ class death_watch {
   actor_kernel::endpoint_ptr watcher_;
 };
 
-/// Port: the way to actors of other nodes, for whoever joins nodes to a cluster. Any thread calls it; no call waits.
+/// Port: reaches the actors of other nodes. The cluster layer implements it. All calls are thread-safe and none blocks.
 class remote_route {
  public:
   remote_route() = default;
@@ -53,57 +53,57 @@ class remote_route {
   remote_route& operator=(const remote_route&) = delete;
   virtual ~remote_route() = default;
 
-  /// Sends at most once; what one thread tells one actor keeps its order. `limit_exceeded` when as much as may be is on
-  /// its way to that node already; `invalid_argument` when this message is larger than any may be; `unavailable` when
-  /// there is no way. Nothing is sent then.
-  [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& what) = 0;
+  /// Sends at most once. Messages from one thread to one actor stay in order. Sends nothing and fails with
+  /// `limit_exceeded` if the node's send queue is full, `invalid_argument` if the message is too large, or
+  /// `unavailable` if the node cannot be reached.
+  [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& message) = 0;
 
-  /// From now until `unwatch`, `who.terminated()` is called when the actor stops, when its node crashes or is removed,
-  /// or at once when it is known to be gone.
-  virtual void watch(const death_watch& who) = 0;
-  virtual void unwatch(const death_watch& who) = 0;
+  /// From now until `unwatch`, `subscription.terminated()` is called when the actor stops, when its node crashes or is
+  /// removed, or at once when it is known to be gone.
+  virtual void watch(const death_watch& subscription) = 0;
+  virtual void unwatch(const death_watch& subscription) = 0;
 
   /// Asks the node to stop the actor as its system's `stop` does.
   virtual void stop(const actor_address& which, stop_when when) = 0;
 
-  /// This system ends soon. Others are to send nothing new to its actors; `then` is called when they have stopped,
-  /// within a bound, or at once. On any thread, once.
+  /// Tells other nodes to stop sending to this system, which is shutting down. Calls `then` once, on any thread, when
+  /// they have stopped or a timeout expires. That may be inside this call.
   virtual void begin_leave(std::function<void()> then) { then(); }
 };
 
 namespace actor_kernel {
 
-/// Where questions that wait for an answer have their paths.
+/// The path prefix of pending questions.
 inline constexpr std::string_view questions_path = "/system/ask/";
-/// The message that `remote_target::expect_answer` speaks of; without content.
+/// The name of the empty message that reports a dropped `reply_to`: see `remote_target::expect_answer`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
 
-/// An actor of another node as seen from here; `remote_endpoint` (remote_ref.hpp) adds what depends on its messages.
+/// The local stand-in for a remote actor. `remote_endpoint` adds the parts that depend on the message type.
 class remote_target : public endpoint {
  public:
   [[nodiscard]] actor_node node() const override { return node_; }
   [[nodiscard]] bool is_remote() const noexcept override { return true; }
-  [[nodiscard]] const system_core& core() const noexcept override { return *core_; }
+  [[nodiscard]] const kernel_state& kernel() const noexcept override { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }
-  void add_watcher(const endpoint_ptr& who) override;
-  void remove_watcher(const endpoint_ptr& who) override;
+  void add_watcher(const endpoint_ptr& watcher) override;
+  void remove_watcher(const endpoint_ptr& watcher) override;
   void handle_stop(stop_when when) override;
   void handle_sent_away() override { owes_answer_.store(false, std::memory_order_relaxed); }
   ~remote_target() override;
 
-  /// It came in a message and may be the `reply_to` of a question: whoever asks is told when this process lets go of it
-  /// without an answer, so that a question to an actor that has stopped need not wait for its timeout. A ref that is
-  /// handed on to another node leaves that to the node.
+  /// Called for a ref that arrived in a message. If it is the `reply_to` of a question and this process drops it
+  /// unused, the asker is notified, so that it need not wait for its timeout. If the ref is forwarded to another node,
+  /// that node notifies instead.
   void expect_answer();
 
  protected:
-  remote_target(std::shared_ptr<system_core> core, const actor_address& of);
-  /// Of a message that cannot leave the process.
-  [[nodiscard]] told refuse(const message_type& type, if_not otherwise);
-  [[nodiscard]] told send(const outbound_message& what, const message_type& type, if_not otherwise);
+  remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& of);
+  /// Refuses a message that cannot leave the process.
+  [[nodiscard]] tell_outcome refuse(const message_type& type, on_refusal otherwise);
+  [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal otherwise);
 
  private:
-  const std::shared_ptr<system_core> core_;
+  const std::shared_ptr<kernel_state> kernel_;
   const actor_node node_;
   std::atomic<bool> owes_answer_{false};
 };

@@ -35,18 +35,18 @@ struct talk_codec {
   }
 };
 
-/// Keeps what is sent, and who watches.
+/// Records sent messages and watches.
 class kept_route final : public remote_route {
  public:
-  result<void> tell(const actor_address& to, const outbound_message& what) override {
+  result<void> tell(const actor_address& to, const outbound_message& outbound) override {
     if (refusal) return fail(*refusal, "as the test wants it");
     byte_writer into;
-    what.write(into);
-    sent.push_back(fmt::format("{} {} {} bytes", to, what.name(), std::move(into).take().size()));
+    outbound.write(into);
+    sent.push_back(fmt::format("{} {} {} bytes", to, outbound.name(), std::move(into).take().size()));
     return {};
   }
-  void watch(const death_watch& who) override { watches.push_back(who); }
-  void unwatch(const death_watch& who) override { std::erase(watches, who); }
+  void watch(const death_watch& entry) override { watches.push_back(entry); }
+  void unwatch(const death_watch& entry) override { std::erase(watches, entry); }
   void stop(const actor_address& which, stop_when) override { stops.push_back(to_string(which)); }
 
   std::optional<errc> refusal;
@@ -86,7 +86,7 @@ TEST_F(remote, refs_are_equal_by_node_path_and_incarnations) {
   EXPECT_EQ((std::unordered_set<any_ref>{far(), far(), far(10)}.size()), 2U);
   const auto other_life =
       remote_ref<talk, talk_codec>(t_.system, {{"there", node_incarnation{6}}, "/user/peer", actor_incarnation{9}});
-  EXPECT_NE(far(), *other_life) << "a node restarted under its name is somebody else";
+  EXPECT_NE(far(), *other_life) << "a node restarted under its name is a different node";
   probe<talk> near{t_.system};
   EXPECT_NE(near.ref(), far());
   EXPECT_LT(near.ref(), far()) << "the order is that of the nodes first";
@@ -101,7 +101,7 @@ TEST_F(remote, ref_that_cannot_be_served_makes_a_dead_letter_or_an_error) {
   far().tell(farewell{});
   EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unsendable), 1U);
   EXPECT_EQ(far().try_tell(farewell{}).error().message,
-            "the message is larger than one for there/user/peer#9, on another node, may be (cluster.frame-bytes-max)");
+            "the message for there/user/peer#9 is too large to send; shorten it or raise cluster.frame-bytes-max");
   route_->refusal = errc::unavailable;
   far().tell(farewell{});
   EXPECT_EQ(far().try_tell(farewell{}).error().code, errc::unavailable);
@@ -135,7 +135,7 @@ TEST_F(remote, actor_that_is_watched_brings_exactly_one_terminated) {
   EXPECT_TRUE(route_->watches.empty());
   kept.terminated();
   t_.run();
-  EXPECT_EQ(heard.size(), 1U) << "nobody is interested any more";
+  EXPECT_EQ(heard.size(), 1U) << "the watch has ended";
 }
 
 TEST_F(remote, watches_of_an_actor_end_with_it) {
@@ -148,7 +148,7 @@ TEST_F(remote, watches_of_an_actor_end_with_it) {
   EXPECT_TRUE(route_->watches.empty());
 }
 
-TEST_F(remote, actor_that_no_way_leads_to_counts_as_terminated) {
+TEST_F(remote, actor_without_a_route_counts_as_terminated) {
   t_.system.set_route(nullptr);
   std::vector<int> seen;
   const auto watcher = t_.system.spawn<int>("w", [&](actor_context<int>& self, int message) {
@@ -193,7 +193,7 @@ TEST_F(remote, address_of_this_node_leads_to_the_actor_itself) {
   EXPECT_EQ(t_.system.resolve<talk>(far().address()).error().code, errc::invalid_argument);
 }
 
-TEST_F(remote, address_of_one_that_has_stopped_gives_a_ref_of_a_stopped_one) {
+TEST_F(remote, address_of_a_stopped_actor_gives_a_stopped_ref) {
   probe<talk> near{t_.system, {.name = "near"}};
   const any_ref old = near.ref();
   t_.system.stop(near.ref());

@@ -11,7 +11,7 @@
 
 namespace muster {
 
-/// How messages of type M are written, for those who carry them out of the process.
+/// A codec that names and serialises messages of type M.
 template <typename Codec, typename M>
 concept message_writer = requires(const M& message, byte_writer& into) {
   { Codec::name(message) } -> std::convertible_to<std::string_view>;
@@ -35,10 +35,11 @@ class outbound final : public outbound_message {  // NOLINT(cppcoreguidelines-vi
 template <typename M, typename Codec>
 class remote_endpoint final : public remote_target {
  public:
-  remote_endpoint(std::shared_ptr<system_core> core, const actor_address& of) : remote_target{std::move(core), of} {}
+  remote_endpoint(std::shared_ptr<kernel_state> kernel, const actor_address& of)
+      : remote_target{std::move(kernel), of} {}
 
   template <typename A>
-  static told accept(endpoint& to, A&& message, if_not otherwise) {
+  static tell_outcome accept(endpoint& to, A&& message, on_refusal otherwise) {
     const M whole = widened<M>(std::forward<A>(message));
     return static_cast<remote_endpoint&>(to).send(outbound<M, Codec>{whole}, type_of<A>, otherwise);
   }
@@ -49,15 +50,15 @@ class remote_endpoint final : public remote_target {
 
 }  // namespace actor_kernel
 
-/// The ref for an address that came from another node: of a remote actor, or of one of this node's own. The codec
-/// writes what it is told: `Codec::name(message)` is the message's name (of a variant: of what it holds),
-/// `Codec::write` its content. `incompatible` as `actor_system::resolve` says.
+/// Returns the ref for an address that came from another node. A local address resolves as in `actor_system::resolve`,
+/// and may fail with `incompatible`. A remote ref serialises with `Codec::write`, and sends `Codec::name(message)`; for
+/// a variant that is the name of the alternative.
 template <typename M, typename Codec>
 requires message_writer<Codec, M>
 [[nodiscard]] result<actor_ref<M>> remote_ref(const actor_system& system, const actor_address& address) {
   if (address.node == system.node()) return system.template resolve<M>(address);
   using far = actor_kernel::remote_endpoint<M, Codec>;
-  return actor_kernel::refs::typed<M>(actor_kernel::endpoint_ptr{new far{system.core(), address}},
+  return actor_kernel::refs::typed<M>(actor_kernel::endpoint_ptr{new far{system.kernel(), address}},
                                       &far::template accept<M>);
 }
 

@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Notes its end, and what it handles.
+/// Records its messages and its stop.
 class noting : public actor<int> {
  public:
   explicit noting(std::vector<std::string>& in) : in_{in} {}
@@ -22,7 +22,7 @@ class noting : public actor<int> {
   std::vector<std::string>& in_;
 };
 
-TEST(shutdown, drains_the_users_actors_then_stops_the_systems_own_the_newest_first) {
+TEST(shutdown, drains_user_actors_then_stops_system_actors_newest_first) {
   std::vector<std::string> order;
   test_system t;
   t.system.spawn_system<noting>("cluster", std::ref(order));
@@ -77,7 +77,7 @@ TEST(shutdown, drops_what_waits_when_the_time_for_draining_is_over) {
   EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 100U - static_cast<std::size_t>(handled));
 }
 
-TEST(shutdown, stops_the_systems_own_although_an_actor_of_a_user_is_busy_until_the_end) {
+TEST(shutdown, stops_system_actors_although_a_user_actor_stays_busy) {
   std::vector<std::string> order;
   test_system t;
   t.system.spawn_system<noting>("cluster", std::ref(order));
@@ -88,7 +88,8 @@ TEST(shutdown, stops_the_systems_own_although_an_actor_of_a_user_is_busy_until_t
   t.system.spawn<int>("busy", [&](int) { outcome = t.system.shutdown(20s); }).tell(1);
   t.run();
   ASSERT_FALSE(outcome);
-  EXPECT_EQ(outcome.error().message, "of the actors of 'test' 1 did not stop within 20000 ms: /user/busy");
+  EXPECT_EQ(outcome.error().message,
+            "in the actor system 'test', 1 of the actors did not stop within 20000 ms: /user/busy");
   EXPECT_EQ(order, (std::vector<std::string>{"/user/api", "/system/cluster/receptionist", "/system/cluster"}));
 }
 

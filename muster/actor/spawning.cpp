@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "muster/actor/system_core.hpp"
+#include "muster/actor/kernel_state.hpp"
 #include "muster/actor/typed_cell.hpp"
 
 namespace muster::actor_kernel {
@@ -30,34 +30,34 @@ std::string_view prefix_of(const place& where) {
 
 }  // namespace
 
-result<cell::birth> prepare(const place& where, const spawn_options& how, std::string_view actor_type,
-                            bool can_restart) {
-  if (!how.name.empty()) {
-    if (const auto checked = check_names(how.name, where.at); !checked) return fail(checked.error());
+result<cell::init_args> prepare(const place& where, const spawn_options& options, std::string_view actor_type,
+                                bool can_restart) {
+  if (!options.name.empty()) {
+    if (const auto checked = check_names(options.name, where.at); !checked) return fail(checked.error());
   }
-  if (how.on_failure.on_failure == supervision::action::restart && !can_restart) {
+  if (options.on_failure.on_failure == supervision::action::restart && !can_restart) {
     return fail(errc::invalid_argument,
-                "the actor '{}' cannot be restarted: the arguments of its constructor cannot be copied", how.name);
+                "the actor '{}' cannot be restarted: the arguments of its constructor cannot be copied", options.name);
   }
-  if (how.on_failure.window <= duration{0} || how.on_failure.backoff < duration{0}) {
+  if (options.on_failure.window <= duration{0} || options.on_failure.backoff < duration{0}) {
     return fail(errc::invalid_argument,
-                "the supervision of the actor '{}' needs a window above 0, and a backoff of 0 or more", how.name);
+                "the supervision of the actor '{}' needs a window above 0, and a backoff of 0 or more", options.name);
   }
-  if (how.is_brief && how.threads != actor_threads::shared) {
+  if (options.is_brief && options.threads != actor_threads::shared) {
     return fail(errc::invalid_argument,
-                "the actor '{}' is to be brief, which is for the shared threads only, not for {}", how.name,
-                how.threads == actor_threads::own ? "one of its own" : "those that may block");
+                "the actor '{}' sets is_brief, which needs actor_threads::shared, not actor_threads::{}", options.name,
+                options.threads == actor_threads::own ? "own" : "blocking");
   }
-  const actor_incarnation incarnation{where.core->next_number()};
-  return cell::birth{
-      .core = where.core,
+  const actor_incarnation incarnation{where.kernel->next_number()};
+  return cell::init_args{
+      .kernel = where.kernel,
       .parent = where.parent,
       .at = where.at,
-      // No name that is given can begin with a dollar sign.
-      .path = how.name.empty() ? fmt::format("{}/${}", prefix_of(where), incarnation.value())
-                               : fmt::format("{}/{}", prefix_of(where), how.name),
+      // A chosen name cannot contain '$', so generated names never collide with one.
+      .path = options.name.empty() ? fmt::format("{}/${}", prefix_of(where), incarnation.value())
+                                   : fmt::format("{}/{}", prefix_of(where), options.name),
       .incarnation = incarnation,
-      .how = how,
+      .options = options,
       .actor_type = actor_type,
   };
 }
@@ -66,12 +66,12 @@ result<void> enroll(const boost::intrusive_ptr<cell>& made, cell* parent) {
   if (parent != nullptr && !parent->takes_children()) {
     return fail(errc::unavailable, "{} is stopping and takes no more children", parent->path());
   }
-  auto& executor = made->shared_core()->executor();
+  auto& executor = made->shared_kernel()->executor();
   const bool has_thread = made->turns() == turn_kind::own_thread;
   if (has_thread) {
     if (auto admitted = executor.admit(*made); !admitted) return admitted;
   }
-  if (auto added = made->shared_core()->add(made); !added) {
+  if (auto added = made->shared_kernel()->add(made); !added) {
     if (has_thread) executor.dismiss(*made);
     return added;
   }

@@ -20,14 +20,14 @@ class actor_context;
 
 namespace actor_kernel {
 
-/// Where a new actor is to live.
+/// The position of a new actor in its system.
 struct place {
-  std::shared_ptr<system_core> core;
+  std::shared_ptr<kernel_state> kernel;
   boost::intrusive_ptr<cell> parent{};  ///< set for a child only
   cell::level at{cell::level::user};
 };
 
-/// Makes instances of an actor, one after the other.
+/// Creates an actor's instances: the first, and one for each restart.
 template <typename M>
 class instance_source {
  public:
@@ -36,38 +36,37 @@ class instance_source {
   instance_source& operator=(const instance_source&) = delete;
   virtual ~instance_source() = default;
   [[nodiscard]] virtual std::unique_ptr<actor<M>> make() = 0;
-  /// False where the first instance uses up what the constructor is given.
+  /// False if the first instance consumes the constructor arguments.
   [[nodiscard]] virtual bool repeats() const noexcept = 0;
 };
 
-/// Puts a new actor in its place and lets it begin. `invalid_argument` for a name or options that cannot be,
-/// `already_exists` for a name that a living brother has, `unavailable` when the system or the parent is stopping.
+/// Creates and starts an actor. Fails with `invalid_argument` for an invalid name or option, `already_exists` if a
+/// sibling has the name, or `unavailable` if the system or the parent is stopping.
 template <typename M>
-[[nodiscard]] result<actor_ref<M>> spawn_at(const place& where, const spawn_options& how, std::string_view actor_type,
-                                            std::unique_ptr<instance_source<M>> source);
+[[nodiscard]] result<actor_ref<M>> spawn_at(const place& where, const spawn_options& options,
+                                            std::string_view actor_type, std::unique_ptr<instance_source<M>> source);
 
-/// How actors are started: at the top of a system, or as children of an actor.
+/// The `spawn` functions of `actor_system` (top-level actors) and `actor_context` (children).
 ///
-/// - `spawn<api_actor>("api", args...)`: an instance is made of copies of the arguments, on the new actor's first turn
-///   and again at each restart.
-/// - `spawn<message>("name", function)`: `function(self, message)` or `function(message)` handles the messages; a
-/// restart
-///   begins with the function as it was given.
-/// - `try_spawn` gives an error where `spawn` throws `refused`. In place of the name stand `spawn_options`.
+/// - `spawn<api_actor>("api", args...)` constructs an instance from copies of the arguments, on the actor's first turn
+///   and at each restart.
+/// - `spawn<message>("name", function)` calls `function(self, message)` or `function(message)` for each message. A
+///   restart begins with a fresh copy of the function.
+/// - `try_spawn` returns an error where `spawn` throws `refused`. Both accept `spawn_options` instead of the name.
 template <typename Where>
 class spawning {
  public:
   template <typename T, typename... Args>
-  auto spawn(const spawn_options& how, Args&&... args) {
-    return value_of(try_spawn<T>(how, std::forward<Args>(args)...));
+  auto spawn(const spawn_options& options, Args&&... args) {
+    return value_of(try_spawn<T>(options, std::forward<Args>(args)...));
   }
   template <typename T, typename... Args>
   auto spawn(std::string_view name, Args&&... args) {
     return spawn<T>(spawn_options{.name = std::string{name}}, std::forward<Args>(args)...);
   }
   template <typename T, typename... Args>
-  [[nodiscard]] auto try_spawn(const spawn_options& how, Args&&... args) {
-    return start<T>(static_cast<const Where&>(*this).here(), how, std::forward<Args>(args)...);
+  [[nodiscard]] auto try_spawn(const spawn_options& options, Args&&... args) {
+    return start<T>(static_cast<const Where&>(*this).here(), options, std::forward<Args>(args)...);
   }
   template <typename T, typename... Args>
   [[nodiscard]] auto try_spawn(std::string_view name, Args&&... args) {
@@ -79,7 +78,7 @@ class spawning {
   ~spawning() = default;
 
   template <typename T, typename... Args>
-  [[nodiscard]] static auto start(const place& where, const spawn_options& how, Args&&... args);
+  [[nodiscard]] static auto start(const place& where, const spawn_options& options, Args&&... args);
 
   template <typename M>
   static actor_ref<M> value_of(result<actor_ref<M>> made) {

@@ -8,18 +8,18 @@
 
 namespace muster {
 
-/// What becomes of an actor that lets an exception out of its constructor, `on_start`, `receive`, a timer or an answer.
-/// Either way the failure is logged with path, types and cause, and the message that brought it about is gone.
+/// The reaction to an exception from an actor's constructor, `on_start`, `receive` or a reply callback. The failure is
+/// always logged with path, types and cause, and the message that caused it is dropped.
 struct supervision {
   enum class action : std::uint8_t {
-    stop,  ///< the actor stops as if it had asked for it; its watchers learn of it
-    /// A new instance takes over: the ref, the mailbox with all that waits, and the watchers stay. What the old
-    /// instance began ends with it: its timers, its watches, its questions, and its children, who stop first.
+    stop,  ///< the actor stops, and its watchers are notified
+    /// A new instance takes over the ref, the queued messages and the watchers. The old instance's timers, watches and
+    /// asks are cancelled, and its children stop first.
     restart,
   };
 
   action on_failure{action::stop};
-  /// One more failure within `window` stops the actor.
+  /// The most restarts within `window`. One more failure stops the actor.
   std::size_t restarts_max{10};
   duration window{std::chrono::minutes{1}};
   /// Pause before the new instance; messages wait in the mailbox meanwhile.

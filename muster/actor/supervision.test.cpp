@@ -15,18 +15,18 @@ namespace {
 using namespace std::chrono_literals;
 
 /// What the instances of one actor did, for the test to look at.
-struct story {
+struct instance_history {
   int made{0};
   int destroyed{0};
   int stopped{0};
-  int fail_starts{0};  ///< so many instances to come fail as they start
+  int fail_starts{0};  ///< the number of instances that will fail to start
   std::vector<int> handled{};
 };
 
 /// Handles numbers; fails on one below zero.
 class fragile : public actor<int> {
  public:
-  explicit fragile(story& in) : in_{in} { ++in_.made; }
+  explicit fragile(instance_history& in) : in_{in} { ++in_.made; }
   ~fragile() override { ++in_.destroyed; }
   void on_start(context&) override {
     if (in_.fail_starts > 0) {
@@ -41,7 +41,7 @@ class fragile : public actor<int> {
   void on_stop(context&) override { ++in_.stopped; }
 
  private:
-  story& in_;
+  instance_history& in_;
 };
 
 spawn_options restarting(std::size_t restarts_max = 10, duration backoff = 0s) {
@@ -53,7 +53,7 @@ spawn_options restarting(std::size_t restarts_max = 10, duration backoff = 0s) {
 }
 
 TEST(supervision, stops_an_actor_that_fails_and_leaves_the_rest_to_the_dead_letters) {
-  story s;
+  instance_history s;
   test_system t;
   const auto ref = t.system.spawn<fragile>("fragile", std::ref(s));
   ref.tell(1);
@@ -68,7 +68,7 @@ TEST(supervision, stops_an_actor_that_fails_and_leaves_the_rest_to_the_dead_lett
 }
 
 TEST(supervision, logs_a_failure_with_path_type_cause_and_consequence) {
-  story s;
+  instance_history s;
   test_system t;
   t.system.spawn<fragile>("fragile", std::ref(s)).tell(-7);
   t.run();
@@ -79,7 +79,7 @@ TEST(supervision, logs_a_failure_with_path_type_cause_and_consequence) {
   EXPECT_EQ(t.log.values("actor_failed", "doing"), std::vector<std::string>{"int"});
 }
 
-TEST(supervision, takes_what_is_no_std_exception_as_a_failure_too) {
+TEST(supervision, treats_any_thrown_type_as_a_failure) {
   test_system t;
   const auto ref = t.system.spawn<int>("odd", [](int message) { throw message; });
   ref.tell(1);
@@ -88,8 +88,8 @@ TEST(supervision, takes_what_is_no_std_exception_as_a_failure_too) {
   EXPECT_EQ(t.log.values("actor_failed", "cause"), std::vector<std::string>{"an exception that is no std::exception"});
 }
 
-TEST(supervision, restarts_with_a_new_instance_the_same_ref_and_what_waits) {
-  story s;
+TEST(supervision, restart_keeps_the_ref_and_the_queued_messages) {
+  instance_history s;
   test_system t;
   const auto ref = t.system.spawn<fragile>(restarting(), std::ref(s));
   for (const int message : {1, -1, 2, -2, 3}) {
@@ -119,7 +119,7 @@ TEST(supervision, begins_a_restarted_function_as_it_was_given) {
 }
 
 TEST(supervision, stops_an_actor_that_fails_too_often_within_the_window) {
-  story s;
+  instance_history s;
   test_system t;
   const auto ref = t.system.spawn<fragile>(restarting(2), std::ref(s));
   for (int i = 0; i < 2; ++i) {
@@ -141,7 +141,7 @@ TEST(supervision, stops_an_actor_that_fails_too_often_within_the_window) {
 
 TEST(supervision, counts_failures_to_start_and_comes_to_an_end) {
   test_system t;
-  story s{.fail_starts = 1000};
+  instance_history s{.fail_starts = 1000};
   const auto ref = t.system.spawn<fragile>(restarting(3), std::ref(s));
   ref.tell(1);
   t.run();
@@ -152,7 +152,7 @@ TEST(supervision, counts_failures_to_start_and_comes_to_an_end) {
 }
 
 TEST(supervision, keeps_messages_and_their_order_during_the_backoff) {
-  story s;
+  instance_history s;
   test_system t;
   const auto ref = t.system.spawn<fragile>(restarting(10, 5s), std::ref(s));
   ref.tell(-1);
@@ -172,7 +172,7 @@ TEST(supervision, keeps_messages_and_their_order_during_the_backoff) {
 }
 
 TEST(supervision, can_stop_an_actor_during_its_backoff) {
-  story s;
+  instance_history s;
   test_system t;
   const auto ref = t.system.spawn<fragile>(restarting(10, 5s), std::ref(s));
   ref.tell(-1);
@@ -187,7 +187,7 @@ TEST(supervision, can_stop_an_actor_during_its_backoff) {
   EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
-TEST(supervision, ends_with_an_instance_all_that_it_began) {
+TEST(supervision, restart_ends_timers_watches_asks_and_children) {
   test_system t;
   struct busy : actor<int> {
     explicit busy(std::vector<int>& seen, actor_ref<int> slow) : seen_{seen}, slow_{std::move(slow)} {}
@@ -221,11 +221,11 @@ TEST(supervision, ends_with_an_instance_all_that_it_began) {
 
 TEST(supervision, lets_an_actor_stop_whose_last_function_fails) {
   test_system t;
-  struct sore : actor<int> {
+  struct throwing : actor<int> {
     void receive(context&, int) override {}
     void on_stop(context&) override { throw std::runtime_error{"ouch"}; }
   };
-  const auto ref = t.system.spawn<sore>("sore");
+  const auto ref = t.system.spawn<throwing>("throwing");
   t.run();
   t.system.stop(ref);
   t.run();

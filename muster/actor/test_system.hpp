@@ -13,33 +13,34 @@
 #include <vector>
 
 #include "muster/actor/actor_system.hpp"
+#include "muster/actor/kernel_state.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/base/prng.hpp"
 
 namespace muster::testing {
 
-/// Runs turns on the calling thread, and only when told to; its time stands still until it is moved. With a seed, which
-/// of the turns that wait comes next is drawn from it, so that many orders can be tried, each again and again.
+/// An executor for tests. It runs turns on the calling thread, only on request, in virtual time. With a seed it picks
+/// the next turn at random, so a test can try many orders and reproduce each.
 class manual_executor final : public actor_executor {
  public:
   explicit manual_executor(std::optional<std::uint64_t> seed = std::nullopt) {
     if (seed) random_.emplace(*seed);
   }
 
-  void execute(runnable& what) override { waiting_.push_back(&what); }
+  void execute(runnable& work) override { waiting_.push_back(&work); }
   [[nodiscard]] instant now() const override { return now_; }
-  void wake_at(instant when, std::shared_ptr<runnable> what) override {
-    std::erase_if(alarms_, [&](const auto& alarm) { return alarm.second == what; });
-    if (when != instant_never) alarms_.emplace(when, std::move(what));
+  void wake_at(instant when, std::shared_ptr<runnable> work) override {
+    std::erase_if(alarms_, [&](const auto& alarm) { return alarm.second == work; });
+    if (when != instant_never) alarms_.emplace(when, std::move(work));
   }
-  /// Moves the time as far as it has to go.
+  /// Runs turns and advances the time as far as needed.
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override {
     return run_until([&] { return flag.load(); }, deadline);
   }
   void notify() override {}
 
-  /// One turn. False when none waits.
+  /// Runs one turn. Returns false if none is scheduled.
   bool step() {
     if (waiting_.empty()) return false;
     const std::size_t which = random_ ? random_->below(waiting_.size()) : 0;
@@ -48,8 +49,8 @@ class manual_executor final : public actor_executor {
     next->run();
     return true;
   }
-  /// Turns until none waits: their number. The time stands still. Actors that go on telling each other for ever are a
-  /// broken test, which ends here.
+  /// Runs turns until none is left, without advancing the time, and returns their number. Aborts if the actors never
+  /// become idle.
   std::size_t run() {
     constexpr std::size_t turns_max = 10'000'000;
     std::size_t turns = 0;
@@ -58,10 +59,10 @@ class manual_executor final : public actor_executor {
     }
     return turns;
   }
-  /// Turns and alarms, one after the other as they are due, until `done` or `deadline`.
+  /// Runs turns and due alarms until `done` holds or `deadline` is reached.
   bool run_until(const std::function<bool()>& done, instant deadline) {
     while (!done()) {
-      // Actors that move the time themselves, as if they were slow, may have passed it.
+      // An actor that simulates slow work may have advanced the time past the deadline.
       if (now_ > deadline) return false;
       if (step()) continue;
       if (alarms_.empty() || alarms_.begin()->first > deadline) {
@@ -69,9 +70,9 @@ class manual_executor final : public actor_executor {
         return false;
       }
       now_ = std::max(now_, alarms_.begin()->first);
-      const auto what = std::move(alarms_.begin()->second);
+      const auto work = std::move(alarms_.begin()->second);
       alarms_.erase(alarms_.begin());
-      what->run();
+      work->run();
     }
     return true;
   }
@@ -83,11 +84,11 @@ class manual_executor final : public actor_executor {
   std::optional<prng> random_;
 };
 
-/// Keeps what is logged.
+/// Records all events.
 class kept_log final : public event_log {
  public:
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
-  void write(const event& what) override { events.push_back(what); }
+  void write(const event& entry) override { events.push_back(entry); }
 
   /// The values of that key in the events of that name, in their order.
   [[nodiscard]] std::vector<std::string> values(std::string_view name, std::string_view key) const {
@@ -103,7 +104,7 @@ class kept_log final : public event_log {
   std::vector<event> events;
 };
 
-/// An actor system in one thread under virtual time: `tell`, then `run`, then look. Nothing happens in between.
+/// A single-threaded actor system in virtual time. Actors run only when the test says so: `tell`, `run`, then check.
 ///
 ///     test_system t;
 ///     auto api = t.system.spawn<api_actor>("api");
@@ -111,11 +112,11 @@ class kept_log final : public event_log {
 class test_system {
  public:
   explicit test_system(std::string name = "test", std::optional<std::uint64_t> seed = std::nullopt,
-                       actor_system_options how = {})
-      : executor{std::make_shared<manual_executor>(seed)}, system{std::move(name), filled(std::move(how))} {}
+                       actor_system_options options = {})
+      : executor{std::make_shared<manual_executor>(seed)}, system{std::move(name), filled(std::move(options))} {}
 
   std::size_t run() { return executor->run(); }
-  /// Lets so much time go by, with all that happens meanwhile.
+  /// Advances the time, running all turns and timers on the way.
   void advance(duration by) {
     (void)executor->run_until([] { return false; }, executor->now() + by);
   }
@@ -128,19 +129,19 @@ class test_system {
   actor_system system;
 
  private:
-  actor_system_options filled(actor_system_options how) {
-    how.runs_on = executor;
-    how.log = &log;
-    return how;
+  actor_system_options filled(actor_system_options options) {
+    options.runs_on = executor;
+    options.log = &log;
+    return options;
   }
 };
 
-/// An actor that keeps what it is told, for a test to look at.
+/// An actor that records its messages for a test.
 template <typename M>
 class probe {
  public:
-  explicit probe(actor_system& in, const spawn_options& how = {})
-      : ref_{in.spawn<M>(how, [kept = kept_](M message) { kept->push_back(std::move(message)); })} {}
+  explicit probe(actor_system& in, const spawn_options& options = {})
+      : ref_{in.spawn<M>(options, [kept = kept_](M message) { kept->push_back(std::move(message)); })} {}
 
   [[nodiscard]] const actor_ref<M>& ref() const noexcept { return ref_; }
   [[nodiscard]] const std::vector<M>& messages() const noexcept { return *kept_; }

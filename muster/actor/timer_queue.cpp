@@ -6,23 +6,23 @@
 namespace muster::actor_kernel {
 
 void timer_queue::set_alarm(waiting& of) {
-  // Only ever sooner here: an alarm that comes too early, since its timer was cancelled, sets the next one.
+  // Only move the alarm earlier. The alarm of a cancelled timer is harmless: it sets the next one.
   if (of.timers.empty() || of.timers.begin()->first.due >= of.alarm) return;
   of.alarm = of.timers.begin()->first.due;
-  // Under the lock, lest two calls reach the executor the wrong way round; it runs nothing inside the call.
+  // Call under the lock, so that concurrent calls reach the executor in order. `wake_at` runs no turn.
   executor_.wake_at(of.alarm, shared_from_this());
 }
 
-void timer_queue::add(const timer_key& key, endpoint_ptr whom) {
+void timer_queue::add(const timer_key& key, endpoint_ptr target) {
   waiting_.with([&](waiting& all) {
     if (all.closed) return;
-    all.timers.emplace(key, std::move(whom));
+    all.timers.emplace(key, std::move(target));
     set_alarm(all);
   });
 }
 
 void timer_queue::cancel(const timer_key& key) {
-  // Its owner may end with it, which is not to happen under the lock.
+  // This may be the last reference to the timer's owner, so release it outside the lock.
   std::map<timer_key, endpoint_ptr>::node_type cancelled;
   waiting_.with([&](waiting& all) { cancelled = all.timers.extract(key); });
 }
@@ -49,10 +49,10 @@ void timer_queue::run() noexcept {
     all.alarm = instant_never;
     set_alarm(all);
   });
-  for (const auto& [number, whom] : due) {
-    // Who was alarmed before need not wait for the rest.
+  for (const auto& [number, target] : due) {
+    // Let the previous timer's actor start without waiting for this loop.
     executor_.hand_over();
-    whom->handle_alarm(number);
+    target->handle_alarm(number);
   }
 }
 

@@ -18,7 +18,7 @@ struct timer_key {
   friend auto operator<=>(const timer_key&, const timer_key&) = default;
 };
 
-/// When a timer is due: now for a delay below zero, never for one that no clock will see the end of.
+/// `now + delay`, clamped to the range from `now` to `instant_never`.
 [[nodiscard]] inline instant due_after(instant now, duration delay) noexcept {
   if (delay <= duration{0}) return now;
   return delay >= instant_never - now ? instant_never : now + delay;
@@ -29,11 +29,11 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
  public:
   explicit timer_queue(actor_executor& on) noexcept : runnable{turn_kind::system}, executor_{on} {}
 
-  /// `whom->handle_alarm(key.number)` is called once, at `key.due` or soon after.
-  void add(const timer_key& key, endpoint_ptr whom);
-  /// Where it has gone off already this does nothing: who is alarmed knows which alarms it still wants.
+  /// `target->handle_alarm(key.number)` is called once, at `key.due` or soon after.
+  void add(const timer_key& key, endpoint_ptr target);
+  /// Does nothing if the timer has fired. Its owner must ignore that alarm.
   void cancel(const timer_key& key);
-  /// Drops all, and takes no more.
+  /// Drops all timers and ignores new ones.
   void close();
 
   void run() noexcept override;
@@ -41,7 +41,7 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
  private:
   struct waiting {
     std::map<timer_key, endpoint_ptr> timers;
-    /// What the executor was asked for; never later than the first timer.
+    /// The time last passed to `wake_at`; never later than the first timer.
     instant alarm{instant_never};
     bool closed{false};
   };

@@ -11,7 +11,8 @@ namespace {
 using namespace std::chrono_literals;
 using context = actor_context<int>;
 
-/// An actor whose reaction to its first message the test gives; the others, timers' ones, it notes.
+/// The test scripts the actor's reaction to its first message. The actor records the later ones, which come from
+/// timers.
 class timers : public ::testing::Test {
  protected:
   static constexpr int go = 0;
@@ -63,7 +64,7 @@ TEST_F(timers, that_repeat_go_off_after_each_period_until_cancelled) {
   EXPECT_EQ(seen_, (std::vector{5, 5, 5}));
 }
 
-TEST_F(timers, that_repeat_leave_out_ticks_that_nobody_had_time_for) {
+TEST_F(timers, that_repeat_skip_missed_ticks) {
   start([&](context& self) { self.every(1s, 5); },
         [&](context&, int) {
           // The actor is busy for three and a half periods.

@@ -18,7 +18,7 @@
 
 namespace muster::actor_kernel {
 
-/// The type that a log should name: of a variant what it holds.
+/// The type to log. For a variant, this is the alternative that it holds.
 template <typename M>
 [[nodiscard]] const message_type& type_in(const M& message) noexcept {
   if constexpr (is_variant<M>) {
@@ -32,7 +32,7 @@ template <typename M>
 template <typename M>
 class typed_cell;
 
-/// A message that is handed over by a move.
+/// Delivers its message once, by a move.
 template <typename M>
 class message_envelope final : public envelope {
  public:
@@ -45,7 +45,7 @@ class message_envelope final : public envelope {
   M message_;
 };
 
-/// A message that is handed over again and again.
+/// Delivers a copy of its message at each tick of a periodic timer.
 template <typename M>
 class repeated_envelope final : public envelope {
  public:
@@ -57,19 +57,19 @@ class repeated_envelope final : public envelope {
   const M message_;
 };
 
-/// Fetches the message from a slot where it may have been replaced until then.
+/// Delivers the newest message of a `conflated_ref`.
 template <typename M, typename A>
 class fetch_envelope final : public envelope {
  public:
-  explicit fetch_envelope(fetch<A>&& duty) noexcept : duty_{std::move(duty)} {}
+  explicit fetch_envelope(fetch<A>&& token) noexcept : token_{std::move(token)} {}
   void deliver(cell& to) override;
   [[nodiscard]] const message_type* type() const noexcept override { return &type_of<A>; }
 
  private:
-  fetch<A> duty_;
+  fetch<A> token_;
 };
 
-/// A function to be called on the turn of the instance that is there now, or never.
+/// Calls a function on the actor's turn, unless the actor has stopped or restarted meanwhile.
 template <typename Function>
 class call_envelope final : public envelope {
  public:
@@ -88,11 +88,11 @@ class call_envelope final : public envelope {
 template <typename M>
 class typed_cell final : public cell {
  public:
-  typed_cell(birth of, std::unique_ptr<instance_source<M>> source)
-      : cell{std::move(of)}, source_{std::move(source)}, context_{*this} {}
+  typed_cell(init_args args, std::unique_ptr<instance_source<M>> source)
+      : cell{std::move(args)}, source_{std::move(source)}, context_{*this} {}
 
   template <typename A>
-  static told accept(endpoint& to, A&& message, if_not otherwise) {
+  static tell_outcome accept(endpoint& to, A&& message, on_refusal otherwise) {
     auto& self = static_cast<typed_cell&>(to);
     if constexpr (std::is_same_v<A, M>) {
       return self.template post<message_envelope<M>>(type_of<A>, otherwise, std::forward<A>(message));
@@ -101,16 +101,14 @@ class typed_cell final : public cell {
     }
   }
   template <typename A>
-  static told accept_fetch(endpoint& to, fetch<A>&& duty, if_not otherwise) {
-    return static_cast<typed_cell&>(to).template post<fetch_envelope<M, A>>(type_of<A>, otherwise, std::move(duty));
+  static tell_outcome accept_fetch(endpoint& to, fetch<A>&& token, on_refusal otherwise) {
+    return static_cast<typed_cell&>(to).template post<fetch_envelope<M, A>>(type_of<A>, otherwise, std::move(token));
   }
 
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& wanted) const noexcept override {
     if (const auto found = acceptor_among<M, typed_cell>(wanted)) return found;
     if (&wanted == &type_of<fetch<M>>) return reinterpret_cast<erased_acceptor>(&typed_cell::template accept_fetch<M>);
-    if constexpr (is_variant<M>) {
-      return find_fetch(wanted, static_cast<const M*>(nullptr));
-    }
+    if constexpr (is_variant<M>) return find_fetch(wanted, static_cast<const M*>(nullptr));
     return nullptr;
   }
 
@@ -135,7 +133,7 @@ class typed_cell final : public cell {
   }
   void call_on_stop() override { instance_->on_stop(context_); }
   void call_on_drained() override { instance_->on_drained(context_); }
-  void call_on_terminated(terminated what) override { instance_->on_terminated(context_, what); }
+  void call_on_terminated(terminated notice) override { instance_->on_terminated(context_, notice); }
   void drop_instance() noexcept override { instance_.reset(); }
   void drop_source() noexcept override { source_.reset(); }
   [[nodiscard]] bool has_instance() const noexcept override { return instance_ != nullptr; }
@@ -157,21 +155,21 @@ void repeated_envelope<M>::deliver(cell& to) {
 
 template <typename M, typename A>
 void fetch_envelope<M, A>::deliver(cell& to) {
-  if (const auto newest = duty_.take()) static_cast<typed_cell<M>&>(to).receive(widened<M>(std::move(*newest)));
+  if (const auto newest = token_.take()) static_cast<typed_cell<M>&>(to).receive(widened<M>(std::move(*newest)));
 }
 
-/// The path, the incarnation and all else of a new actor, with its options checked.
-[[nodiscard]] result<cell::birth> prepare(const place& where, const spawn_options& how, std::string_view actor_type,
-                                          bool can_restart);
-/// Enters the new actor into the directory and lets it begin.
+/// Checks the options, and chooses the path and incarnation of a new actor.
+[[nodiscard]] result<cell::init_args> prepare(const place& where, const spawn_options& options,
+                                              std::string_view actor_type, bool can_restart);
+/// Adds the new actor to the directory and starts it.
 [[nodiscard]] result<void> enroll(const boost::intrusive_ptr<cell>& made, cell* parent);
 
 template <typename M>
-result<actor_ref<M>> spawn_at(const place& where, const spawn_options& how, std::string_view actor_type,
+result<actor_ref<M>> spawn_at(const place& where, const spawn_options& options, std::string_view actor_type,
                               std::unique_ptr<instance_source<M>> source) {
-  auto birth = prepare(where, how, actor_type, source->repeats());
-  if (!birth) return fail(std::move(birth).error());
-  const boost::intrusive_ptr<typed_cell<M>> made{new typed_cell<M>{*std::move(birth), std::move(source)}};
+  auto prepared = prepare(where, options, actor_type, source->repeats());
+  if (!prepared) return fail(std::move(prepared).error());
+  const boost::intrusive_ptr<typed_cell<M>> made{new typed_cell<M>{*std::move(prepared), std::move(source)}};
   if (const auto enrolled = enroll(made, where.parent.get()); !enrolled) return fail(enrolled.error());
   return refs::typed<M>(made, &typed_cell<M>::template accept<M>);
 }
@@ -219,17 +217,17 @@ class function_actor final : public actor<M> {
 
 template <typename Where>
 template <typename T, typename... Args>
-auto spawning<Where>::start(const place& where, const spawn_options& how, Args&&... args) {
+auto spawning<Where>::start(const place& where, const spawn_options& options, Args&&... args) {
   if constexpr (actor_class<T>) {
     return spawn_at<typename T::message_type>(
-        where, how, compiler_name<T>(),
+        where, options, compiler_name<T>(),
         make_as<instance_source<typename T::message_type>, instances_of<T, std::decay_t<Args>...>>(
             std::in_place, std::forward<Args>(args)...));
   } else {
     static_assert(sizeof...(Args) == 1,
                   "spawn<an actor's class>(name, its arguments) or spawn<message>(name, function)");
     using made = instances_of<function_actor<T, std::decay_t<Args>...>, std::decay_t<Args>...>;
-    return spawn_at<T>(where, how, type_of<T>.in_log,
+    return spawn_at<T>(where, options, type_of<T>.in_log,
                        make_as<instance_source<T>, made>(std::in_place, std::forward<Args>(args)...));
   }
 }
@@ -239,9 +237,9 @@ auto spawning<Where>::start(const place& where, const spawn_options& how, Args&&
 namespace muster {
 
 template <typename M>
-void actor<M>::on_terminated(context& self, const terminated& what) {
+void actor<M>::on_terminated(context& self, const terminated& notice) {
   if constexpr (actor_kernel::takes<M, terminated>) {
-    receive(self, actor_kernel::widened<M>(terminated{what}));
+    receive(self, actor_kernel::widened<M>(terminated{notice}));
   } else {
     self.template unhandled<terminated>();
   }
@@ -269,8 +267,8 @@ bool actor_context<M>::is_at_teller() const noexcept {
 }
 
 template <typename M>
-void actor_context<M>::write(const event& what) const {
-  cell_.write(what);
+void actor_context<M>::write(const event& entry) const {
+  cell_.write(entry);
 }
 
 template <typename M>
@@ -284,23 +282,23 @@ void actor_context<M>::stop() {
 }
 
 template <typename M>
-void actor_context<M>::stop(const any_ref& whom, stop_when when) const {
-  if (whom) actor_kernel::refs::target(whom)->handle_stop(when);
+void actor_context<M>::stop(const any_ref& target, stop_when when) const {
+  if (target) actor_kernel::refs::target(target)->handle_stop(when);
 }
 
 template <typename M>
-void actor_context<M>::watch(const any_ref& whom) {
-  cell_.watch(whom, nullptr);
+void actor_context<M>::watch(const any_ref& target) {
+  cell_.watch(target, nullptr);
 }
 
 template <typename M>
-void actor_context<M>::watch(const any_ref& whom, M news) {
-  cell_.watch(whom, actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(news)));
+void actor_context<M>::watch(const any_ref& target, M news) {
+  cell_.watch(target, actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(news)));
 }
 
 template <typename M>
-void actor_context<M>::unwatch(const any_ref& whom) {
-  cell_.unwatch(whom);
+void actor_context<M>::unwatch(const any_ref& target) {
+  cell_.unwatch(target);
 }
 
 template <typename M>
@@ -323,10 +321,10 @@ bool actor_context<M>::cancel(timer_id which) {
 
 template <typename M>
 template <typename Reply, typename Request, typename MakeRequest, typename OnReply>
-void actor_context<M>::ask(const actor_ref<Request>& whom, MakeRequest&& make_request, duration timeout,
+void actor_context<M>::ask(const actor_ref<Request>& target, MakeRequest&& make_request, duration timeout,
                            OnReply&& on_reply) {
   actor_kernel::ask<Reply>(
-      cell_.shared_core(), whom, std::forward<MakeRequest>(make_request), timeout,
+      cell_.shared_kernel(), target, std::forward<MakeRequest>(make_request), timeout,
       [asker = boost::intrusive_ptr<actor_kernel::cell>{&cell_}, generation = cell_.generation(),
        on_reply = std::decay_t<OnReply>(std::forward<OnReply>(on_reply))](result<Reply> answer) mutable {
         auto call = [on_reply = std::move(on_reply), answer = std::move(answer)]() mutable {
@@ -345,7 +343,7 @@ void actor_context<M>::unhandled() const {
 
 template <typename M>
 actor_kernel::place actor_context<M>::here() const {
-  return {.core = cell_.shared_core(), .parent = &cell_, .at = actor_kernel::cell::level::child};
+  return {.kernel = cell_.shared_kernel(), .parent = &cell_, .at = actor_kernel::cell::level::child};
 }
 
 }  // namespace muster

@@ -13,20 +13,20 @@ namespace {
 using namespace std::chrono_literals;
 
 struct begin_watch {
-  any_ref whom;
+  any_ref target;
 };
 struct end_watch {
-  any_ref whom;
+  any_ref target;
 };
 using watcher_message = std::variant<begin_watch, end_watch, int, terminated>;
 
-/// Watches whom it is told to, and notes of whose end it hears.
+/// Watches actors on request and records each `terminated`.
 class noting_watcher : public actor<watcher_message> {
  public:
   explicit noting_watcher(std::vector<std::string>& heard) : heard_{heard} {}
   void receive(context& self, watcher_message message) override {
-    if (const auto* begun = std::get_if<begin_watch>(&message)) self.watch(begun->whom);
-    if (const auto* ended = std::get_if<end_watch>(&message)) self.unwatch(ended->whom);
+    if (const auto* begun = std::get_if<begin_watch>(&message)) self.watch(begun->target);
+    if (const auto* ended = std::get_if<end_watch>(&message)) self.unwatch(ended->target);
     if (const auto* number = std::get_if<int>(&message)) heard_.push_back(std::to_string(*number));
     if (const auto* gone = std::get_if<terminated>(&message)) heard_.push_back(gone->ref.path());
   }
@@ -89,7 +89,7 @@ TEST_F(watch, that_is_ended_while_the_news_is_on_its_way_brings_nothing) {
   watcher_.tell(begin_watch{watched_.ref()});
   t_.run();
   watcher_.tell(end_watch{watched_.ref()});
-  // The watched one's end is put behind the message above; both are waiting when the watcher has its turn.
+  // The notice is queued behind the message above, before the watcher's turn begins.
   t_.system.stop(watched_.ref());
   t_.run();
   EXPECT_TRUE(heard_.empty());
@@ -112,7 +112,7 @@ TEST_F(watch, of_a_failing_actor_brings_terminated_too) {
   EXPECT_EQ(heard_, std::vector<std::string>{"/user/failing"});
 }
 
-TEST_F(watch, brings_the_news_after_all_that_the_other_has_told) {
+TEST_F(watch, brings_terminated_after_the_last_message_of_the_watched_actor) {
   const auto talker = t_.system.spawn<int>("talker", [to = watcher_](actor_context<int>& self, int message) {
     to.tell(message);
     to.tell(message + 1);
@@ -163,7 +163,7 @@ TEST_F(watch, with_a_message_of_ones_own_brings_that) {
   EXPECT_EQ(seen, (std::vector{0, 42}));
 }
 
-TEST_F(watch, news_that_an_actor_has_no_place_for_is_a_dead_letter) {
+TEST_F(watch, terminated_is_a_dead_letter_if_the_watcher_does_not_accept_it) {
   const auto ref = t_.system.spawn<int>("deaf", [&](actor_context<int>& self, int) { self.watch(watched_.ref()); });
   ref.tell(0);
   t_.system.stop(watched_.ref());

@@ -95,9 +95,9 @@ std::size_t byte_reader::count(std::size_t item_bytes_min) noexcept {
   return static_cast<std::size_t>(wanted);
 }
 
-result<void> byte_reader::finish(std::string_view what) const {
-  if (failed_) return fail(errc::corrupt, "{} ends too early or holds a size beyond its end", what);
-  if (!rest_.empty()) return fail(errc::corrupt, "{} has {} bytes too many", what, rest_.size());
+result<void> byte_reader::finish(std::string_view subject) const {
+  if (failed_) return fail(errc::corrupt, "{} ends too early or holds a size beyond its end", subject);
+  if (!rest_.empty()) return fail(errc::corrupt, "{} has {} bytes too many", subject, rest_.size());
   return {};
 }
 

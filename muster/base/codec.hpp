@@ -12,8 +12,8 @@
 
 namespace muster {
 
-/// Writes our own byte formats: little-endian fixed integers, LEB128 sizes, length-prefixed strings and bytes.
-/// What is written here is read back by `byte_reader`; formats that use it carry a version in their first byte.
+/// Writes Muster's byte formats: little-endian fixed integers, LEB128 sizes, length-prefixed strings and bytes.
+/// `byte_reader` reads them back. Each format has a version in its first byte.
 class byte_writer {
  public:
   void u8(std::uint8_t value) { out_.push_back(value); }
@@ -23,7 +23,7 @@ class byte_writer {
   void string(std::string_view text);
   void blob(byte_view content);
   void id(const uuid& value);
-  /// Bytes as they are, without their size.
+  /// Appends bytes without a length prefix.
   void raw(byte_view content) { out_.insert(out_.end(), content.begin(), content.end()); }
 
   [[nodiscard]] std::size_t written_bytes() const noexcept { return out_.size(); }
@@ -33,8 +33,8 @@ class byte_writer {
   bytes out_;
 };
 
-/// Reads what `byte_writer` wrote. Every read is checked: after the first one that does not fit, the reader stays
-/// failed and every further read gives an empty value, so that a caller may read a whole record and ask once.
+/// Reads the output of `byte_writer`. Every read is bounds-checked. After one read fails, all later reads return empty
+/// values, so a caller can read a whole record and check once.
 class byte_reader {
  public:
   explicit byte_reader(byte_view input) noexcept : rest_{input} {}
@@ -42,15 +42,15 @@ class byte_reader {
   [[nodiscard]] std::uint8_t u8() noexcept;
   [[nodiscard]] std::uint64_t u64() noexcept;
   [[nodiscard]] std::uint64_t size() noexcept;
-  /// Views into the input: they live as long as it does.
+  /// These two return views into the input.
   [[nodiscard]] std::string_view string() noexcept;
   [[nodiscard]] byte_view blob() noexcept;
   [[nodiscard]] uuid id() noexcept;
-  /// All that is left.
+  /// Consumes the remaining input.
   [[nodiscard]] byte_view rest() noexcept { return std::exchange(rest_, {}); }
 
-  /// A count of items that each take at least `item_bytes_min` bytes: fails when the rest cannot hold so many, so that
-  /// no count from outside makes us allocate more than was sent.
+  /// Reads a count of items of at least `item_bytes_min` bytes each. Fails if the remaining input is too short for
+  /// them, so a forged count cannot cause a large allocation.
   [[nodiscard]] std::size_t count(std::size_t item_bytes_min = 1) noexcept;
 
   void set_failed() noexcept {
@@ -59,8 +59,8 @@ class byte_reader {
   }
   [[nodiscard]] bool failed() const noexcept { return failed_; }
   [[nodiscard]] bool at_end() const noexcept { return rest_.empty(); }
-  /// Success if everything was read and nothing is left; `corrupt`, naming `what`, otherwise.
-  [[nodiscard]] result<void> finish(std::string_view what) const;
+  /// Fails with `corrupt` if a read failed or input remains. The message begins with `subject`.
+  [[nodiscard]] result<void> finish(std::string_view subject) const;
 
  private:
   [[nodiscard]] byte_view take(std::uint64_t wanted) noexcept;

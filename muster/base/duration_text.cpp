@@ -10,7 +10,7 @@ namespace {
 
 struct unit {
   std::string_view short_name;
-  std::array<std::string_view, 4> names;  ///< the long ones; empty: none
+  std::array<std::string_view, 4> names;  ///< long names; unused slots are empty
   std::int64_t nanoseconds;
 };
 
@@ -64,7 +64,7 @@ std::optional<duration> parse_duration(std::string_view text) {
     if (__builtin_mul_overflow(sum, 10, &sum) || __builtin_add_overflow(sum, digit - '0', &sum)) return std::nullopt;
   }
   if (__builtin_mul_overflow(sum, in->nanoseconds, &sum)) return std::nullopt;
-  // What is finer than a nanosecond is left out.
+  // Fractions of a nanosecond are truncated.
   std::int64_t place = in->nanoseconds;
   for (const char digit : fraction) {
     place /= 10;

@@ -20,7 +20,7 @@ TEST(duration_text, knows_the_units_of_hocon_short_and_long) {
   EXPECT_EQ(parse_duration("1 day"), 24h);
 }
 
-TEST(duration_text, takes_a_number_alone_for_milliseconds) { EXPECT_EQ(parse_duration("250"), 250ms); }
+TEST(duration_text, the_default_unit_is_milliseconds) { EXPECT_EQ(parse_duration("250"), 250ms); }
 
 TEST(duration_text, takes_a_fraction) {
   EXPECT_EQ(parse_duration("1.5 s"), 1500ms);
@@ -28,7 +28,7 @@ TEST(duration_text, takes_a_fraction) {
   EXPECT_EQ(parse_duration("0.0000000019s"), 1ns);
 }
 
-TEST(duration_text, refuses_what_is_none) {
+TEST(duration_text, refuses_malformed_and_out_of_range_text) {
   for (const char* text : {"", "s", "-1s", "1 parsec", "1.s", ".5s", "1 s s", "1s ", " 1s", "106752d", "1e3",
                            "99999999999999999999", "+1s"}) {
     EXPECT_FALSE(parse_duration(text)) << text;

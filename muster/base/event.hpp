@@ -14,8 +14,8 @@ enum class severity : std::uint8_t { trace, debug, info, warning, error };
 
 [[nodiscard]] std::string_view to_string(severity level) noexcept;
 
-/// One fact that an operator acts on or must be able to reconstruct, as data: a fixed name and named values. How it is
-/// shown (a line of `key=value`, colours) is the log's business.
+/// A structured log entry: a fixed name and named values. It records a fact that an operator acts on or needs later.
+/// The `event_log` decides how to display it.
 struct event {
   struct field {
     std::string_view key;  ///< a literal: lower case with underscores
@@ -34,8 +34,7 @@ struct event {
     fields.push_back({key, fmt::format("{}", value)});
     return std::move(*this);
   }
-  /// Likewise for an event that has a name, where a value is added under a condition. (To assign the other form's
-  /// result to the event itself would be a move onto itself, which loses the fields.)
+  /// The same for an event in a variable. Do not write `e = std::move(e).with(...)`: the self-move loses the fields.
   template <typename T>
   event& with(std::string_view key, const T& value) & {
     fields.push_back({key, fmt::format("{}", value)});
@@ -43,8 +42,8 @@ struct event {
   }
 };
 
-/// Port: where events go. Any thread may write; a write never blocks on a peer. `wants` lets a caller skip the work of
-/// making an event that nobody would see.
+/// Port: receives events. Any thread may write; a write never blocks on a peer. `wants` lets the caller skip building
+/// an event that would be filtered out.
 class event_log {
  public:
   event_log() = default;
@@ -53,7 +52,7 @@ class event_log {
   virtual ~event_log() = default;
 
   [[nodiscard]] virtual bool wants(severity level) const noexcept = 0;
-  virtual void write(const event& what) = 0;
+  virtual void write(const event& entry) = 0;
 };
 
 }  // namespace muster

@@ -6,8 +6,8 @@
 
 namespace muster {
 
-/// Port: a strand, on which what changes lives, such as the state of one replica. Functions run one after the other, in
-/// the order of their posting; none runs inside the call that posts it.
+/// Port: a strand that owns mutable state, such as that of one replica. Functions run one at a time, in the order in
+/// which they were posted, and never inside the call that posts them.
 class executor {
  public:
   executor() = default;
@@ -15,18 +15,19 @@ class executor {
   executor& operator=(const executor&) = delete;
   virtual ~executor() = default;
 
-  /// For input from outside: refused with `limit_exceeded` when too much waits already, with `unavailable` after the
-  /// end. The function is destroyed then. Any thread.
+  /// Posts new work from outside. Fails with `limit_exceeded` if the queue is full and with `unavailable` after
+  /// shutdown; the function is then destroyed. Any thread.
   [[nodiscard]] virtual result<void> try_post(task function) = 0;
 
-  /// For consequences of work that was let in before. False after the end: the function is destroyed. Any thread.
+  /// Posts a continuation of work that was already accepted, ignoring the queue limit. After shutdown it returns false
+  /// and destroys the function. Any thread.
   virtual bool post(task function) = 0;
 
-  /// Sets what ends each turn: called after all functions that waited when the turn began. On the strand, or before
-  /// the first `post`.
+  /// Sets a hook that runs at the end of each turn. A turn runs the functions that were queued when it began. Call this
+  /// on the strand, or before the first `post`.
   virtual void at_turn_end(task hook) = 0;
 
-  /// Asks for a turn at `when` (or sooner), whose end calls the hook. A later call replaces the earlier one. On the
+  /// Schedules a turn, and so a call of the hook, no later than `when`. Replaces any earlier request. Call this on the
   /// strand.
   virtual void wake_at(instant when) = 0;
 

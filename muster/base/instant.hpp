@@ -6,7 +6,7 @@ namespace muster {
 
 using duration = std::chrono::nanoseconds;
 
-/// The clock of the cores: it has no `now()`, so that time can only come in from outside (rule 1 of the design).
+/// The clock of the sans-IO cores. It has no `now()`, so a core can get the time only as an argument.
 struct core_clock {
   using duration = muster::duration;
   using rep = duration::rep;
@@ -15,8 +15,8 @@ struct core_clock {
   static constexpr bool is_steady = true;
 };
 
-/// A point in time on a steady clock whose origin means nothing. The driver maps its steady clock to it, the
-/// simulation its virtual one.
+/// A point in steady time, with an arbitrary origin. It comes from the system's steady clock, or from the virtual clock
+/// of a simulation.
 using instant = core_clock::time_point;
 
 inline constexpr instant instant_never = instant::max();

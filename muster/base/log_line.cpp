@@ -32,8 +32,8 @@ void append_escaped(std::string& out, char c) {
   }
 }
 
-/// Not in the middle of a UTF-8 sequence.
-std::string_view cut(std::string_view value) {
+/// Truncates at a UTF-8 character boundary.
+std::string_view truncated(std::string_view value) {
   std::size_t length = value_bytes_max;
   while (length > 0 && (static_cast<unsigned char>(value[length]) & 0xc0U) == 0x80U) --length;
   return value.substr(0, length);
@@ -41,7 +41,7 @@ std::string_view cut(std::string_view value) {
 
 void append_value(std::string& out, std::string_view value) {
   const bool is_long = value.size() > value_bytes_max;
-  const std::string_view shown = is_long ? cut(value) : value;
+  const std::string_view shown = is_long ? truncated(value) : value;
   if (!is_long && !needs_quotes(shown)) {
     out += shown;
     return;
@@ -54,14 +54,14 @@ void append_value(std::string& out, std::string_view value) {
 
 }  // namespace
 
-std::string to_log_line(const event& what) {
+std::string to_log_line(const event& entry) {
   std::string out = "event=";
-  append_value(out, what.name);
-  for (const event::field& one : what.fields) {
+  append_value(out, entry.name);
+  for (const event::field& field : entry.fields) {
     out += ' ';
-    out += one.key;
+    out += field.key;
     out += '=';
-    append_value(out, one.value);
+    append_value(out, field.value);
   }
   return out;
 }

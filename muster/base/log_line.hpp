@@ -6,9 +6,9 @@
 
 namespace muster {
 
-/// One event as `event=name key=value …`, in one line whatever the values hold: a value with a blank, quote, equals
-/// sign or control character stands in double quotes, with \n, \t, \", \\ and \xNN inside. Values beyond 4,096 bytes
-/// are cut, and the line says how long they were, so that no peer fills the log with one name.
-[[nodiscard]] std::string to_log_line(const event& what);
+/// Formats an event as a single line, `event=name key=value …`. A value with a blank, quote, equals sign or control
+/// character is put in double quotes and escaped with \n, \t, \", \\ and \xNN. A value above 4,096 bytes is truncated
+/// and followed by its full length, so a peer cannot fill the log with one long name.
+[[nodiscard]] std::string to_log_line(const event& entry);
 
 }  // namespace muster

@@ -9,7 +9,7 @@
 
 namespace muster {
 
-/// A value, or why there is none.
+/// A value or an error.
 template <typename T>
 using result = tl::expected<T, error>;
 
@@ -19,7 +19,7 @@ template <typename... Args>
   return tl::unexpected<error>{error{code, fmt::format(sentence, std::forward<Args>(args)...)}};
 }
 
-/// Hands an error on unchanged.
+/// Passes an error on unchanged.
 [[nodiscard]] inline tl::unexpected<error> fail(error cause) { return tl::unexpected<error>{std::move(cause)}; }
 
 }  // namespace muster

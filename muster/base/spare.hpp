@@ -5,21 +5,19 @@
 
 namespace muster {
 
-/// Makes room for one more element, and a quarter of all at most when there was none: for tables that are many, or
-/// large, and grow slowly. A vector by itself would double.
+/// Reserves room for one more element. A full vector grows by a quarter instead of doubling, which saves memory in
+/// tables that grow slowly.
 template <typename Element>
-void reserve_one_more(std::vector<Element>& in) {
+void reserve_one_more(std::vector<Element>& elements) {
   constexpr std::size_t share = 4;
   constexpr std::size_t at_least = 4;
-  if (in.size() == in.capacity()) {
-    in.reserve(in.size() + in.size() / share + at_least);
-  }
+  if (elements.size() == elements.capacity()) elements.reserve(elements.size() + elements.size() / share + at_least);
 }
 
-/// Empties it and keeps no memory: `clear()` and `= {}` would.
+/// Empties the container and frees its memory, which `clear()` and `= {}` do not.
 template <typename Container>
-void give_back(Container& in) {
-  Container{}.swap(in);
+void give_back(Container& elements) {
+  Container{}.swap(elements);
 }
 
 }  // namespace muster

@@ -7,7 +7,7 @@
 namespace muster {
 namespace {
 
-TEST(spare, room_is_a_quarter_of_what_there_is_at_most) {
+TEST(spare, spare_capacity_stays_within_a_quarter_of_the_size) {
   std::vector<int> all;
   std::size_t moves = 0;
   for (int i = 0; i < 10'000; ++i) {
@@ -17,10 +17,10 @@ TEST(spare, room_is_a_quarter_of_what_there_is_at_most) {
     moves += all.capacity() == before ? 0U : 1U;
     ASSERT_LE(all.capacity(), all.size() + all.size() / 4 + 4);
   }
-  EXPECT_LT(moves, 60U) << "the costs of growing stay a constant for each element";
+  EXPECT_LT(moves, 60U) << "growth takes amortised constant time";
 }
 
-TEST(spare, what_is_given_back_keeps_no_memory) {
+TEST(spare, give_back_frees_the_memory) {
   std::vector<int> all(1000);
   give_back(all);
   EXPECT_TRUE(all.empty());

@@ -15,9 +15,9 @@ namespace {
 class standard_error final : public event_log {
  public:
   [[nodiscard]] bool wants(severity level) const noexcept override { return level >= severity::warning; }
-  void write(const event& what) override {
-    if (!wants(what.level)) return;
-    const std::string line = fmt::format("muster: {}: {}\n", to_string(what.level), to_log_line(what));
+  void write(const event& entry) override {
+    if (!wants(entry.level)) return;
+    const std::string line = fmt::format("muster: {}: {}\n", to_string(entry.level), to_log_line(entry));
     // One call for each line, so that lines of several threads do not mix.
     (void)std::fwrite(line.data(), 1, line.size(), stderr);
   }
@@ -26,7 +26,7 @@ class standard_error final : public event_log {
 }  // namespace
 
 event_log& standard_error_log() noexcept {
-  // In place, so that it cannot fail and is never destroyed.
+  // Static storage: construction cannot fail, and the log is never destroyed.
   alignas(standard_error) static std::array<std::byte, sizeof(standard_error)> place;
   static event_log& only = *new (place.data()) standard_error;
   return only;

@@ -4,8 +4,8 @@
 
 namespace muster {
 
-/// The log of a program that brings none: warnings and errors go to standard error, one line each. There is one in a
-/// process, and it is never destroyed.
+/// The default log: it writes warnings and errors to standard error, one line each. A process has one instance, which
+/// is never destroyed.
 [[nodiscard]] event_log& standard_error_log() noexcept;
 
 }  // namespace muster

@@ -12,8 +12,8 @@ namespace muster {
 
 /// A value of type `T` that is not to be mixed up with other values of type `T`.
 ///
-/// Two strong types with different tags neither compare nor convert. The value is reached by `value()` only, so that
-/// each place where the meaning is dropped can be seen in the code.
+/// Strong types with different tags neither compare nor convert. Only `value()` gives the raw value, so every
+/// conversion is visible in the code.
 template <typename Tag, typename T>
 class strong {
  public:

@@ -11,8 +11,8 @@
 
 namespace muster {
 
-/// A function to be called once or more, owned by one holder: what `std::function` is, for callables that can only be
-/// moved (they own a reply, a promise, a session). Callables up to `inline_bytes` lie inside, larger ones on the heap.
+/// A move-only `std::function<void()>`, for callables that own a reply, a promise or a session. Callables up to
+/// `inline_bytes` are stored inline, larger ones on the heap.
 class task {
  public:
   static constexpr std::size_t inline_bytes = 48;
@@ -24,7 +24,7 @@ class task {
       // Implicit on purpose: a lambda is handed to `post` as it is.
       task(Callable&& callable) {  // NOLINT(google-explicit-constructor,bugprone-forwarding-reference-overload)
     using stored = std::remove_cvref_t<Callable>;
-    if constexpr (lies_inside<stored>) {
+    if constexpr (fits_inline<stored>) {
       ::new (static_cast<void*>(space_)) stored(std::forward<Callable>(callable));
       operations_ = &inside<stored>;
     } else {
@@ -55,21 +55,19 @@ class task {
 
   /// Destroys the callable and all it owns.
   void reset() noexcept {
-    if (operations_ != nullptr) {
-      std::exchange(operations_, nullptr)->destroy(space_);
-    }
+    if (operations_ != nullptr) std::exchange(operations_, nullptr)->destroy(space_);
   }
 
  private:
   struct operations {
     void (*call)(void*);
-    /// Moves from the first place to the second and destroys what is left in the first.
+    /// Moves the callable from the first address to the second, and destroys the source.
     void (*relocate)(void*, void*) noexcept;
     void (*destroy)(void*) noexcept;
   };
 
   template <typename T>
-  static constexpr bool lies_inside =
+  static constexpr bool fits_inline =
       sizeof(T) <= inline_bytes && alignof(T) <= alignof(std::max_align_t) && std::is_nothrow_move_constructible_v<T>;
 
   template <typename T>
@@ -88,9 +86,7 @@ class task {
 
   void take(task& other) noexcept {
     operations_ = std::exchange(other.operations_, nullptr);
-    if (operations_ != nullptr) {
-      operations_->relocate(other.space_, space_);
-    }
+    if (operations_ != nullptr) operations_->relocate(other.space_, space_);
   }
 
   const operations* operations_{nullptr};

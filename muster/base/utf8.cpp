@@ -12,7 +12,7 @@ std::size_t utf8_length(std::string_view text) noexcept {
   if (text.empty()) return 0;
   const std::uint8_t first = at(0);
   if (first < 0x80) return 1;
-  // The second byte's range keeps out what a shorter form could say, surrogates, and what is beyond U+10FFFF.
+  // The range of the second byte rules out overlong forms, surrogates and code points above U+10FFFF.
   if (first >= 0xc2 && first <= 0xdf) return continues(1) ? 2 : 0;
   if (first >= 0xe0 && first <= 0xef) {
     const bool fits = first == 0xe0 ? at(1) >= 0xa0 : first == 0xed ? at(1) <= 0x9f : true;

@@ -6,14 +6,14 @@
 
 namespace muster {
 
-/// How many bytes the first character of `text` takes: 1 to 4. 0 where it is not one (RFC 3629: no overlong form, no
-/// surrogate, nothing above U+10FFFF) or where there is none.
+/// The length of the first character of `text`: 1 to 4 bytes. Returns 0 if the text is empty or the character is
+/// invalid (RFC 3629: an overlong form, a surrogate, or above U+10FFFF).
 [[nodiscard]] std::size_t utf8_length(std::string_view text) noexcept;
 
-/// How many bytes from the beginning are whole characters: all of them where the text is UTF-8.
+/// The length in bytes of the longest prefix that is valid UTF-8.
 [[nodiscard]] std::size_t utf8_prefix(std::string_view text) noexcept;
 
-/// Appends the character of this number, which must be one.
+/// Appends `character`, which must be a Unicode scalar value.
 void append_utf8(std::string& to, char32_t character);
 
 }  // namespace muster

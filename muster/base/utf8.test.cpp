@@ -23,7 +23,7 @@ TEST(utf8, refuses_overlong_forms_surrogates_and_what_is_beyond_the_last_charact
   EXPECT_EQ(utf8_length("\xf4\x8f\xbf\xbf"), 4U);
 }
 
-TEST(utf8, says_how_much_of_a_text_is_good) {
+TEST(utf8, finds_the_longest_valid_prefix) {
   EXPECT_EQ(utf8_prefix("na\xc3\xafve"), 6U);
   EXPECT_EQ(utf8_prefix("ab\xc3"), 2U);
   EXPECT_EQ(utf8_prefix(std::string_view{"a\0b", 3}), 3U);

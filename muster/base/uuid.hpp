@@ -12,7 +12,7 @@
 
 namespace muster {
 
-/// 128 random bits that name something for good. All zero means "none".
+/// A permanent identifier of 128 random bits. All zero means "none".
 class uuid {
  public:
   constexpr uuid() noexcept = default;

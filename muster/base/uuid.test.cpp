@@ -26,7 +26,7 @@ TEST(uuid, random_ones_are_version_4_and_read_back_from_their_text) {
   EXPECT_EQ(seen.size(), 1000U);
 }
 
-TEST(uuid, other_texts_are_refused_by_name) {
+TEST(uuid, malformed_text_is_refused_and_quoted) {
   for (const auto* text :
        {"", "0123", "01234567-89ab-4cde-8f01-23456789abcg", "0123456789ab-4cde-8f01-23456789abcd0-"}) {
     const auto read = uuid::parse(text);

@@ -77,7 +77,14 @@ namespace descriptors = descriptor::sample;
     auto adapter = descriptors::adapter(*any_name(), *any_name_or_none());
     if (*rc::gen::arbitrary<bool>()) adapter.objects.push_back(any_object());
     if (*rc::gen::arbitrary<bool>()) adapter.allocatables.push_back(any_object());
-    made.nodes["node"].servers.push_back(descriptors::server(*any_name(), {adapter}));
+    const auto server = descriptors::server(*any_name(), {adapter});
+    auto& node = made.nodes[*rc::gen::element<std::string>("node", "node", "other")];
+    if (*rc::gen::arbitrary<bool>()) {
+      node.servers.push_back(server);
+    } else {
+      made.serverTemplates[std::to_string(i)].descriptor = server;
+      node.serverInstances.emplace_back()._cpp_template = std::to_string(i);
+    }
   }
   return made;
 }

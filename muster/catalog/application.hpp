@@ -16,12 +16,24 @@ namespace muster::catalog {
 struct application final : counted<application> {
   application(ref<interned> in_name, std::shared_ptr<const IceGrid::ApplicationInfo> in_info,
               std::shared_ptr<const descriptor::contents> in_contents, std::uint64_t in_row_key)
-      : name{std::move(in_name)}, info{std::move(in_info)}, contents{std::move(in_contents)}, row_key{in_row_key} {}
+      : name{std::move(in_name)},
+        info{std::move(in_info)},
+        described{std::move(in_contents)},
+        contents{described},
+        row_key{in_row_key} {}
+  application(const application& other, std::shared_ptr<const descriptor::contents> granted)
+      : name{other.name},
+        info{other.info},
+        described{other.described},
+        contents{std::move(granted)},
+        row_key{other.row_key} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return name->text(); }
 
   ref<interned> name;
   std::shared_ptr<const IceGrid::ApplicationInfo> info;
+  std::shared_ptr<const descriptor::contents> described;  ///< the expansion of the descriptor
+  /// The same without the entries whose names have other owners (ownership.hpp). Its `problems` name those, too.
   std::shared_ptr<const descriptor::contents> contents;
   std::uint64_t row_key;
 };

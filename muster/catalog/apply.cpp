@@ -12,9 +12,9 @@ namespace muster::catalog {
 namespace {
 
 /// The error for a change of an object that an application defines.
-[[nodiscard]] result<void> refuse_deployed(std::string_view deed, const object& there) {
+[[nodiscard]] result<void> refuse_deployed(std::string_view verb, const object& there) {
   return fail(errc::conflict,
-              "{} object `{}' is not allowed: the object was added with the application descriptor `{}'", deed,
+              "{} object `{}' is not allowed: the object was added with the application descriptor `{}'", verb,
               to_text(there.identity()), there.application());
 }
 
@@ -25,8 +25,8 @@ namespace {
 /// Each function checks the whole change before it modifies anything.
 class applier {
  public:
-  applier(state& current, std::uint64_t serial, std::vector<row>& rows) noexcept
-      : current_{current}, editor_{current}, serial_{serial}, rows_{rows} {}
+  applier(state& current, std::uint64_t serial, std::vector<row>& rows, change_origin origin) noexcept
+      : current_{current}, editor_{current}, serial_{serial}, rows_{rows}, origin_{origin} {}
 
   [[nodiscard]] result<void> operator()(const add_object& proposed) {
     const auto id = trusted_identity(proposed.proxy.content());
@@ -101,12 +101,16 @@ class applier {
     return take(add(current_, proposed, serial_));
   }
   [[nodiscard]] result<void> operator()(const sync_application& proposed) { return take(sync(current_, proposed)); }
-  [[nodiscard]] result<void> operator()(const update_application& proposed) { return take(update(current_, proposed)); }
+  [[nodiscard]] result<void> operator()(const update_application& proposed) {
+    const auto whole = as_sync(current_, proposed, origin_);
+    if (!whole) return fail(whole.error());
+    return (*this)(*whole);
+  }
 
   [[nodiscard]] result<void> operator()(const remove_application& proposed) {
-    if (auto checked = check_removal(current_, proposed.name); !checked) return checked;
-    rows_.push_back(erasure(table::applications, current_.find_application(proposed.name)->row_key));
-    editor_.erase_application(proposed.name);
+    const auto row_key = drop_application(current_, proposed.name, origin_);
+    if (!row_key) return fail(row_key.error());
+    rows_.push_back(erasure(table::applications, *row_key));
     return {};
   }
 
@@ -141,8 +145,8 @@ class applier {
   }
   [[nodiscard]] result<void> take(const result<ref<application>>& application) {
     if (!application) return fail(application.error());
+    if (auto stored = store_application(current_, *application, origin_); !stored) return stored;
     rows_.push_back(row_of(**application));
-    editor_.put_application(*application);
     return {};
   }
 
@@ -150,6 +154,7 @@ class applier {
   state_editor editor_;
   std::uint64_t serial_;
   std::vector<row>& rows_;
+  change_origin origin_;
 };
 
 struct idleness {
@@ -175,10 +180,60 @@ struct idleness {
   }
 };
 
+/// Whether a dynamic registration may take or free a disputed name.
+struct dispute_test {
+  const state& current;
+  const disputed_names& disputed;
+
+  bool operator()(const add_object& proposed) const {
+    return disputed.contains(trusted_identity(proposed.proxy.content()).name);
+  }
+  bool operator()(const remove_object& proposed) const { return disputed.contains(proposed.id.name); }
+  bool operator()(const set_adapter& proposed) const {
+    return concerns(proposed.id) || disputed.contains(proposed.replica_group);
+  }
+  bool operator()(const unset_adapter& proposed) const { return concerns(proposed.id); }
+  bool operator()(const remove_adapter& proposed) const { return concerns(proposed.id); }
+  template <typename Other>
+  bool operator()(const Other& /*proposed*/) const {
+    return false;
+  }
+
+  [[nodiscard]] bool concerns(std::string_view adapter_id) const {
+    const auto* there = current.find_adapter(adapter_id);
+    return disputed.contains(adapter_id) || (there != nullptr && disputed.contains(there->replica_group()));
+  }
+};
+
+[[nodiscard]] result<void> apply_from(change_origin origin, state& current, const change& proposed,
+                                      std::uint64_t serial, std::vector<row>& rows) {
+  const auto* disputed = current.disputed();
+  const bool may_change_owners = disputed != nullptr && std::visit(dispute_test{current, *disputed}, proposed);
+  auto applied = std::visit(applier{current, serial, rows, origin}, proposed);
+  if (applied && may_change_owners) {
+    state_editor editor{current};
+    editor.settle_applications(editor.withdraw_applications());
+  }
+  return applied;
+}
+
 }  // namespace
 
 result<void> apply(state& current, const change& proposed, std::uint64_t serial, std::vector<row>& rows) {
-  return std::visit(applier{current, serial, rows}, proposed);
+  return apply_from(change_origin::proposal, current, proposed, serial, rows);
+}
+
+result<void> replay(state& current, const change& logged, std::uint64_t serial, std::vector<row>& rows) {
+  auto applied = apply_from(change_origin::log, current, logged, serial, rows);
+  if (applied || !(std::holds_alternative<add_object>(logged) || std::holds_alternative<set_adapter>(logged))) {
+    return applied;
+  }
+  // A master that does not expand templates lets a registration take a name from them.
+  state_editor editor{current};
+  auto withdrawn = editor.withdraw_applications();
+  applied = apply_from(change_origin::log, current, logged, serial, rows);
+  editor.settle_applications(std::move(withdrawn));
+  return applied;
 }
 
 bool changes_nothing(const state& current, const change& proposed) noexcept {

@@ -6,6 +6,7 @@
 #include <IceGrid/Admin.h>
 
 #include "muster/catalog/conflicts.hpp"
+#include "muster/catalog/state_editor.hpp"
 #include "muster/descriptor/contents.hpp"
 #include "muster/descriptor/update.hpp"
 #include "muster/descriptor/validate.hpp"
@@ -18,30 +19,21 @@ namespace {
   return fail(errc::not_found, "application `{}' does not exist", name);
 }
 
-/// Validates a descriptor, and checks it against the state without the application that it replaces.
-[[nodiscard]] result<std::shared_ptr<const descriptor::contents>> check(
-    const state& current, const IceGrid::ApplicationDescriptor& application) {
-  if (auto valid = descriptor::validate(application); !valid) return fail(valid.error());
-  auto contents = std::make_shared<const descriptor::contents>(descriptor::contents_of(application));
-  if (auto free = check_names(current, *contents, application.name); !free) return fail(free.error());
-  if (auto exist = check_groups_exist(current, *contents, application.name); !exist) return fail(exist.error());
-  return contents;
+[[nodiscard]] ref<application> expanded_record(ref<interned> name, std::shared_ptr<const IceGrid::ApplicationInfo> info,
+                                               std::uint64_t row_key) {
+  auto contents = std::make_shared<const descriptor::contents>(descriptor::contents_of(info->descriptor));
+  return ref<application>{new application{std::move(name), std::move(info), std::move(contents), row_key}};
 }
 
-[[nodiscard]] result<ref<application>> replace(const state& current, const application& before, const edited& by,
-                                               const IceGrid::ApplicationDescriptor& after) {
-  auto contents = check(current, after);
-  if (!contents) return fail(contents.error());
-  if (auto unused = check_groups_unused(current, *before.contents, **contents, before.id(), "update"); !unused) {
-    return fail(unused.error());
-  }
-  auto info = std::make_shared<IceGrid::ApplicationInfo>(*before.info);
-  info->updateTime = by.time_ms;
-  info->updateUser = by.user;
-  // Revisions begin at 1. An overflow of 31 bits is unrealistic, but must not be undefined behaviour.
-  info->revision = static_cast<std::int32_t>(static_cast<std::uint32_t>(info->revision) + 1U);
-  info->descriptor = after;
-  return ref<application>{new application{before.name, std::move(info), std::move(*contents), before.row_key}};
+/// Validates an application, and checks it against the state without the application that it replaces.
+[[nodiscard]] result<void> judge(const state& current, const application& record) {
+  const auto& contents = *record.described;
+  if (auto valid = descriptor::validate(contents); !valid) return valid;
+  if (auto free = check_names(current, contents, record.id()); !free) return free;
+  if (auto exist = check_groups_exist(current, contents, record.id()); !exist) return exist;
+  const auto* before = current.find_application(record.id());
+  if (before == nullptr) return {};
+  return check_groups_unused(current, *before->contents, contents, record.id(), "update");
 }
 
 }  // namespace
@@ -51,8 +43,6 @@ result<ref<application>> add(const state& current, const add_application& propos
   if (current.find_application(name) != nullptr) {
     return fail(errc::already_exists, "application `{}' already exists", name);
   }
-  auto contents = check(current, *proposed.descriptor);
-  if (!contents) return fail(contents.error());
   auto info = std::make_shared<IceGrid::ApplicationInfo>();
   info->uuid = proposed.uuid;
   info->createTime = proposed.by.time_ms;
@@ -61,27 +51,65 @@ result<ref<application>> add(const state& current, const add_application& propos
   info->updateUser = proposed.by.user;
   info->revision = 1;
   info->descriptor = *proposed.descriptor;
-  return ref<application>{new application{interned::make(name), std::move(info), std::move(*contents), serial}};
+  return expanded_record(interned::make(name), std::move(info), serial);
 }
 
 result<ref<application>> sync(const state& current, const sync_application& proposed) {
   const auto* before = current.find_application(proposed.descriptor->name);
   if (before == nullptr) return no_application(proposed.descriptor->name);
-  return replace(current, *before, proposed.by, *proposed.descriptor);
+  const auto& old = *before->info;
+  auto info = std::make_shared<const IceGrid::ApplicationInfo>(
+      IceGrid::ApplicationInfo{.uuid = old.uuid,
+                               .createTime = old.createTime,
+                               .createUser = old.createUser,
+                               .updateTime = proposed.by.time_ms,
+                               .updateUser = proposed.by.user,
+                               // An overflow of 31 bits is unrealistic, but must not be undefined behaviour.
+                               .revision = static_cast<std::int32_t>(static_cast<std::uint32_t>(old.revision) + 1U),
+                               .descriptor = *proposed.descriptor});
+  return expanded_record(before->name, std::move(info), before->row_key);
 }
 
-result<ref<application>> update(const state& current, const update_application& proposed) {
+result<sync_application> as_sync(const state& current, const update_application& proposed, change_origin origin) {
   const auto* before = current.find_application(proposed.update->name);
   if (before == nullptr) return no_application(proposed.update->name);
-  const auto after = descriptor::apply_update(before->info->descriptor, *proposed.update);
+  const auto merge = origin == change_origin::proposal ? descriptor::apply_update : descriptor::replay_update;
+  auto after = merge(before->info->descriptor, *proposed.update);
   if (!after) return fail(after.error());
-  return replace(current, *before, proposed.by, *after);
+  return sync_application{proposed.by, std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(*after))};
 }
 
-result<void> check_removal(const state& current, std::string_view name) {
+result<void> store_application(state& current, const ref<application>& record, change_origin origin) {
+  auto verdict = judge(current, *record);
+  if (!verdict && origin == change_origin::proposal) return verdict;
+  if (verdict && current.disputed() == nullptr) {
+    state_editor{current}.put_application(record);
+    return {};
+  }
+  state next = current;
+  state_editor editor{next};
+  editor.erase_application(record->id());
+  auto all = editor.withdraw_applications();
+  all.push_back(record);
+  editor.settle_applications(std::move(all));
+  if (origin == change_origin::proposal) {
+    // A disputed entry can lose its name by moving into a template.
+    if (auto whole = descriptor::validate(*next.find_application(record->id())->contents); !whole) return whole;
+  }
+  current = std::move(next);
+  return {};
+}
+
+result<std::uint64_t> drop_application(state& current, std::string_view name, change_origin origin) {
   const auto* there = current.find_application(name);
   if (there == nullptr) return no_application(name);
-  return check_groups_unused(current, *there->contents, {}, name, "remove");
+  const auto verdict = check_groups_unused(current, *there->contents, {}, name, "remove");
+  if (!verdict && origin == change_origin::proposal) return fail(verdict.error());
+  const auto row_key = there->row_key;
+  state_editor editor{current};
+  editor.erase_application(name);
+  if (!verdict || current.disputed() != nullptr) editor.settle_applications(editor.withdraw_applications());
+  return row_key;
 }
 
 }  // namespace muster::catalog

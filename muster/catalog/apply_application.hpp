@@ -7,15 +7,25 @@
 #include "muster/catalog/change.hpp"
 #include "muster/catalog/state.hpp"
 
+/// The part of `apply` and `replay` that handles applications.
 namespace muster::catalog {
 
-/// These functions check a change of an application against the state and return the resulting application. They are
-/// the part of `apply` that handles descriptors, and do not modify the state.
+enum class change_origin {
+  proposal,  ///< is judged
+  log,       ///< a master has accepted it, perhaps by the rules of an earlier version
+};
+
+/// These functions return the application that a change makes, expanded but not judged.
 [[nodiscard]] result<ref<application>> add(const state& current, const add_application& proposed, std::uint64_t serial);
 [[nodiscard]] result<ref<application>> sync(const state& current, const sync_application& proposed);
-[[nodiscard]] result<ref<application>> update(const state& current, const update_application& proposed);
 
-/// Checks that the application exists, and that no other application uses its replica groups.
-[[nodiscard]] result<void> check_removal(const state& current, std::string_view name);
+/// The change with the same effect that carries the whole descriptor.
+[[nodiscard]] result<sync_application> as_sync(const state& current, const update_application& proposed,
+                                               change_origin origin);
+
+/// Adds or replaces an application. A failure leaves the state unchanged.
+[[nodiscard]] result<void> store_application(state& current, const ref<application>& record, change_origin origin);
+/// Removes an application, and returns the key of its row. A proposal fails while others use its replica groups.
+[[nodiscard]] result<std::uint64_t> drop_application(state& current, std::string_view name, change_origin origin);
 
 }  // namespace muster::catalog

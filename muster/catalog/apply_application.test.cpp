@@ -101,25 +101,32 @@ TEST_F(applications, are_judged_before_they_are_stored) {
   return made;
 }
 
+const std::string in_server = "application `other': node `node1': server `S': ";
+
 TEST_F(applications, do_not_take_what_another_has) {
-  expect_refused(adding(other("app-server1", "A")), errc::already_exists, "server `app-server1' is already registered");
+  expect_refused(adding(other("app-server1", "A")), errc::already_exists,
+                 "application `other': node `node1': server `app-server1' is already registered by application `app'");
   expect_refused(adding(other("S", "app-adapter1")), errc::already_exists,
-                 "adapter `app-adapter1' is already registered");
-  expect_refused(adding(other("S", "app-group")), errc::already_exists, "adapter `app-group' is already registered");
+                 in_server + "adapter `app-adapter1' is already registered by application `app'");
+  expect_refused(adding(other("S", "app-group")), errc::already_exists,
+                 in_server + "adapter `app-group' is already registered by application `app'");
   expect_refused(adding(other("S", "A", "", {descriptors::object("app-single")})), errc::already_exists,
-                 "object `app-single' is already registered");
+                 in_server + "adapter `A': object `app-single' is already registered by application `app'");
   auto groups = other("S", "A");
   groups.replicaGroups = {descriptors::group("app-group")};
-  expect_refused(adding(groups), errc::already_exists, "replica group `app-group' is already registered");
+  expect_refused(adding(groups), errc::already_exists,
+                 "application `other': replica group `app-group' is already registered by application `app'");
 }
 
 TEST_F(applications, do_not_take_what_was_registered_dynamically) {
   ASSERT_TRUE(apply(set_adapter{"A", "G", direct({"dummy", ""}, 1)}));
   ASSERT_TRUE(apply(add_object{"::T", direct({"o", ""}, 1)}));
-  expect_refused(adding(other("S", "A")), errc::already_exists, "adapter `A' is already registered");
-  expect_refused(adding(other("S", "G")), errc::already_exists, "adapter `G' is already registered");
+  expect_refused(adding(other("S", "A")), errc::already_exists,
+                 in_server + "adapter `A' is already registered dynamically");
+  expect_refused(adding(other("S", "G")), errc::already_exists,
+                 in_server + "adapter `G' is already registered dynamically");
   expect_refused(adding(other("S", "B", "", {descriptors::object("o")})), errc::already_exists,
-                 "object `o' is already registered");
+                 in_server + "adapter `B': object `o' is already registered dynamically");
 }
 
 TEST_F(applications, keep_allocatable_objects_to_themselves) {
@@ -137,17 +144,15 @@ TEST_F(applications, keep_allocatable_objects_to_themselves) {
 TEST_F(applications, may_add_adapters_to_a_group_of_another) {
   ASSERT_TRUE(apply(adding(other("S", "A", "app-group"))));
   EXPECT_EQ(state_.find_replica_group("app-group")->deployed_members.size(), 3U);
-  expect_refused(
-      remove_application{"app"}, errc::conflict,
-      "couldn't remove application because the replica group `app-group' is used by object adapters from other "
-      "applications");
+  expect_refused(remove_application{"app"}, errc::conflict,
+                 "couldn't remove application `app' because the replica group `app-group' is used by adapter `A' of "
+                 "application `other'");
   auto without_group = descriptors::application("app");
   without_group.replicaGroups.clear();
   without_group.nodes.clear();
-  expect_refused(
-      syncing(without_group), errc::conflict,
-      "couldn't update application because the replica group `app-group' is used by object adapters from other "
-      "applications");
+  expect_refused(syncing(without_group), errc::conflict,
+                 "couldn't update application `app' because the replica group `app-group' is used by adapter `A' of "
+                 "application `other'");
   ASSERT_TRUE(apply(syncing(descriptors::application("app"))));
   EXPECT_EQ(state_.find_replica_group("app-group")->deployed_members.size(), 3U) << "the other's member stayed";
   ASSERT_TRUE(apply(remove_application{"other"}));
@@ -157,10 +162,10 @@ TEST_F(applications, may_add_adapters_to_a_group_of_another) {
 
 TEST_F(applications, need_the_groups_that_their_adapters_name) {
   expect_refused(adding(other("S", "A", "nowhere")), errc::invalid_argument,
-                 "adapter `A': couldn't find replica group `nowhere'");
+                 in_server + "adapter `A': couldn't find replica group `nowhere'");
   ASSERT_TRUE(apply(set_adapter{"D", "dynamic", {}}));
   expect_refused(adding(other("S", "A", "dynamic")), errc::invalid_argument,
-                 "adapter `A': couldn't find replica group `dynamic'");
+                 in_server + "adapter `A': couldn't find replica group `dynamic'");
 }
 
 TEST_F(applications, take_everything_with_them) {
@@ -203,7 +208,8 @@ TEST_F(applications, are_updated_by_differences_that_are_applied_in_their_turn) 
   update->name = "app";
   update->removeReplicaGroups = {"app-group"};
   expect_refused(update_application{{3'000, "editor"}, update}, errc::invalid_argument,
-                 "adapter `app-adapter1': couldn't find replica group `app-group'");
+                 "application `app': node `node1': server `app-server1': adapter `app-adapter1': couldn't find replica "
+                 "group `app-group'");
   update->name = "other";
   expect_refused(update_application{{3'000, "editor"}, update}, errc::not_found, "application `other' does not exist");
 }

@@ -70,6 +70,7 @@ struct sync_application {
 };
 
 /// Applies differences to the application's descriptor at this position of the history (`Admin::updateApplication`).
+/// The master logs it as a `sync_application`; only earlier versions log it as it is.
 struct update_application {
   edited by;
   std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update;

@@ -1,38 +1,42 @@
 #include "muster/catalog/conflicts.hpp"
 
-#include <algorithm>
+#include <optional>
 #include <set>
 #include <string_view>
+
+#include "muster/descriptor/values.hpp"
 
 namespace muster::catalog {
 
 namespace {
 
-[[nodiscard]] result<void> taken(std::string_view kind, std::string_view name) {
-  return fail(errc::already_exists, "{} `{}' is already registered", kind, name);
-}
+using descriptor::cited;
 
-/// The same operation looks up adapters and groups, so a new id must not belong to either.
-[[nodiscard]] result<void> check_adapter_id(const state& current, std::string_view kind, std::string_view id,
-                                            std::string_view own) {
-  if (current.find_adapter(id) != nullptr) return taken(kind, id);
-  const auto* adapter = current.find_deployed_adapter(id);
-  if (adapter != nullptr && adapter->application->text() != own) return taken(kind, id);
+/// The same operation looks up adapters and groups, so they share their ids. Nothing if the id is free.
+[[nodiscard]] std::optional<std::string_view> owner_of_id(const state& current, std::string_view id) {
+  if (current.find_adapter(id) != nullptr) return "";
+  if (const auto* adapter = current.find_deployed_adapter(id)) return adapter->application->text();
   const auto* group = current.find_replica_group(id);
-  if (group == nullptr) return {};
-  if (!group->members.empty()) return taken(kind, id);
-  if (group->is_deployed() && group->deployment->application->text() != own) return taken(kind, id);
-  return {};
+  if (group == nullptr) return std::nullopt;
+  return group->is_deployed() ? group->deployment->application->text() : "";
 }
 
-[[nodiscard]] result<void> check_objects(const state& current, const std::vector<descriptor::object_entry>& objects,
-                                         std::string_view own) {
-  for (const auto& entry : objects) {
-    const auto id = view_of(entry.id);
+template <typename Entry>
+[[nodiscard]] result<void> check_id(const state& current, std::string_view kind, const Entry& entry,
+                                    std::string_view own) {
+  const auto owner = owner_of_id(current, entry.id);
+  if (!owner || *owner == own) return {};
+  return fail(name_taken(place_of(own, entry), kind, entry.id, *owner));
+}
+
+template <typename Entry>
+[[nodiscard]] result<void> check_objects(const state& current, const Entry& entry,
+                                         const std::vector<descriptor::object_entry>& objects, std::string_view own) {
+  for (const auto& one : objects) {
+    const auto id = view_of(one.id);
     for (const auto* there : {current.find_object(id), current.find_allocatable(id)}) {
-      if (there != nullptr && !(there->is_deployed() && there->application() == own)) {
-        return taken("object", to_text(id));
-      }
+      if (there == nullptr || there->application() == own) continue;
+      return fail(name_taken(place_of(own, entry), "object", to_text(id), there->application()));
     }
   }
   return {};
@@ -40,19 +44,43 @@ namespace {
 
 }  // namespace
 
+std::string place_of(std::string_view own, const descriptor::replica_group_entry& group) {
+  return fmt::format("application {}: replica group {}", cited(own), cited(group.id));
+}
+
+std::string place_of(std::string_view own, const descriptor::server_entry& server) {
+  return fmt::format("application {}: node {}", cited(own), cited(server.node));
+}
+
+std::string place_of(std::string_view own, const descriptor::adapter_entry& adapter) {
+  return fmt::format("application {}: node {}: server {}: adapter {}", cited(own), cited(adapter.node),
+                     cited(adapter.server), cited(adapter.id));
+}
+
+error name_taken(std::string_view place, std::string_view kind, std::string_view name, std::string_view owner) {
+  const auto entry = fmt::format(": {} {}", kind, cited(name));
+  return {errc::already_exists, fmt::format("{}{} is already registered {}", place, place.ends_with(entry) ? "" : entry,
+                                            owner.empty() ? "dynamically" : "by application " + cited(owner))};
+}
+
+error group_missing(std::string_view place, std::string_view group) {
+  return {errc::invalid_argument, fmt::format("{}: couldn't find replica group {}", place, cited(group))};
+}
+
 result<void> check_names(const state& current, const descriptor::contents& added, std::string_view own) {
   for (const auto& server : added.servers) {
     const auto* there = current.find_server(server.id);
-    if (there != nullptr && there->application->text() != own) return taken("server", server.id);
+    if (there == nullptr || there->application->text() == own) continue;
+    return fail(name_taken(place_of(own, server), "server", server.id, there->application->text()));
   }
   for (const auto& adapter : added.adapters) {
-    if (auto checked = check_adapter_id(current, "adapter", adapter.id, own); !checked) return checked;
-    if (auto checked = check_objects(current, adapter.objects, own); !checked) return checked;
-    if (auto checked = check_objects(current, adapter.allocatables, own); !checked) return checked;
+    if (auto checked = check_id(current, "adapter", adapter, own); !checked) return checked;
+    if (auto checked = check_objects(current, adapter, adapter.objects, own); !checked) return checked;
+    if (auto checked = check_objects(current, adapter, adapter.allocatables, own); !checked) return checked;
   }
   for (const auto& group : added.replica_groups) {
-    if (auto checked = check_adapter_id(current, "replica group", group.id, own); !checked) return checked;
-    if (auto checked = check_objects(current, group.objects, own); !checked) return checked;
+    if (auto checked = check_id(current, "replica group", group, own); !checked) return checked;
+    if (auto checked = check_objects(current, group, group.objects, own); !checked) return checked;
   }
   return {};
 }
@@ -64,15 +92,14 @@ result<void> check_groups_exist(const state& current, const descriptor::contents
     if (adapter.replica_group.empty() || own_groups.contains(adapter.replica_group)) continue;
     const auto* group = current.find_replica_group(adapter.replica_group);
     if (group == nullptr || !group->is_deployed() || group->deployment->application->text() == own) {
-      return fail(errc::invalid_argument, "adapter `{}': couldn't find replica group `{}'", adapter.id,
-                  adapter.replica_group);
+      return fail(group_missing(place_of(own, adapter), adapter.replica_group));
     }
   }
   return {};
 }
 
 result<void> check_groups_unused(const state& current, const descriptor::contents& removed,
-                                 const descriptor::contents& kept, std::string_view own, std::string_view deed) {
+                                 const descriptor::contents& kept, std::string_view own, std::string_view verb) {
   std::set<std::string_view> kept_groups;
   for (const auto& group : kept.replica_groups) kept_groups.insert(group.id);
   for (const auto& entry : removed.replica_groups) {
@@ -82,9 +109,8 @@ result<void> check_groups_unused(const state& current, const descriptor::content
     for (const auto& member : group->deployed_members) {
       if (member.application->text() == own) continue;
       return fail(errc::conflict,
-                  "couldn't {} application because the replica group `{}' is used by object adapters from other "
-                  "applications",
-                  deed, entry.id);
+                  "couldn't {} application {} because the replica group {} is used by adapter {} of application {}",
+                  verb, cited(own), cited(entry.id), cited(member.id()), cited(member.application->text()));
     }
   }
   return {};

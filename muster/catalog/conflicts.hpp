@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "muster/base/result.hpp"
@@ -7,6 +8,16 @@
 #include "muster/descriptor/contents.hpp"
 
 namespace muster::catalog {
+
+/// The place of an entry in an application, as the beginning of a sentence.
+[[nodiscard]] std::string place_of(std::string_view own, const descriptor::replica_group_entry& group);
+[[nodiscard]] std::string place_of(std::string_view own, const descriptor::server_entry& server);
+[[nodiscard]] std::string place_of(std::string_view own, const descriptor::adapter_entry& adapter);
+
+/// `owner` is an application, or empty for a dynamic registration.
+[[nodiscard]] error name_taken(std::string_view place, std::string_view kind, std::string_view name,
+                               std::string_view owner);
+[[nodiscard]] error group_missing(std::string_view place, std::string_view group);
 
 /// Checks that the names in `added` are free. `already_exists` reports a name that another application or a dynamic
 /// registration uses. Names of the application `own` count as free, because `added` replaces it.
@@ -18,9 +29,9 @@ namespace muster::catalog {
                                               std::string_view own);
 
 /// Checks that no other application has adapters in the groups that are in `removed` but not in `kept`; `conflict`
-/// otherwise. `deed` is "remove" or "update", for the sentence of the error.
+/// otherwise. `verb` is "remove" or "update", for the sentence of the error.
 [[nodiscard]] result<void> check_groups_unused(const state& current, const descriptor::contents& removed,
                                                const descriptor::contents& kept, std::string_view own,
-                                               std::string_view deed);
+                                               std::string_view verb);
 
 }  // namespace muster::catalog

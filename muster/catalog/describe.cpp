@@ -25,8 +25,9 @@ struct describer {
     return fmt::format("remove object `{}'", to_text(view_of(proposed.id)));
   }
   std::string operator()(const set_adapter& proposed) const {
-    if (proposed.replica_group.empty())
+    if (proposed.replica_group.empty()) {
       return fmt::format("register adapter `{}' as {}", proposed.id, brief(proposed.proxy));
+    }
     return fmt::format("register adapter `{}' of replica group `{}' as {}", proposed.id, proposed.replica_group,
                        brief(proposed.proxy));
   }

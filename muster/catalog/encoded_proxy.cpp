@@ -159,8 +159,9 @@ result<proxy_view> parse_front(byte_view& input) {
     if (!reader.failed()) view.endpoints = input.subspan(endpoints_start, reader.position() - endpoints_start);
     if (view.endpoint_count == 0) view.adapter_id = reader.string();
   }
-  if (reader.failed())
+  if (reader.failed()) {
     return fail(errc::corrupt, "{} bytes are not, or do not begin with, an encoded proxy", input.size());
+  }
   view.all = input.first(reader.position());
   input = input.subspan(reader.position());
   return view;

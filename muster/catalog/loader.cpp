@@ -1,11 +1,11 @@
 #include "muster/catalog/loader.hpp"
 
 #include <memory>
+#include <set>
 #include <utility>
 
 #include <IceGrid/Admin.h>
 
-#include "muster/catalog/conflicts.hpp"
 #include "muster/catalog/row.hpp"
 #include "muster/catalog/row_codec.hpp"
 #include "muster/catalog/state_editor.hpp"
@@ -54,19 +54,19 @@ result<void> loader::add(std::uint8_t table_number, std::uint64_t key, byte_view
 }
 
 result<state> loader::finish() {
-  // Applications come last, because their entries are checked against all others. They may use each other's groups.
-  for (auto& [key, info] : applications_) {
+  // Applications come last, because dynamic registrations keep their names.
+  std::vector<ref<application>> expanded;
+  std::set<std::string_view> names;
+  for (const auto& [key, info] : applications_) {
     const auto& name = info->descriptor.name;
-    const auto place = [&, row_key = key](const error& cause) {
-      return fail(errc::corrupt, "table {}, key {}: application `{}': {}", static_cast<int>(table::applications),
-                  row_key, name, cause.message);
-    };
-    if (built_.find_application(name) != nullptr) return place({errc::corrupt, "it exists already"});
+    if (!names.insert(name).second) {
+      return fail(errc::corrupt, "table {}, key {}: application `{}': it exists already",
+                  static_cast<int>(table::applications), key, name);
+    }
     auto contents = std::make_shared<const descriptor::contents>(descriptor::contents_of(info->descriptor));
-    if (auto checked = check_names(built_, *contents, name); !checked) return place(checked.error());
-    state_editor{built_}.put_application(
-        ref<application>{new application{interned::make(name), std::move(info), std::move(contents), key}});
+    expanded.emplace_back(new application{interned::make(name), info, std::move(contents), key});
   }
+  state_editor{built_}.settle_applications(std::move(expanded));
   applications_.clear();
   return std::exchange(built_, state{});
 }

@@ -17,8 +17,8 @@ class loader {
   /// `corrupt` for an invalid row, with its table and key. The loader is unusable after an error.
   [[nodiscard]] result<void> add(std::uint8_t table, std::uint64_t key, byte_view value);
 
-  /// Returns the state of all added rows and leaves the loader empty. `corrupt` if applications conflict with other
-  /// rows.
+  /// Returns the state of all added rows and leaves the loader empty. `corrupt` if two applications have one name.
+  /// An application that is invalid, or clashes with other rows, is loaded with its problems.
   [[nodiscard]] result<state> finish();
 
  private:

@@ -76,6 +76,7 @@ void expect_coherent(const state& current) {
   std::size_t deployed_grouped = 0;
   for (const auto& one : current.deployed_adapters()) {
     RC_ASSERT(current.find_replica_group(one.id()) == nullptr);
+    RC_ASSERT(current.find_server(one.entry.server)->application->text() == one.application->text());
     if (!one.entry.replica_group.empty()) ++deployed_grouped;
   }
   RC_ASSERT(deployed_members == deployed_grouped);
@@ -112,6 +113,25 @@ RC_GTEST_PROP(catalog, has_the_same_state_and_rows_wherever_its_history_is_appli
   RC_ASSERT(loaded == one);
   expect_coherent(loaded);
   RC_CLASSIFY(taken > 20, "long histories");
+}
+
+RC_GTEST_PROP(catalog, is_the_same_after_a_restart_as_after_a_log_with_clashes, ()) {
+  state current;
+  stored store;
+  for (std::uint64_t serial = 1; serial <= 30; ++serial) {
+    const auto next = sample::any_change();
+    const bool is_judged = *rc::gen::inRange(0, 3) == 0;
+    state slave = current;
+    std::vector<row> rows;
+    const auto applied = (is_judged ? catalog::apply : replay)(current, next, serial, rows);
+    std::vector<row> slave_rows;
+    if (applied) RC_ASSERT(replay(slave, next, serial, slave_rows).has_value());
+    RC_ASSERT((slave == current && slave_rows == rows));
+    write(store, rows);
+    expect_coherent(current);
+    RC_ASSERT(load(store) == current);
+  }
+  RC_CLASSIFY(current.disputed() != nullptr, "ends with a clash");
 }
 
 TEST(loader, gives_an_empty_state_of_no_rows) {
@@ -154,7 +174,7 @@ TEST(loader, refuses_the_same_record_twice) {
   EXPECT_EQ(loading.add(adapter.table, 2, *adapter.value).error().code, errc::corrupt);
 }
 
-TEST(loader, finds_applications_that_contradict_each_other) {
+TEST(loader, refuses_two_applications_with_one_name) {
   state first;
   std::vector<row> rows;
   const auto descriptor =

@@ -46,6 +46,10 @@ class persistent_map {
 
   [[nodiscard]] std::size_t size() const noexcept { return root_ != nullptr ? root_->records() : 0; }
   [[nodiscard]] bool empty() const noexcept { return root_ == nullptr; }
+  /// Whether one map is an unchanged copy of the other. O(1).
+  [[nodiscard]] bool is_same_as(const persistent_map& other) const noexcept { return root_ == other.root_; }
+  /// Null if the map is empty. For walks that skip the parts which two maps share.
+  [[nodiscard]] const trie_node<record>* root() const noexcept { return root_; }
 
   /// The record, or null. It lives as long as any map that contains it.
   [[nodiscard]] const record* find(const key& wanted) const noexcept { return lookup<false>(root_, wanted); }

@@ -125,7 +125,7 @@ TEST(persistent_map, shares_all_but_one_path_with_its_copy) {
   for (int key = 3; key != 10'000; ++key) ASSERT_EQ(copy.find(key), map.find(key)) << "the record itself is shared";
 }
 
-TEST(persistent_map, gives_a_record_to_change_only_where_nobody_else_sees_it) {
+TEST(persistent_map, lets_only_unshared_records_be_changed) {
   persistent_map<by_key<64>> map;
   for (int key = 0; key != 1'000; ++key) put(map, key, key);
   auto* mine = map.find_unshared(7);

@@ -21,7 +21,7 @@ namespace {
 }
 
 [[nodiscard]] bool same(const application& left, const application& right) {
-  return left.row_key == right.row_key &&
+  return left.row_key == right.row_key && left.contents->problems == right.contents->problems &&
          (left.info == right.info || descriptor::encode(*left.info) == descriptor::encode(*right.info));
 }
 
@@ -42,7 +42,7 @@ namespace {
 }
 
 [[nodiscard]] bool same(const deployed_server& left, const deployed_server& right) {
-  return left.application->text() == right.application->text() && left.entry.node == right.entry.node;
+  return left.application->text() == right.application->text() && left.entry == right.entry;
 }
 
 template <typename Index>

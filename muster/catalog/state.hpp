@@ -1,5 +1,9 @@
 #pragma once
 
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "muster/catalog/adapter.hpp"
@@ -28,16 +32,18 @@ struct objects_of_type final : counted<objects_of_type> {
 };
 using type_map = persistent_map<by_id<objects_of_type>>;
 
+/// The ids, and the names of objects, that an application claims or needs in vain (ownership.hpp).
+using disputed_names = std::set<std::string, std::less<>>;
+
 /// All durable data of the registry, with value semantics. A copy costs eight increments of counters, and shares its
 /// structure with the original. Any thread may read any copy without waiting.
 ///
-/// Only `apply` (apply.hpp) changes a state, and only `loader` (loader.hpp) rebuilds it from rows.
+/// Only `apply` and `replay` (apply.hpp) change a state, and only `loader` (loader.hpp) rebuilds it from rows.
 ///
 /// These rules always hold:
 /// - Identities, adapter ids, server ids, group ids and application names are each unique.
 /// - No other adapter or group has the id of a deployed adapter or group. A dynamic adapter and a dynamic group may
-/// have
-///   the same id; a search then finds the adapter.
+///   have the same id; a search then finds the adapter.
 /// - Every object is listed under its type, and every dynamic adapter is a member of the group that it names.
 /// - Every deployed entry belongs to an existing application.
 class state {
@@ -75,6 +81,9 @@ class state {
   [[nodiscard]] const deployed_server* find_server(std::string_view id) const noexcept { return servers_.find(id); }
   [[nodiscard]] const server_map& servers() const noexcept { return servers_; }
 
+  /// Null if there are none, as in any state that only today's rules have made.
+  [[nodiscard]] const disputed_names* disputed() const noexcept { return disputed_.get(); }
+
   /// Compares all records, including their row keys. Two replicas at the same serial must have equal states. O(N).
   friend bool operator==(const state& left, const state& right);
 
@@ -89,6 +98,7 @@ class state {
   group_map groups_;
   application_map applications_;
   server_map servers_;
+  std::shared_ptr<const disputed_names> disputed_;
 };
 
 }  // namespace muster::catalog

@@ -3,6 +3,8 @@
 #include <memory>
 #include <utility>
 
+#include "muster/catalog/ownership.hpp"
+
 namespace muster::catalog {
 
 namespace {
@@ -92,6 +94,25 @@ void state_editor::put_application(const ref<application>& application) {
 
 void state_editor::erase_application(std::string_view name) {
   if (const auto erased = edited_.applications_.erase(name)) undeploy(*erased);
+}
+
+std::vector<ref<application>> state_editor::withdraw_applications() {
+  const auto all = edited_.applications_;  // a copy, because the loop changes the map
+  std::vector<ref<application>> withdrawn;
+  for (const auto& one : all) {
+    undeploy(one);
+    withdrawn.push_back(edited_.applications_.erase(one.id()));
+  }
+  edited_.disputed_ = nullptr;
+  return withdrawn;
+}
+
+void state_editor::settle_applications(std::vector<ref<application>> applications) {
+  auto decided = decide_ownership(edited_, std::move(applications));
+  for (const auto& one : decided.applications) put_application(one);
+  if (!decided.disputed.empty()) {
+    edited_.disputed_ = std::make_shared<const disputed_names>(std::move(decided.disputed));
+  }
 }
 
 void state_editor::deploy(const application& application) {

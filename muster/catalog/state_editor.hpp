@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string_view>
+#include <vector>
 
 #include "muster/catalog/state.hpp"
 
@@ -26,6 +27,11 @@ class state_editor {
   /// keeps its members from other applications.
   void put_application(const ref<application>& application);
   void erase_application(std::string_view name);
+
+  /// Removes all applications with their entries, and returns them.
+  [[nodiscard]] std::vector<ref<application>> withdraw_applications();
+  /// Inserts applications that may clash, into a state that has none. `decide_ownership` gives out the names.
+  void settle_applications(std::vector<ref<application>> applications);
 
  private:
   void drop_from_type(const object& record);

@@ -101,9 +101,7 @@ class trie_node {
   [[nodiscard]] trie_node* inserted(std::size_t position, std::uint32_t bit, slot added) noexcept {
     const std::size_t before = slots();
     trie_node* result = this;
-    if (!is_unshared() || before == capacity_) {
-      result = moved_to(make(bitmap_, before + 1, records_));
-    }
+    if (!is_unshared() || before == capacity_) result = moved_to(make(bitmap_, before + 1, records_));
     std::memmove(static_cast<void*>(result->begin() + position + 1), result->begin() + position,
                  (before - position) * sizeof(slot));
     result->at(position) = added;

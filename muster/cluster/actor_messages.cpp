@@ -10,9 +10,9 @@ namespace {
 
 constexpr std::size_t number_bytes_max = 10;
 
-void write(byte_writer& into, const actor_key& what) {
-  into.string(what.path);
-  into.size(what.incarnation);
+void write(byte_writer& into, const actor_key& key) {
+  into.string(key.path);
+  into.size(key.incarnation);
 }
 
 actor_key read_key(byte_reader& from) {
@@ -46,24 +46,24 @@ Enum read_enum(byte_reader& from, Enum last) {
 struct body_writer {
   byte_writer& into;
 
-  void operator()(const tell& what) const {
-    write(into, what.to);
-    into.string(what.name);
-    into.blob(what.content);
+  void operator()(const tell& message) const {
+    write(into, message.to);
+    into.string(message.name);
+    into.blob(message.content);
   }
-  void operator()(const undelivered& what) const {
-    write(into, what.to);
-    into.string(what.name);
-    into.u8(static_cast<std::uint8_t>(what.why));
+  void operator()(const undelivered& message) const {
+    write(into, message.to);
+    into.string(message.name);
+    into.u8(static_cast<std::uint8_t>(message.why));
   }
-  void operator()(const stop_request& what) const {
-    write(into, what.whom);
-    into.u8(static_cast<std::uint8_t>(what.when));
+  void operator()(const stop_request& message) const {
+    write(into, message.target);
+    into.u8(static_cast<std::uint8_t>(message.when));
   }
-  template <typename OfWatch>
-  void operator()(const OfWatch& what) const {
-    write(into, what.whom);
-    into.size(what.round);
+  template <typename WatchMessage>
+  void operator()(const WatchMessage& message) const {
+    write(into, message.target);
+    into.size(message.round);
   }
 };
 
@@ -80,7 +80,7 @@ Message read_body(byte_reader& from) {
     out.name = read_name(from);
     out.why = read_enum(from, fate::undecodable);
   } else {
-    out.whom = read_key(from);
+    out.target = read_key(from);
     if constexpr (std::is_same_v<Message, stop_request>) {
       out.when = read_enum(from, stop_when::now);
     } else {
@@ -107,13 +107,13 @@ std::string_view to_string(fate value) noexcept {
   return "unknown";
 }
 
-bytes encode(const actor_envelope& what) {
+bytes encode(const actor_envelope& envelope) {
   byte_writer into;
   into.u8(actors_version);
-  into.size(what.to);
-  into.size(what.sequence);
-  into.u8(static_cast<std::uint8_t>(what.what.index()));
-  std::visit(body_writer{into}, what.what);
+  into.size(envelope.to);
+  into.size(envelope.sequence);
+  into.u8(static_cast<std::uint8_t>(envelope.message.index()));
+  std::visit(body_writer{into}, envelope.message);
   return std::move(into).take();
 }
 
@@ -127,7 +127,7 @@ result<actor_envelope> decode_actor_envelope(byte_view input) {
   out.to = from.size();
   out.sequence = from.size();
   const auto kind = from.u8();
-  if (!read_kind(kind, from, out.what, std::make_index_sequence<std::variant_size_v<actor_message>>{})) {
+  if (!read_kind(kind, from, out.message, std::make_index_sequence<std::variant_size_v<actor_message>>{})) {
     return fail(errc::incompatible, "a message for actors is of kind {}, which this build does not know", kind);
   }
   if (auto whole = from.finish("a message for actors"); !whole) return fail(std::move(whole).error());

@@ -9,15 +9,16 @@
 #include "muster/actor/endpoint.hpp"
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
+#include "muster/cluster/fate.hpp"
 
-/// What nodes say to each other on behalf of their actors. Bytes and rules: docs/protocols/cluster.md.
+/// The messages that nodes exchange on behalf of their actors. See docs/protocols/cluster.md.
 namespace muster::cluster {
 
 inline constexpr std::uint8_t actors_version = 1;
 inline constexpr std::size_t path_bytes_max = 4096;
 inline constexpr std::size_t message_name_bytes_max = 1024;
 
-/// An actor of the node that is spoken to, or of the one that speaks: which, the message says.
+/// Identifies an actor within a node. The kind of message says whether that node is the sender or the receiver.
 struct actor_key {
   std::string path;
   std::uint64_t incarnation{0};
@@ -26,7 +27,7 @@ struct actor_key {
   friend auto operator<=>(const actor_key&, const actor_key&) = default;
 };
 
-/// A message for an actor of yours.
+/// A message for an actor of the receiving node.
 struct tell {
   actor_key to;
   std::string name;  ///< of the message
@@ -34,16 +35,7 @@ struct tell {
   friend bool operator==(const tell&, const tell&) = default;
 };
 
-enum class fate : std::uint8_t {
-  stopped,      ///< nobody lives there under that incarnation
-  full,         ///< its mailbox refuses
-  unhandled,    ///< it takes no such messages, or this node does not know how to read them
-  undecodable,  ///< its content is not what the name says
-};
-
-[[nodiscard]] std::string_view to_string(fate value) noexcept;
-
-/// What you told my actor could not be handed over.
+/// Reports that a `tell` could not be delivered.
 struct undelivered {
   actor_key to;
   std::string name;
@@ -51,52 +43,51 @@ struct undelivered {
   friend bool operator==(const undelivered&, const undelivered&) = default;
 };
 
-/// Tell me of the end of an actor of yours. `watching`, `ended` or `watch_refused` confirms.
+/// Asks to be told when an actor of the receiver ends. Confirmed by `watching`, `ended` or `watch_refused`.
 ///
-/// The `round` of this and of what follows is given by the side that begins: a later one for each change of what it
-/// wants or has to tell, the same when it says it again. The answer repeats it: one to an earlier round, late on its
-/// way, confirms nothing.
+/// Here and below, the requester chooses `round`: a higher one for each new request, the same one for a retry. The
+/// answer repeats it, so a late answer to an earlier round confirms nothing.
 struct watch {
-  actor_key whom;
+  actor_key target;
   std::uint64_t round{0};
   friend bool operator==(const watch&, const watch&) = default;
 };
 struct watching {
-  actor_key whom;
+  actor_key target;
   std::uint64_t round{0};
   friend bool operator==(const watching&, const watching&) = default;
 };
-/// I watch as many of your actors' watchers as I may.
+/// The watching node has reached the limit of watches.
 struct watch_refused {
-  actor_key whom;
+  actor_key target;
   std::uint64_t round{0};
   friend bool operator==(const watch_refused&, const watch_refused&) = default;
 };
-/// No more. `unwatched` confirms.
+/// Cancels a watch. Confirmed by `unwatched`.
 struct unwatch {
-  actor_key whom;
+  actor_key target;
   std::uint64_t round{0};
   friend bool operator==(const unwatch&, const unwatch&) = default;
 };
 struct unwatched {
-  actor_key whom;
+  actor_key target;
   std::uint64_t round{0};
   friend bool operator==(const unwatched&, const unwatched&) = default;
 };
-/// An actor of mine that you watch is no more. `ended_heard` confirms.
+/// A watched actor of the sender has ended. Confirmed by `ended_heard`.
 struct ended {
-  actor_key whom;
+  actor_key target;
   std::uint64_t round{0};
   friend bool operator==(const ended&, const ended&) = default;
 };
 struct ended_heard {
-  actor_key whom;
+  actor_key target;
   std::uint64_t round{0};
   friend bool operator==(const ended_heard&, const ended_heard&) = default;
 };
-/// Stop an actor of yours.
+/// Asks the receiver to stop one of its actors.
 struct stop_request {
-  actor_key whom;
+  actor_key target;
   stop_when when{};
   friend bool operator==(const stop_request&, const stop_request&) = default;
 };
@@ -109,15 +100,14 @@ using actor_message = std::variant<tell, undelivered, watch, watching, watch_ref
 struct actor_envelope {
   std::uint64_t to{0};
   std::uint64_t sequence{0};
-  actor_message what;
+  actor_message message;
   friend bool operator==(const actor_envelope&, const actor_envelope&) = default;
 };
 
-[[nodiscard]] bytes encode(const actor_envelope& what);
-/// `incompatible` for a version or kind that this build does not know, `corrupt` for anything else that `encode` did
-/// not write or that is beyond the bounds above.
+[[nodiscard]] bytes encode(const actor_envelope& envelope);
+/// Fails with `incompatible` for an unknown version or kind, and with `corrupt` for malformed or oversized fields.
 [[nodiscard]] result<actor_envelope> decode_actor_envelope(byte_view input);
-/// An upper bound of what the payload takes beside the content of a `tell`.
+/// An upper bound on the payload size of a `tell`, excluding its content.
 [[nodiscard]] std::size_t tell_overhead_bytes_max(std::string_view path, std::string_view name) noexcept;
 
 }  // namespace muster::cluster

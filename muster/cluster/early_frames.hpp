@@ -12,8 +12,8 @@
 namespace muster::cluster {
 
 /// Frames whose sender is not a member here yet. A node's first message can overtake the news that the node exists: the
-/// frame waits until membership brings the news, or until it is too old. Bounded in bytes and time, because anybody who
-/// reaches this node can send such frames. Inside the folder only.
+/// frame waits until membership brings the news, or until it is too old. Bounded in bytes and time, because any process
+/// that reaches this node can send such frames. Internal to this folder.
 class early_frames {
  public:
   struct entry {
@@ -25,9 +25,9 @@ class early_frames {
 
   /// False when there is no room.
   [[nodiscard]] bool hold(const frame_view& frame, instant now);
-  /// Those of this incarnation, in the order of their arrival.
-  [[nodiscard]] std::vector<entry> take(const actor_node& who);
-  /// Drops those that have waited too long: how many.
+  /// Removes and returns the frames of this incarnation, in arrival order.
+  [[nodiscard]] std::vector<entry> take(const actor_node& node);
+  /// Drops the frames that have waited too long, and returns their number.
   std::size_t expire(instant now);
   [[nodiscard]] instant next_deadline() const noexcept {
     return waiting_.empty() ? instant_never : waiting_.front().until;

@@ -50,11 +50,7 @@ result<frame_view> decode_frame(byte_view frame) {
                 "and not 0",
                 out.header.name.size(), out.header.incarnation, membership::name_bytes_max);
   }
-  // What the reader has not read is the payload.
-  byte_writer measure;
-  measure.string(out.header.name);
-  measure.size(out.header.incarnation);
-  out.payload = frame.subspan(2 + 8 + measure.written_bytes());
+  out.payload = from.rest();
   return out;
 }
 

@@ -12,14 +12,14 @@ namespace muster::cluster {
 
 /// The first byte of every frame.
 inline constexpr std::uint8_t frame_version = 1;
-/// More than everything of a frame but its payload takes.
+/// An upper bound on the size of a frame's header.
 inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10;
 
-/// Stands for the cluster's name in frames: who has another one is told apart in constant time.
+/// The hash of the cluster's name that frames carry.
 [[nodiscard]] std::uint64_t cluster_key(std::string_view name) noexcept;
 
-/// What every frame begins with: who speaks, and about what. `about` says how to read the payload; the channel that a
-/// frame travels on is the sender's choice and means nothing to the receiver.
+/// The start of every frame. `about` says how to decode the payload. The sender may use any channel for any frame; the
+/// receiver ignores the channel.
 struct frame_header {
   channel about{};
   std::uint64_t cluster{0};
@@ -34,7 +34,7 @@ struct frame_view {
 
 /// Bytes: version, about, cluster key (8 bytes), name, incarnation (LEB128), payload to the end.
 [[nodiscard]] bytes encode_frame(const frame_header& header, byte_view payload);
-/// `incompatible` for another version, `corrupt` for anything else that `encode_frame` did not write.
+/// Fails with `incompatible` for another version, and with `corrupt` for malformed input.
 [[nodiscard]] result<frame_view> decode_frame(byte_view frame);
 
 }  // namespace muster::cluster

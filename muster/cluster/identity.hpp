@@ -6,18 +6,18 @@
 #include "muster/gossip/identity.hpp"
 #include "muster/membership/member.hpp"
 
-/// One life of one node has three spellings, because membership, gossip and actors do not know each other: they are
-/// made equal here. The name and the number are the same in all three.
+/// Membership, gossip and actors are independent, so each has its own type for (name, incarnation). These functions
+/// convert between them.
 namespace muster::cluster {
 
-[[nodiscard]] inline actor_node to_node(const membership::member& who) {
-  return {who.name, node_incarnation{who.incarnation.value()}};
+[[nodiscard]] inline actor_node to_node(const membership::member& member) {
+  return {member.name, node_incarnation{member.incarnation.value()}};
 }
-[[nodiscard]] inline actor_node to_node(const gossip::origin_id& who) {
-  return {std::string{who.node.view()}, node_incarnation{who.life.value()}};
+[[nodiscard]] inline actor_node to_node(const gossip::origin_id& origin) {
+  return {std::string{origin.node.view()}, node_incarnation{origin.life.value()}};
 }
-[[nodiscard]] inline gossip::origin_id to_origin(const actor_node& who) {
-  return gossip::make_origin(who.name, who.incarnation.value());
+[[nodiscard]] inline gossip::origin_id to_origin(const actor_node& node) {
+  return gossip::make_origin(node.name, node.incarnation.value());
 }
 
 }  // namespace muster::cluster

@@ -1,27 +1,33 @@
 #include "muster/cluster/inbound_codecs.hpp"
 
+#include "muster/actor/kernel_state.hpp"
+#include "muster/cluster/path_messages.hpp"
+
 namespace muster::cluster {
 
 std::optional<fate> inbound_codecs::deliver(const actor_system& system, const actor_address& to, std::string_view name,
                                             byte_view content) const {
   if (name == actor_kernel::unanswered_name) {
-    if (const auto asker = system.core()->find(to.path, to.incarnation)) asker->handle_unanswered();
+    if (const auto asker = system.kernel()->find(to.path, to.incarnation)) asker->handle_unanswered();
     return std::nullopt;
+  }
+  if (name == path_answer::message_name) {
+    return read_and_tell<path_answer, path_codec<path_answer>>(system, to, content);
   }
   const auto known = by_name_.find(name);
   if (known != by_name_.end()) return known->second(system, to, content);
   if (others_) {
-    if (const hand_over how = others_(name)) return how(system, to, content);
+    if (const hand_over handler = others_(name)) return handler(system, to, content);
   }
-  const auto whom = system.resolve(to);
-  return !whom || whom->is_stopped() ? fate::stopped : fate::unhandled;
+  const auto target = system.resolve(to);
+  return !target || target->is_stopped() ? fate::stopped : fate::unhandled;
 }
 
-void write_address(byte_writer& into, const actor_address& what) {
-  into.string(what.node.name);
-  into.size(what.node.incarnation.value());
-  into.string(what.path);
-  into.size(what.incarnation.value());
+void write_address(byte_writer& into, const actor_address& address) {
+  into.string(address.node.name);
+  into.size(address.node.incarnation.value());
+  into.string(address.path);
+  into.size(address.incarnation.value());
 }
 
 actor_address read_address(byte_reader& from) {

@@ -15,32 +15,34 @@
 
 namespace muster::cluster {
 
-/// How messages of type A are read: `Codec::read(system, from)` gives the message, or nothing when the bytes are not
-/// one. The system makes refs of the addresses in it (`read_ref`).
+/// A decoder for messages of type A. `Codec::read(system, from)` returns the message, or nothing for invalid bytes. The
+/// system turns addresses into refs (`read_ref`).
 template <typename Codec, typename A>
 concept message_reader = requires(const actor_system& system, byte_reader& from) {
   { Codec::read(system, from) } -> std::convertible_to<std::optional<A>>;
 };
 
-/// The messages that actors of this node take from other nodes, by name. Filled before the node joins.
+/// The decoders for messages from other nodes, by message name. Filled before the node joins.
 class inbound_codecs {
  public:
-  /// Nothing when the message was handed over.
+  /// Decodes and delivers a message. Returns nothing on success.
   using hand_over = std::function<std::optional<fate>(const actor_system&, const actor_address&, byte_view)>;
 
-  /// Messages of type A under the name that the type was given.
+  /// Registers type A under its `message_name`.
   template <named_message A, message_reader<A> Codec>
   void add() {
     add(message_name<A>, [](const actor_system& system, const actor_address& to, byte_view content) {
       return read_and_tell<A, Codec>(system, to, content);
     });
   }
-  /// In place of what was known under the name.
-  void add(std::string_view name, hand_over how) { by_name_.insert_or_assign(std::string{name}, std::move(how)); }
+  /// Replaces any earlier handler for this name.
+  void add(std::string_view name, hand_over handler) {
+    by_name_.insert_or_assign(std::string{name}, std::move(handler));
+  }
 
-  /// Asked for names that were not added, on the turns of a node: an empty function where the name is unknown there,
-  /// too.
-  void look_up_others(std::function<hand_over(std::string_view name)> how) { others_ = std::move(how); }
+  /// Sets a fallback for names that were not added. It runs on the node's turn, and returns an empty function for an
+  /// unknown name.
+  void look_up_others(std::function<hand_over(std::string_view name)> callback) { others_ = std::move(callback); }
 
   [[nodiscard]] std::optional<fate> deliver(const actor_system& system, const actor_address& to, std::string_view name,
                                             byte_view content) const;
@@ -48,13 +50,13 @@ class inbound_codecs {
  private:
   template <typename A, typename Codec>
   static std::optional<fate> read_and_tell(const actor_system& system, const actor_address& to, byte_view content) {
-    const auto whom = system.resolve<A>(to);
-    if (!whom) return whom.error().code == errc::incompatible ? fate::unhandled : fate::stopped;
-    if (whom->is_stopped()) return fate::stopped;
+    const auto target = system.resolve<A>(to);
+    if (!target) return target.error().code == errc::incompatible ? fate::unhandled : fate::stopped;
+    if (target->is_stopped()) return fate::stopped;
     byte_reader from{content};
     std::optional<A> message = Codec::read(system, from);
     if (!message || from.failed() || !from.at_end()) return fate::undecodable;
-    if (const auto told = whom->try_tell(*std::move(message)); !told) {
+    if (const auto told = target->try_tell(*std::move(message)); !told) {
       return told.error().code == errc::limit_exceeded ? fate::full : fate::stopped;
     }
     return std::nullopt;
@@ -65,7 +67,7 @@ class inbound_codecs {
 };
 
 /// An address within a message. A null ref is written as an empty one.
-void write_address(byte_writer& into, const actor_address& what);
+void write_address(byte_writer& into, const actor_address& address);
 [[nodiscard]] actor_address read_address(byte_reader& from);
 
 }  // namespace muster::cluster

@@ -11,27 +11,31 @@
 
 namespace muster::cluster {
 
-/// What becomes of a member is the same here as in membership.
+/// The changes of a member's state.
 using member_event_kind = membership::event_kind;
 
-/// One of the cluster, seen from here.
+/// A member of the cluster, as this node sees it.
 struct member {
   actor_node node;
   std::string address;
-  bytes meta;  ///< what its owner says of it: membership::options::meta
+  bytes meta;  ///< the member's `options::meta`
   bool is_reachable{true};
+  std::vector<std::string> roles{};  ///< the member's `options::roles`
+
+  /// Every member has the empty role.
+  [[nodiscard]] bool has_role(std::string_view role) const noexcept;
 
   friend bool operator==(const member&, const member&) = default;
 };
 
-/// In `ended` it has left, or had to: it is no member of the cluster any more.
+/// In `ended` the node is no longer a member: it has left or was forced to.
 using phase = membership::phase;
 
-/// All members at one moment, this node included, by name. Immutable and shared.
+/// A snapshot of all members including this node, sorted by name. Immutable and shared.
 struct member_snapshot {
   actor_node self;
   cluster::phase phase{cluster::phase::joining};
-  std::string why_ended;  ///< in `ended`: a sentence; empty after a leave
+  std::string why_ended;  ///< in `ended`: the reason; empty after a graceful leave
   /// False with `keep_majority` while this node has not heard from a majority lately: listings have no `refs` then.
   bool serves{true};
   std::vector<member> members;
@@ -47,9 +51,10 @@ struct member_event {
   friend bool operator==(const member_event&, const member_event&) = default;
 };
 
-/// What subscribers get: at first the snapshot of the moment without events, then one at each change.
+/// The message to subscribers: first the current snapshot without events, then one for each change.
 struct member_news {
   static constexpr std::string_view message_name = "muster.cluster.member_news";
+  static constexpr bool dies_with_actor = true;  ///< the node learns of a subscriber's end only a moment later
 
   std::shared_ptr<const member_snapshot> now;
   std::vector<member_event> events;  ///< since the last one; none when only the phase or this node's name changed

@@ -6,14 +6,26 @@
 #include <exception>
 #include <utility>
 
+#include "muster/actor/kernel_state.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/cluster/node_actor.hpp"
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_state.hpp"
+#include "muster/cluster/path_messages.hpp"
 #include "muster/cluster/route.hpp"
 
 namespace muster::cluster {
+
+node::node(std::shared_ptr<node_state> state) { set_state(std::move(state)); }
+
+std::shared_ptr<node_state> node::state() const {
+  return states_.with([](const auto& all) { return all.back(); });
+}
+
+void node::set_state(std::shared_ptr<node_state> state) {
+  states_.with([&](auto& all) { all.push_back(std::move(state)); });
+}
 
 actor_node node::self() const { return members()->self; }
 
@@ -23,28 +35,30 @@ std::shared_ptr<const member_snapshot> node::members() const {
   return state()->members.with([](const auto& present) { return present; });
 }
 
-void node::subscribe(actor_ref<member_news> who) const {
-  (void)state()->tell(node_input::subscription{std::move(who), true});
+void node::subscribe(actor_ref<member_news> subscriber) const {
+  (void)state()->tell(node_input::subscription{std::move(subscriber), true});
 }
 
-void node::unsubscribe(const actor_ref<member_news>& who) const {
-  (void)state()->tell(node_input::subscription{who, false});
+void node::unsubscribe(const actor_ref<member_news>& subscriber) const {
+  (void)state()->tell(node_input::subscription{subscriber, false});
+}
+
+void node::add_tenant(actor_ref<tenant_news> tenant) const {
+  (void)state()->tell(node_input::new_tenant{std::move(tenant)});
 }
 
 void node::leave(std::function<void()> when_left) const {
-  if (!state()->tell(node_input::leave{when_left}) && when_left) {
-    when_left();
-  }
+  if (!state()->tell(node_input::leave{when_left}) && when_left) when_left();
 }
 
 namespace {
 
-/// Calls `what` and tells its outcome to who waits for it; what it throws comes out all the same, for the log.
+/// Wraps a function so that it fulfils the promise. Exceptions are also rethrown, for the log.
 template <typename Of>
-std::function<void(Of&)> answered(std::function<void(Of&)> what, std::shared_ptr<std::promise<void>> outcome) {
-  return [what = std::move(what), outcome = std::move(outcome)](Of& of) {
+std::function<void(Of&)> with_promise(std::function<void(Of&)> callback, std::shared_ptr<std::promise<void>> outcome) {
+  return [callback = std::move(callback), outcome = std::move(outcome)](Of& value) {
     try {
-      what(of);
+      callback(value);
     } catch (...) {
       outcome->set_exception(std::current_exception());
       throw;
@@ -53,12 +67,12 @@ std::function<void(Of&)> answered(std::function<void(Of&)> what, std::shared_ptr
   };
 }
 
-/// Tells the node an `Input` made of the function.
+/// Sends the function to the node as an `Input`.
 template <typename Input, typename Of>
-std::future<void> tell_function(const node_state& state, std::function<void(Of&)> what) {
+std::future<void> tell_function(const node_state& state, std::function<void(Of&)> callback) {
   auto outcome = std::make_shared<std::promise<void>>();
   auto done = outcome->get_future();
-  if (!state.tell(Input{answered(std::move(what), outcome)})) {
+  if (!state.tell(Input{with_promise(std::move(callback), outcome)})) {
     outcome->set_exception(std::make_exception_ptr(refused{{errc::unavailable, "this node has left its cluster"}}));
   }
   return done;
@@ -66,16 +80,16 @@ std::future<void> tell_function(const node_state& state, std::function<void(Of&)
 
 }  // namespace
 
-std::future<void> node::post(std::function<void(registrations&)> what) const {
-  return tell_function<node_input::run_here>(*state(), std::move(what));
+std::future<void> node::post(std::function<void(registrations&)> callback) const {
+  return tell_function<node_input::run_here>(*state(), std::move(callback));
 }
 
-void node::change(std::function<void(registrations&)> what) const {
-  (void)state()->tell(node_input::own_changes{std::move(what)});
+void node::change(std::function<void(registrations&)> callback) const {
+  (void)state()->tell(node_input::own_changes{std::move(callback)});
 }
 
-std::future<void> node::inspect(std::function<void(const node_core&)> what) const {
-  return tell_function<node_input::show>(*state(), std::move(what));
+std::future<void> node::inspect(std::function<void(const node_core&)> callback) const {
+  return tell_function<node_input::show>(*state(), std::move(callback));
 }
 
 const gossip::options& node::bounds() const noexcept { return state()->bounds; }
@@ -93,7 +107,7 @@ result<void> node::set_gossip_interval(duration wanted) const {
                 "the two only",
                 ms(wanted), self().name, ms(given));
   }
-  // What gossip forgets later than membership would be refused by one of the two alone.
+  // With a longer interval, gossip would still refuse an incarnation that membership accepts again.
   if (wanted > state()->gossip_interval_max) {
     return fail(errc::invalid_argument,
                 "cluster.receptionist.gossip-interval is {}; allowed is 1ms to {} (a twelfth of "
@@ -102,9 +116,7 @@ result<void> node::set_gossip_interval(duration wanted) const {
   }
   gossip::options checked = state()->bounds;
   checked.gossip_interval = wanted;
-  if (auto sound = checked.check(); !sound) {
-    return sound;
-  }
+  if (auto valid = checked.check(); !valid) return valid;
   state()->gossip_interval.store(wanted.count(), std::memory_order_relaxed);
   (void)state()->tell(node_input::gossip_interval{wanted});
   return {};
@@ -113,15 +125,14 @@ result<void> node::set_gossip_interval(duration wanted) const {
 namespace {
 
 constexpr std::string_view node_name = "cluster/node";
-constexpr std::string_view node_path = "/system/cluster/node";
 
-/// The system's node that has left, or null. Waits until its actor is gone: it is on its way.
+/// Returns the system's previous node if it has ended, else null. Waits for that node's actor to stop.
 std::shared_ptr<node_state> await_former(const actor_system& system) {
-  const auto way = std::dynamic_pointer_cast<route>(system.core()->route());
-  if (way == nullptr) return nullptr;
-  std::shared_ptr<node_state> former = way->state();
+  const auto former_route = std::dynamic_pointer_cast<route>(system.kernel()->route());
+  if (former_route == nullptr) return nullptr;
+  std::shared_ptr<node_state> former = former_route->state();
   if (former->members.with([](const auto& last) { return last->phase; }) != phase::ended) return nullptr;
-  actor_executor& on = system.core()->executor();
+  actor_executor& on = system.kernel()->executor();
   const std::atomic<bool> never{false};
   const instant deadline = on.now() + std::chrono::seconds{5};
   while (system.find(node_path) && on.now() < deadline) (void)on.wait(never, on.now() + std::chrono::milliseconds{1});
@@ -130,37 +141,32 @@ std::shared_ptr<node_state> await_former(const actor_system& system) {
 
 }  // namespace
 
-result<std::shared_ptr<node>> try_join(actor_system& system, options how, attachment by) {
-  if (by.over == nullptr) {
-    return fail(errc::invalid_argument, "the node of '{}' has no transport to reach others by", system.name());
-  }
-  if (how.name.empty()) how.name = system.node().name;
-  if (how.cluster.empty()) how.cluster = system.name();
-  if (auto sound = validate(how); !sound) {
-    return fail(std::move(sound).error());
-  }
+result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment by) {
+  if (by.over == nullptr) return fail(errc::invalid_argument, "the node of '{}' has no transport", system.name());
+  if (options.name.empty()) options.name = system.node().name;
+  if (options.cluster.empty()) options.cluster = system.name();
+  if (auto valid = validate(options); !valid) return fail(std::move(valid).error());
 
   const std::shared_ptr<node_state> former = await_former(system);
-  if (former && how.name != system.node().name) {
+  if (former && options.name != system.node().name) {
     return fail(errc::invalid_argument, "the node of '{}' was called '{}' and cannot join again as '{}'", system.name(),
-                system.node().name, how.name);
+                system.node().name, options.name);
   }
+  if (former) options.membership.former_size = former->size_to_remember;
   auto state = std::make_shared<node_state>();
   state->over = by.over;
-  state->frame_bytes_max = how.frame_bytes_max;
-  state->waiting_bytes_max = how.waiting_bytes_max;
-  state->arrived_bytes_max = how.arrived_bytes_max;
-  state->gossip_interval_max = std::max(gossip::options{}.gossip_interval, how.membership.removed_horizon / 12);
-  state->urgent_frame_bytes_max = how.membership.message_bytes_max + frame_overhead_bytes_max;
+  state->frame_bytes_max = options.frame_bytes_max;
+  state->waiting_bytes_max = options.waiting_bytes_max;
+  state->arrived_bytes_max = options.arrived_bytes_max;
+  state->gossip_interval_max = std::max(gossip::options{}.gossip_interval, options.membership.removed_horizon / 12);
+  state->urgent_frame_bytes_max = options.membership.message_bytes_max + frame_overhead_bytes_max;
   auto address = by.over->start(std::make_shared<frame_inlet>(state));
-  if (!address) {
-    return fail(std::move(address).error());
-  }
+  if (!address) return fail(std::move(address).error());
   state->address = *std::move(address);
 
   node_parts parts;
   parts.random = std::make_unique<prng>(by.seed);
-  auto core = node_core::make(std::move(how), state->address, by.wall_clock_ms, *parts.random, system.now());
+  auto core = node_core::make(std::move(options), state->address, by.wall_clock_ms, *parts.random, system.now());
   if (!core) {
     by.over->stop();
     return fail(std::move(core).error());
@@ -168,7 +174,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options how, attach
   parts.core = *std::move(core);
   state->bounds = parts.core->gossip_options();
   state->gossip_interval.store(state->bounds.gossip_interval.count(), std::memory_order_relaxed);
-  // Known by its name from the first moment on.
+  // Set the name before the node's first turn.
   const auto members = parts.core->members();
   const actor_node before = system.node();
   system.set_node(members->self);
@@ -183,11 +189,11 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options how, attach
     return fail(std::move(made).error());
   }
   state->actor.with([&](auto& ref) { ref = *made; });
-  (void)state->tell(node_input::look_up{});  // at what came before there was somebody to be told
+  (void)state->tell(node_input::wake_up{});  // handles urgent inputs that arrived before the actor existed
   system.set_route(std::make_shared<route>(state));
   std::shared_ptr<node> handle = former ? former->handle.lock() : nullptr;
   if (handle) {
-    handle->begin_life(state);
+    handle->set_state(state);
   } else {
     handle = std::make_shared<node>(state);
   }
@@ -195,8 +201,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options how, attach
   return handle;
 }
 
-std::shared_ptr<node> join(actor_system& system, options how, attachment by) {
-  auto joined = try_join(system, std::move(how), std::move(by));
+std::shared_ptr<node> join(actor_system& system, options options, attachment by) {
+  auto joined = try_join(system, std::move(options), std::move(by));
   if (!joined) throw refused{std::move(joined).error()};
   return *std::move(joined);
 }

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 #include <functional>
-#include <future>  // tidy: allow, because who wants to know how a function ended is a thread that waits
+#include <future>  // tidy: allow, because a calling thread may wait for the result of a posted function
 #include <memory>
 #include <string>
 #include <utility>
@@ -22,77 +22,78 @@ class node_core;
 class registrations;
 struct attachment;
 struct node_state;
+struct tenant_news;
 
-/// An actor system's place in a cluster: a handle, for any thread. The node itself is the actor /system/cluster/node,
-/// which owns a `node_core` and ends with the system. One that has left, or had to, is over; when the system joins
-/// again the same handle stands for its new node, and whoever follows members or registrations goes on with that.
+/// A thread-safe handle to an actor system's node in a cluster. The node itself is the actor /system/cluster/node,
+/// which ends when it leaves or the system stops. If the system joins again, the same handle refers to the new node,
+/// and subscribers and observers carry over.
 class node {
  public:
-  explicit node(std::shared_ptr<node_state> state) { begin_life(std::move(state)); }
+  explicit node(std::shared_ptr<node_state> state);
 
-  /// The name and incarnation that this node has now; it may have come back under another incarnation since.
+  /// This node's current name and incarnation. The incarnation changes when the node rejoins.
   [[nodiscard]] actor_node self() const;
-  /// Both are handles to one node.
+  /// Whether both handles refer to the same node.
   [[nodiscard]] bool is_same(const node& other) const { return state() == other.state(); }
-  /// How others reach it.
+  /// The address at which other nodes reach this one.
   [[nodiscard]] const std::string& address() const noexcept;
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
-  /// Tells the members of now, and then each change, until the actor stops or is taken out.
-  void subscribe(actor_ref<member_news> who) const;
-  void unsubscribe(const actor_ref<member_news>& who) const;
+  /// Sends the current members and then each change, until the actor stops or is unsubscribed.
+  void subscribe(actor_ref<member_news> subscriber) const;
+  void unsubscribe(const actor_ref<member_news>& subscriber) const;
 
-  /// Leaves gracefully. What is registered is withdrawn, and messages are served until others have stopped sending,
-  /// within `options::drain_timeout`; then peers hear that the node leaves, within
-  /// `membership::options::leave_timeout`; then `when_left` is called on a turn of the node, or at once where the node
-  /// has ended. The actors live on.
+  /// For singletons and entities: see tenant.hpp. The actor must live until the system stops.
+  void add_tenant(actor_ref<tenant_news> tenant) const;
+
+  /// Leaves gracefully. The node hands its singletons and entities over, withdraws its registrations and serves
+  /// messages until peers stop sending (at most `options::drain_timeout`). It then announces the leave (at most
+  /// `membership::options::leave_timeout`) and calls `when_left` on its turn, or at once if it has already ended. The
+  /// actors keep running.
   void leave(std::function<void()> when_left = {}) const;
 
-  /// Runs on a turn of the node, where the registrations may be read, changed and observed. It must not block: the node
-  /// waits for it. The future gets what the function throws, which is logged, too, or `refused` when there is no node
-  /// any more; it may be ignored, and is not to be waited for on an actor's turn.
-  std::future<void> post(std::function<void(registrations&)> what) const;
-  /// Likewise, to look at all of it.
-  std::future<void> inspect(std::function<void(const node_core&)> what) const;
+  /// Runs a function on the node's turn, where it may read, change and observe registrations. The function must not
+  /// block. The future holds any exception that it throws (which is also logged), or `refused` if the node has ended.
+  /// You may ignore the future; never wait for it on an actor's turn.
+  std::future<void> post(std::function<void(registrations&)> callback) const;
+  /// Like `post`, with read access to the node's whole state.
+  std::future<void> inspect(std::function<void(const node_core&)> callback) const;
   /// The bounds of the registrations.
   [[nodiscard]] const gossip::options& bounds() const noexcept;
   /// How often this node compares its registrations with those of a random member.
   [[nodiscard]] duration gossip_interval() const noexcept;
-  /// From its next turn on. `invalid_argument` when it is out of bounds; `conflict` when the node was given one in its
-  /// options that is neither this one nor the default.
+  /// Takes effect on the node's next turn. Fails with `invalid_argument` if out of bounds, or with `conflict` if the
+  /// node's options set a different interval that is not the default.
   [[nodiscard]] result<void> set_gossip_interval(duration wanted) const;
 
  private:
   friend class registrar;
-  /// As `post`, with a function that calls nothing of a user's.
-  void change(std::function<void(registrations&)> what) const;
+  /// Like `post`, for a function that calls no user code.
+  void change(std::function<void(registrations&)> callback) const;
 
-  friend result<std::shared_ptr<node>> try_join(actor_system& system, options how, attachment by);
-  [[nodiscard]] std::shared_ptr<node_state> state() const {
-    return lives_.with([](const auto& all) { return all.back(); });
-  }
-  void begin_life(std::shared_ptr<node_state> state) {
-    lives_.with([&](auto& all) { all.push_back(std::move(state)); });
-  }
+  friend result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment by);
+  [[nodiscard]] std::shared_ptr<node_state> state() const;
+  void set_state(std::shared_ptr<node_state> state);
 
-  /// The last one is the present one. Those before are kept for who still holds a reference into them.
-  actor_kernel::guarded<std::vector<std::shared_ptr<node_state>>> lives_;
+  /// The last state is the current one. Earlier ones are kept because callers may hold references into them.
+  actor_kernel::guarded<std::vector<std::shared_ptr<node_state>>> states_;
 };
 
-/// What joins a node to its cluster, beside the options.
+/// The dependencies of a node, besides its options.
 struct attachment {
   std::shared_ptr<transport> over{};
-  std::shared_ptr<const inbound_codecs> codecs{};  ///< null: this node's actors take no messages from others
-  /// Makes incarnations, with chance from `seed`: read from the wall clock, drawn from entropy by the caller.
+  std::shared_ptr<const inbound_codecs> codecs{};  ///< if null, this node's actors accept no remote messages
+  /// The inputs for making incarnations. The caller reads the wall clock and draws `seed` from entropy.
   std::uint64_t wall_clock_ms{0};
   std::uint64_t seed{0};
 };
 
-/// Makes the system a node of a cluster and begins to join; again only when its node has left, or had to: then under
-/// the same name. The name and incarnation of the system's node are set, and the way to actors of other nodes. Returns
-/// at once: registrations and members are served from now on, and `member_news` tells when the cluster has been found.
-/// `invalid_argument` for options that make no sense, else what the transport says.
-[[nodiscard]] result<std::shared_ptr<node>> try_join(actor_system& system, options how, attachment by);
-/// Throws `refused` with that error.
-[[nodiscard]] std::shared_ptr<node> join(actor_system& system, options how, attachment by);
+/// Makes the system a node of a cluster and starts joining. Sets the system's node name, incarnation and remote route.
+/// A system may join again after its node has ended, under the same name.
+///
+/// Returns at once. Registrations and members can be used immediately, and `member_news` reports when the cluster is
+/// found. Fails with `invalid_argument` for bad options, or with the transport's error.
+[[nodiscard]] result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment by);
+/// Like `try_join`, but throws `refused`.
+[[nodiscard]] std::shared_ptr<node> join(actor_system& system, options options, attachment by);
 
 }  // namespace muster::cluster

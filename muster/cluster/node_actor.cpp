@@ -9,29 +9,31 @@
 #include <string_view>
 
 #include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel_state.hpp"
 #include "muster/cluster/identity.hpp"
+#include "muster/cluster/path_messages.hpp"
 
 namespace muster::cluster {
 namespace {
 
-/// What a dead letter calls a message of which no more than its name on the wire is known, for as long as the process
-/// lives. Peers say such names, too: there is a bound to those that are kept.
-std::string_view kept_name(const std::string& name) {
+/// Interns a message's wire name for dead letters, for the life of the process. Peers supply these names too, so their
+/// number is bounded.
+std::string_view interned_name(const std::string& name) {
   constexpr std::size_t names_max = 1024;
-  constexpr std::string_view whatever = "a message between nodes";
+  constexpr std::string_view fallback = "a message between nodes";
   static auto& kept = *new actor_kernel::guarded<std::set<std::string, std::less<>>>;
-  if (name.empty()) return whatever;
+  if (name.empty()) return fallback;
   return kept.with([&](auto& all) -> std::string_view {
     if (const auto found = all.find(name); found != all.end()) return *found;
-    return all.size() < names_max ? *all.insert(name).first : whatever;
+    return all.size() < names_max ? *all.insert(name).first : fallback;
   });
 }
 
-/// An actor of another node that takes nothing: what a dead letter names.
-class far_target final : public actor_kernel::remote_target {
+/// Stands for a remote actor in a dead letter. It accepts no messages.
+class dead_letter_target final : public actor_kernel::remote_target {
  public:
-  far_target(std::shared_ptr<actor_kernel::system_core> core, const actor_address& of)
-      : remote_target{std::move(core), of} {}
+  dead_letter_target(std::shared_ptr<actor_kernel::kernel_state> kernel, const actor_address& address)
+      : remote_target{std::move(kernel), address} {}
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(const actor_kernel::message_type&) const noexcept override {
     return nullptr;
   }
@@ -46,7 +48,10 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
       codecs_{std::move(codecs)},
       random_{std::move(parts.random)},
       core_{std::move(parts.core)},
-      heirs_{std::move(parts.followers)} {}
+      tenancy_{*core_, system_.kernel()->executor()},
+      paths_{system_.kernel(),
+             [shared = state_](const std::string& path) { (void)shared->tell(node_input::recheck_path{path}); }},
+      inherited_{std::move(parts.followers)} {}
 
 template <typename Function>
 bool node_actor::guard(context& self, std::string_view doing, Function&& function) const noexcept {
@@ -69,103 +74,110 @@ bool node_actor::guard(context& self, std::string_view doing, Function&& functio
 
 void node_actor::on_start(context& self) {
   settle(self);
-  for (auto& who : std::exchange(heirs_.subscribers, {})) subscribe(self, who);
-  for (auto& who : std::exchange(heirs_.observers, {})) welcome(self, who, true);
+  for (auto& subscriber : std::exchange(inherited_.subscribers, {})) subscribe(self, subscriber);
+  for (auto& observer : std::exchange(inherited_.observers, {})) add_observer(self, observer, true);
+  for (auto& tenant : std::exchange(inherited_.tenants, {})) tenancy_.add(std::move(tenant));
 }
 
 void node_actor::receive(context& self, node_message message) {
-  // Urgent inputs may call what users gave: they have sent for a turn of the node's own.
+  // Urgent inputs may call user code, so they never run on a sender's thread. They have scheduled their own turn.
   if (!self.is_at_teller()) handle_urgent(self);
-  std::visit([&](auto& what) { handle(self, what); }, message);
-  if (!std::holds_alternative<node_input::look_up>(message)) self.call_when_drained();
+  std::visit([&](auto& item) { handle(self, item); }, message);
+  if (!std::holds_alternative<node_input::wake_up>(message)) self.call_when_drained();
 }
 
 void node_actor::on_stop(context& self) {
-  end_farewell(self);
-  // Nobody waits here: peers hear of it once, or find out.
+  tenancy_.end();
+  finish_drain(self);
+  // Announce the leave once, without waiting. Peers that miss it find out by probing.
   core_->handle_leave(self.now());
   take(self, core_->poll_ready(self.now()));
   state_->actor.with([](auto& ref) { ref = {}; });
-  state_->ways.with([](auto& ways) { ways.clear(); });
-  std::ranges::move(newcomers_, std::back_inserter(observers_));
-  state_->followers.with([&](node_followers& left) { left = {std::move(observers_), std::move(subscribers_)}; });
-  end_ways_out(self);
+  state_->routes.with([](auto& routes) { routes.clear(); });
+  std::ranges::move(new_observers_, std::back_inserter(observers_));
+  state_->followers.with([&](node_followers& left) {
+    left = {std::move(observers_), std::move(subscribers_), tenancy_.tenants()};
+  });
+  stop_transport(self);
 }
 
-// --- what goes before all others ---
+// --- urgent inputs ---
 
 void node_actor::handle_urgent(context& self) {
   const bool is_due = armed_for_ <= self.now();
-  if (!is_due && !state_->has_urgent.load(std::memory_order_acquire)) {
-    return;
+  if (!is_due && !state_->has_urgent.load(std::memory_order_acquire)) return;
+  for (const node_input::urgent& input : state_->take_urgent()) {
+    std::visit([&](const auto& item) { handle(self, item); }, input);
   }
-  for (const node_input::urgent& one : state_->take_urgent()) {
-    std::visit([&](const auto& what) { handle(self, what); }, one);
-  }
-  if (is_due) {
-    core_->handle_tick(self.now());
-  }
+  if (is_due) core_->handle_tick(self.now());
   settle(self);
+  tenancy_.renew_lease();
 }
 
-void node_actor::handle(context& self, const node_input::membership_came& what) {
-  core_->handle_frame(what.frame, what.authenticated_name, self.now());
+void node_actor::handle(context& self, const node_input::membership_received& input) {
+  core_->handle_frame(input.frame, input.authenticated_name, self.now());
 }
 
-void node_actor::handle(context& self, const node_input::connection_broke& what) {
-  if (what.was_refused) {
-    core_->handle_connection_refused(what.address, self.now());
+void node_actor::handle(context& self, const node_input::connection_broke& input) {
+  if (input.was_refused) {
+    core_->handle_connection_refused(input.address, self.now());
   } else {
-    core_->handle_connection_lost(what.address, self.now());
+    core_->handle_connection_lost(input.address, self.now());
   }
 }
 
-// --- what is told to it ---
+// --- inputs ---
 
-void node_actor::handle(context&, node_input::look_up&) {}
+void node_actor::handle(context&, node_input::wake_up&) {}
 
-void node_actor::handle(context& self, node_input::frame_came& what) {
-  core_->handle_frame(what.frame, what.authenticated_name, self.now());
+void node_actor::handle(context& self, node_input::frame_received& input) {
+  core_->handle_frame(input.frame, input.authenticated_name, self.now());
 }
 
-void node_actor::handle(context& self, node_input::gossip_came& what) {
-  core_->handle_frame(what.frame, what.authenticated_name, self.now());
+void node_actor::handle(context& self, node_input::gossip_received& input) {
+  core_->handle_frame(input.frame, input.authenticated_name, self.now());
 }
 
-void node_actor::handle(context&, node_input::frame_lost& what) { core_->handle_frame_lost(what.address, *what.frame); }
+void node_actor::handle(context&, node_input::frame_lost& input) {
+  core_->handle_frame_lost(input.address, *input.frame);
+}
 
-void node_actor::handle(context&, node_input::tell_far& what) {
-  if (const member* const to = members_ ? members_->find(what.to.node) : nullptr) {
-    // Asked before the message gets its number, so that one that is refused leaves no gap.
+void node_actor::handle(context&, node_input::remote_tell& input) {
+  if (const member* const to = members_ ? members_->find(input.to.node) : nullptr) {
+    // Check before the message gets its sequence number, so that a refusal leaves no gap.
     std::size_t& unsent = unsent_bytes_[to->address];
     const std::size_t size =
-        what.content.size() + tell_overhead_bytes_max(what.to.path, what.name) + frame_overhead_bytes_max;
+        input.content.size() + tell_overhead_bytes_max(input.to.path, input.name) + frame_overhead_bytes_max;
     if (!state_->over->has_room(to->address, channel::actors, unsent + size)) {
-      lose({what.to, dead_letter_reason::mailbox_full});
+      lose({input.to, dead_letter_reason::mailbox_full});
       return;
     }
     unsent += size;
   }
-  core_->handle_tell(what.to, what.name, std::move(what.content));
+  core_->handle_tell(input.to, input.name, std::move(input.content));
 }
 
-void node_actor::handle(context& self, node_input::watch_far& what) {
-  if (what.is_wanted) {
-    core_->handle_watch(what.who, self.now());
+void node_actor::handle(context& self, node_input::remote_watch& input) {
+  if (input.is_wanted) {
+    core_->handle_watch(input.watcher, self.now());
   } else {
-    core_->handle_unwatch(what.who, self.now());
+    core_->handle_unwatch(input.watcher, self.now());
   }
 }
 
-void node_actor::handle(context&, node_input::stop_far& what) { core_->handle_stop(what.which, what.when); }
+void node_actor::handle(context&, node_input::remote_stop& input) { core_->handle_stop(input.target, input.when); }
 
-void node_actor::handle(context& self, node_input::local_ended& what) {
-  core_->handle_local_ended(what.which, self.now());
+void node_actor::handle(context& self, node_input::local_ended& input) {
+  core_->handle_local_ended(input.target, self.now());
 }
 
-void node_actor::handle(context& self, node_input::run_here& what) {
-  if (is_withdrawing_) return waiting_to_run_.push_back(std::move(what.what));
-  (void)guard(self, "a posted function", [&] { what.what(*this); });
+void node_actor::handle(context& self, node_input::recheck_path& input) {
+  for (const actor_key& target : paths_.take_ended(input.path)) core_->handle_local_ended(target, self.now());
+}
+
+void node_actor::handle(context& self, node_input::run_here& input) {
+  if (is_withdrawing_) return waiting_to_run_.push_back(std::move(input.callback));
+  (void)guard(self, "a posted function", [&] { input.callback(*this); });
   if (is_withdrawing_) self.self().tell(node_input::withdraw_more{});
 }
 
@@ -179,55 +191,65 @@ void node_actor::handle(context& self, node_input::withdraw_more&) {
   if (is_withdrawing_) self.self().tell(node_input::withdraw_more{});
 }
 
-void node_actor::handle(context&, node_input::own_changes& what) {
-  if (is_withdrawing_) return waiting_to_run_.push_back(std::move(what.what));
-  what.what(*this);
+void node_actor::handle(context&, node_input::own_changes& input) {
+  if (is_withdrawing_) return waiting_to_run_.push_back(std::move(input.callback));
+  input.callback(*this);
 }
 
-void node_actor::handle(context& self, node_input::show& what) {
+void node_actor::handle(context& self, node_input::show& input) {
   settle(self);
-  (void)guard(self, "a function that inspects", [&] { what.to(*core_); });
+  (void)guard(self, "an inspecting function", [&] { input.to(*core_); });
 }
 
-void node_actor::handle(context& self, node_input::subscription& what) {
+void node_actor::handle(context& self, node_input::subscription& input) {
   settle(self);
-  if (what.is_wanted) return subscribe(self, what.who);
-  if (std::erase(subscribers_, what.who) != 0) self.unwatch(what.who);
+  if (input.is_wanted) return subscribe(self, input.subscriber);
+  if (std::erase(subscribers_, input.subscriber) != 0) self.unwatch(input.subscriber);
 }
 
-void node_actor::subscribe(context& self, const actor_ref<member_news>& who) {
-  if (std::ranges::find(subscribers_, who) != subscribers_.end()) return;
-  subscribers_.push_back(who);
-  who.tell(member_news{members_, {}});
-  self.watch(who, node_input::subscription{who, false});
+void node_actor::subscribe(context& self, const actor_ref<member_news>& subscriber) {
+  if (std::ranges::find(subscribers_, subscriber) != subscribers_.end()) return;
+  subscribers_.push_back(subscriber);
+  subscriber.tell(member_news{members_, {}});
+  self.watch(subscriber, node_input::subscription{subscriber, false});
 }
 
-void node_actor::handle(context& self, node_input::gossip_interval& what) {
-  core_->set_gossip_interval(what.wanted, self.now());
+void node_actor::handle(context& self, node_input::gossip_interval& input) {
+  core_->set_gossip_interval(input.wanted, self.now());
 }
 
-void node_actor::handle(context& self, node_input::farewell& what) {
-  core_->handle_farewell(self.now());
-  when_quiet_.push_back(std::move(what.then));
+void node_actor::handle(context& self, node_input::new_tenant& input) {
+  settle(self);
+  tenancy_.add(std::move(input.tenant));
+}
+
+void node_actor::handle(context& self, node_input::drain& input) {
+  when_quiet_.push_back(std::move(input.then));
+  if (!tenancy_.delays_leave()) return handle(self, node_input::handed_over{});
+  tenancy_.hand_over([own = self.self()] { own.tell(node_input::handed_over{}); });
+}
+
+void node_actor::handle(context& self, const node_input::handed_over&) {
+  tenancy_.end();
+  core_->handle_drain(self.now());
+  paths_.handle_leaving();
   if (!is_withdrawing_) withdraw_own();
   if (is_withdrawing_) self.self().tell(node_input::withdraw_more{});
 }
 
-void node_actor::handle(context& self, node_input::leave& what) {
+void node_actor::handle(context& self, node_input::leave& input) {
   if (has_left_) {
-    if (what.when_left) (void)guard(self, "telling that it has left", what.when_left);
+    if (input.when_left) (void)guard(self, "the leave callback", input.when_left);
     return;
   }
-  if (what.when_left) {
-    when_left_.push_back(std::move(what.when_left));
-  }
-  node_input::farewell first{[this, &self] { core_->handle_leave(self.now()); }};
+  if (input.when_left) when_left_.push_back(std::move(input.when_left));
+  node_input::drain first{[this, &self] { core_->handle_leave(self.now()); }};
   handle(self, first);
 }
 
 void node_actor::handle(context& self, node_input::core_ended&) {
-  end_ways_out(self);
-  self.stop();  // which makes room for another node, should the system join again
+  stop_transport(self);
+  self.stop();  // frees the path in case the system joins again
 }
 
 void node_actor::handle(context& self, node_input::tick&) {
@@ -235,206 +257,220 @@ void node_actor::handle(context& self, node_input::tick&) {
   core_->handle_tick(self.now());
 }
 
-// --- what the core wants ---
+// --- effects ---
 
 void node_actor::settle(context& self) {
   while (true) {
     ready effects = core_->poll_ready(self.now());
-    if (effects.empty()) {
-      break;
-    }
+    if (effects.empty()) break;
     take(self, std::move(effects));
   }
-  welcome_observers(self);
+  add_new_observers(self);
   arm(self);
 }
 
 void node_actor::take(context& self, ready effects) {
-  if (effects.renamed) {
-    system_.set_node(*effects.renamed);
+  if (effects.renamed) system_.set_node(*effects.renamed);
+  if (effects.members_changed) {
+    // Before any actor hears of a new member or from it, so that it can answer at once.
+    members_ = core_->members();
+    update_routes(*members_);
   }
-  for (const member_event& one : effects.events) {
-    // Before anything is sent to a new member.
-    if (one.kind == member_event_kind::up) {
-      state_->over->expect(one.address, one.node.name);
-    } else if (one.kind == member_event_kind::left || one.kind == member_event_kind::removed) {
-      state_->over->expect(one.address, {});
+  tenancy_.handle_effects(effects);
+  for (const member_event& event : effects.events) {
+    // The transport must know a new member's name before anything is sent to it.
+    if (event.kind == member_event_kind::up) {
+      state_->over->expect(event.address, event.node.name);
+      if (core_->is_small_cluster()) state_->over->connect(event.address, channel::actors);
+    } else if (event.kind == member_event_kind::left || event.kind == member_event_kind::removed) {
+      state_->over->expect(event.address, {});
     }
-    // Where it answers again, it does so over a new connection.
-    if (one.kind == member_event_kind::unreachable) state_->over->disconnect(one.address);
+    // Use a fresh connection if the member returns.
+    if (event.kind == member_event_kind::unreachable) state_->over->disconnect(event.address);
   }
   send(effects.frames);
-  for (const delivery& one : effects.deliveries) {
-    deliver(self, one);
+  for (const delivery& delivery : effects.deliveries) {
+    deliver(self, delivery);
   }
-  for (const local_watch& one : effects.watches) {
-    const auto whom = system_.resolve({core_->self(), one.whom.path, actor_incarnation{one.whom.incarnation}});
-    if (!whom) {
-      continue;
-    }
-    if (one.is_wanted) {
-      self.watch(*whom, node_input::local_ended{one.whom});
-    } else {
-      self.unwatch(*whom);
-    }
+  for (const local_watch& request : effects.watches) {
+    set_watched(self, request);
   }
-  for (const local_stop& one : effects.stops) {
-    // What belongs to the system is stopped by nobody but the system.
-    if (!one.whom.path.starts_with("/user/")) {
-      continue;
-    }
-    if (const auto whom = system_.resolve({core_->self(), one.whom.path, actor_incarnation{one.whom.incarnation}})) {
-      system_.stop(*whom, one.when);
+  for (const local_stop& request : effects.stops) {
+    // A remote node must not stop system actors.
+    if (!request.target.path.starts_with("/user/")) continue;
+    if (const auto target =
+            system_.resolve({core_->self(), request.target.path, actor_incarnation{request.target.incarnation}})) {
+      system_.stop(*target, request.when);
     }
   }
-  for (const death_watch& one : effects.terminated) {
-    one.terminated();
+  for (const death_watch& watcher : effects.terminated) {
+    watcher.terminated();
   }
-  for (const lost_letter& one : effects.lost_letters) {
-    lose(one);
+  for (const lost_letter& letter : effects.lost_letters) {
+    lose(letter);
   }
-  for (const event& one : effects.log) {
-    self.write(one);
+  for (const event& event : effects.log) {
+    self.write(event);
   }
   publish(self, effects);
-  if (effects.is_quiet) end_farewell(self);
+  if (effects.is_quiet) finish_drain(self);
 }
 
 void node_actor::send(const std::vector<outgoing>& frames) {
   unsent_bytes_.clear();
-  for (const outgoing& one : frames) {
-    if (state_->over->send(one.address, one.on, one.content) == send_outcome::refused && one.told) {
-      core_->handle_refused(*one.told);
+  for (const outgoing& message : frames) {
+    if (state_->over->send(message.address, message.on, message.content) == send_outcome::refused && message.told) {
+      core_->handle_refused(*message.told);
     }
   }
 }
 
-void node_actor::deliver(context& self, const delivery& what) {
-  const actor_address to{core_->self(), what.what.to.path, actor_incarnation{what.what.to.incarnation}};
+void node_actor::deliver(context& self, const delivery& delivery) {
+  if (delivery.message.name == path_question::message_name) return answer_path_question(delivery);
+  const actor_address to{core_->self(), delivery.message.to.path, actor_incarnation{delivery.message.to.incarnation}};
   static const inbound_codecs none;
   std::optional<fate> trouble;
   const bool could_read = guard(self, "reading a message", [&] {
-    trouble = (codecs_ ? *codecs_ : none).deliver(system_, to, what.what.name, what.what.content);
+    trouble = (codecs_ ? *codecs_ : none).deliver(system_, to, delivery.message.name, delivery.message.content);
   });
   if (!could_read) trouble = fate::undecodable;
-  if (trouble) {
-    core_->handle_undelivered(what, *trouble);
+  if (trouble) core_->handle_undelivered(delivery, *trouble);
+}
+
+void node_actor::answer_path_question(const delivery& question) {
+  byte_reader from{question.message.content};
+  const actor_address asker = read_address(from);
+  if (from.failed() || asker.node != question.from || asker.path.size() > path_bytes_max) {
+    return core_->handle_undelivered(question, fate::undecodable);
+  }
+  const std::string& path = question.message.to.path;
+  byte_writer into;
+  path_codec<path_answer>::write({{core_->self(), path, paths_.answer(path)}}, into);
+  core_->handle_tell(asker, path_answer::message_name, std::move(into).take());
+}
+
+void node_actor::set_watched(context& self, const local_watch& request) {
+  if (local_paths::is_about_path(request.target)) return paths_.set_watched(request.target, request.is_wanted);
+  const auto target =
+      system_.resolve({core_->self(), request.target.path, actor_incarnation{request.target.incarnation}});
+  if (!target) return;
+  if (request.is_wanted) {
+    self.watch(*target, node_input::local_ended{request.target});
+  } else {
+    self.unwatch(*target);
   }
 }
 
 void node_actor::publish(context& self, ready& effects) {
   if (effects.members_changed) {
-    members_ = core_->members();
-    open_ways(*members_);
+    if (!members_->why_ended.empty()) state_->size_to_remember = core_->membership_status().size_to_remember;
     state_->members.with([&](auto& present) { present = members_; });
   }
   if (!effects.news.empty()) {
-    // An observer may take itself out, or others, while it is told.
+    // A copy, because an observer may remove itself or others during the call.
     const auto observers = observers_;
-    for (const auto& one : observers) {
-      (void)guard(self, "telling an observer", [&] { one->handle_news(effects.news); });
+    for (const auto& observer : observers) {
+      (void)guard(self, "telling an observer", [&] { observer->handle_news(effects.news); });
     }
   }
-  for (const member_event& one : effects.events) {
-    // After the ways to them are closed, so that whoever asks again is told at once.
-    if (one.kind != member_event_kind::up && one.kind != member_event_kind::reachable) {
-      system_.core()->handle_unreachable(one.node);
+  for (const member_event& event : effects.events) {
+    // The routes are already closed, so a repeated ask fails at once.
+    if (event.kind != member_event_kind::up && event.kind != member_event_kind::reachable) {
+      system_.kernel()->handle_unreachable(event.node);
     }
   }
   if (effects.members_changed) {
-    for (const auto& one : subscribers_) {
-      one.tell(member_news{members_, effects.events});
+    for (const auto& subscriber : subscribers_) {
+      subscriber.tell(member_news{members_, effects.events});
     }
   }
   if (members_ && members_->phase == phase::ended && !has_left_) {
     has_left_ = true;
-    // This may be the thread of somebody who brings a frame, for whom the transport would wait.
+    // This may be a transport thread, and stopping the transport waits for those. So stop it in a later turn.
     self.self().tell(node_input::core_ended{});
   }
 }
 
-void node_actor::end_farewell(context& self) {
-  for (const auto& one : std::exchange(when_quiet_, {})) {
-    (void)guard(self, "going on to leave", one);
+void node_actor::finish_drain(context& self) {
+  for (const auto& callback : std::exchange(when_quiet_, {})) {
+    (void)guard(self, "the drain callback", callback);
   }
 }
 
-void node_actor::end_ways_out(context& self) {
+void node_actor::stop_transport(context& self) {
   state_->over->stop();
-  for (const auto& one : std::exchange(when_left_, {})) {
-    (void)guard(self, "telling that it has left", one);
+  for (const auto& callback : std::exchange(when_left_, {})) {
+    (void)guard(self, "the leave callback", callback);
   }
 }
 
-void node_actor::welcome_observers(context& self) {
-  for (auto& one : std::exchange(newcomers_, {})) welcome(self, one, false);
+void node_actor::add_new_observers(context& self) {
+  for (auto& observer : std::exchange(new_observers_, {})) add_observer(self, observer, false);
 }
 
-void node_actor::welcome(context& self, const std::shared_ptr<registration_observer>& who, bool has_followed) {
+void node_actor::add_observer(context& self, const std::shared_ptr<registration_observer>& observer,
+                              bool has_followed) {
   registration_news all;
   all.reopened = has_followed;
   core_->registrations().for_each_origin([&](const gossip::origin_status& origin) {
     core_->registrations().for_each_registration(origin.origin.node,
-                                                 [&](const gossip::shared_text& key, const gossip::entry& what) {
-                                                   all.changes.push_back({key, origin.origin, what, false});
+                                                 [&](const gossip::shared_text& key, const gossip::entry& entry) {
+                                                   all.changes.push_back({key, origin.origin, entry, false});
                                                  });
   });
-  for (const actor_node& one : core_->hidden()) {
-    all.nodes.push_back({one, registration_news::reach::unreachable});
+  for (const actor_node& node : core_->hidden()) {
+    all.nodes.push_back({node, registration_news::reach::unreachable});
   }
   if (has_followed || !core_->serves()) all.serves = core_->serves();
-  observers_.push_back(who);
-  (void)guard(self, "telling an observer", [&] { who->handle_news(all); });
+  observers_.push_back(observer);
+  (void)guard(self, "telling an observer", [&] { observer->handle_news(all); });
 }
 
-void node_actor::open_ways(const member_snapshot& now) {
-  state_->ways.with([&](auto& ways) {
-    std::unordered_map<std::string, node_state::way> next;
+void node_actor::update_routes(const member_snapshot& now) {
+  state_->routes.with([&](auto& routes) {
+    std::unordered_map<std::string, node_state::peer_route> next;
     next.reserve(now.members.size());
-    for (const member& one : now.members) {
-      if (one.node == now.self) {
-        continue;
-      }
-      const auto known = ways.find(one.node.name);
-      const bool stays = known != ways.end() && known->second.incarnation == one.node.incarnation;
-      node_state::way way = stays ? known->second
-                                  : node_state::way{one.node.incarnation, one.address,
-                                                    std::make_shared<std::atomic<std::size_t>>(0), true};
-      way.is_reachable = one.is_reachable;
-      next.emplace(one.node.name, std::move(way));
+    for (const member& member : now.members) {
+      if (member.node == now.self) continue;
+      const auto known = routes.find(member.node.name);
+      const bool stays = known != routes.end() && known->second.incarnation == member.node.incarnation;
+      node_state::peer_route peer = stays ? known->second
+                                          : node_state::peer_route{member.node.incarnation, member.address,
+                                                                   std::make_shared<std::atomic<std::size_t>>(0), true};
+      peer.is_reachable = member.is_reachable;
+      next.emplace(member.node.name, std::move(peer));
     }
-    ways.swap(next);
+    routes.swap(next);
   });
 }
 
-void node_actor::lose(const lost_letter& what) const {
-  // A note that its asker, of an older build, has no use for.
-  if (what.name == actor_kernel::unanswered_name) return;
-  const actor_kernel::endpoint_ptr to{new far_target{system_.core(), what.to}};
-  const actor_kernel::message_type type{kept_name(what.name), {}};
-  system_.dead_letters().publish(actor_kernel::refs::any(to), type, what.why);
+void node_actor::lose(const lost_letter& letter) const {
+  if (tenancy_.handle_lost(letter)) return;
+  // An asker of an older build rejects this internal notice. That is not a dead letter.
+  if (letter.name == actor_kernel::unanswered_name) return;
+  // These are repeated for as long as they matter.
+  if (letter.name == path_question::message_name || letter.name == path_answer::message_name) return;
+  const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), letter.to}};
+  const actor_kernel::message_type type{interned_name(letter.name), {}};
+  system_.dead_letters().publish(actor_kernel::refs::any(to), type, letter.why);
 }
 
 void node_actor::arm(context& self) {
   const instant due = core_->next_deadline();
-  if (due == armed_for_) {
-    return;
-  }
-  if (armed_for_ != instant_never) {
-    self.cancel(timer_);
-  }
+  if (due == armed_for_) return;
+  if (armed_for_ != instant_never) self.cancel(timer_);
   armed_for_ = due;
-  if (due != instant_never) {
-    timer_ = self.after(due - self.now(), node_input::tick{});
-  }
+  if (due != instant_never) timer_ = self.after(due - self.now(), node_input::tick{});
 }
 
 // --- registrations ---
 
-result<bool> node_actor::add(const gossip::shared_text& key, const gossip::entry& what) {
-  return core_->add(key, what);
+result<bool> node_actor::add(const gossip::shared_text& key, const gossip::entry& entry) {
+  return core_->add(key, entry);
 }
-bool node_actor::remove(const gossip::shared_text& key, const gossip::entry& what) { return core_->remove(key, what); }
+bool node_actor::remove(const gossip::shared_text& key, const gossip::entry& entry) {
+  return core_->remove(key, entry);
+}
 
 void node_actor::withdraw_own() {
   constexpr std::size_t in_one_turn_max = 1024;
@@ -446,10 +482,10 @@ void node_actor::for_each_entry(
   core_->registrations().for_each_entry(key, visit);
 }
 
-void node_actor::stop_observing(const registration_observer& who) {
-  const auto is_it = [&](const auto& one) { return one.get() == &who; };
-  std::erase_if(observers_, is_it);
-  std::erase_if(newcomers_, is_it);
+void node_actor::stop_observing(const registration_observer& observer) {
+  const auto matches = [&](const auto& candidate) { return candidate.get() == &observer; };
+  std::erase_if(observers_, matches);
+  std::erase_if(new_observers_, matches);
 }
 
 }  // namespace muster::cluster

@@ -14,22 +14,24 @@
 #include "muster/actor/actor_system.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/cluster/inbound_codecs.hpp"
+#include "muster/cluster/local_paths.hpp"
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_messages.hpp"
 #include "muster/cluster/node_state.hpp"
 #include "muster/cluster/registrations.hpp"
+#include "muster/cluster/tenancy.hpp"
 
 namespace muster::cluster {
 
-/// The chance that a node depends on, and the node.
+/// The objects that a new node actor takes over.
 struct node_parts {
   std::unique_ptr<prng> random;
   std::unique_ptr<node_core> core;
   node_followers followers{};  ///< of this system's former node
 };
 
-/// The actor /system/cluster/node: the strand that owns a `node_core`, and its driver. It hands every input to the core
-/// and takes effects when all that waited has been handled: many changes make one message. Inside the folder only.
+/// The actor /system/cluster/node, which owns and drives a `node_core`. It polls the effects only after it has drained
+/// its mailbox, so many changes go out as one message. Internal to this folder.
 class node_actor final : public actor<node_message>, private registrations {
  public:
   node_actor(std::reference_wrapper<actor_system> system, std::shared_ptr<node_state> state,
@@ -41,83 +43,91 @@ class node_actor final : public actor<node_message>, private registrations {
   void on_stop(context& self) override;
 
  private:
-  // What is told to it.
-  void handle(context& self, node_input::frame_came& what);
-  void handle(context& self, node_input::gossip_came& what);
-  void handle(context& self, node_input::frame_lost& what);
-  void handle(context& self, node_input::look_up& what);
-  void handle(context& self, node_input::tell_far& what);
-  void handle(context& self, node_input::watch_far& what);
-  void handle(context& self, node_input::stop_far& what);
-  void handle(context& self, node_input::local_ended& what);
-  void handle(context& self, node_input::run_here& what);
-  void handle(context& self, node_input::own_changes& what);
-  void handle(context& self, node_input::withdraw_more& what);
-  void handle(context& self, node_input::show& what);
-  void handle(context& self, node_input::subscription& what);
-  void handle(context& self, node_input::gossip_interval& what);
-  void handle(context& self, node_input::farewell& what);
-  void handle(context& self, node_input::leave& what);
-  void handle(context& self, node_input::core_ended& what);
-  void handle(context& self, node_input::tick& what);
+  // Inputs.
+  void handle(context& self, node_input::frame_received& input);
+  void handle(context& self, node_input::gossip_received& input);
+  void handle(context& self, node_input::frame_lost& input);
+  void handle(context& self, node_input::wake_up& input);
+  void handle(context& self, node_input::remote_tell& input);
+  void handle(context& self, node_input::remote_watch& input);
+  void handle(context& self, node_input::remote_stop& input);
+  void handle(context& self, node_input::local_ended& input);
+  void handle(context& self, node_input::recheck_path& input);
+  void handle(context& self, node_input::run_here& input);
+  void handle(context& self, node_input::own_changes& input);
+  void handle(context& self, node_input::withdraw_more& input);
+  void handle(context& self, node_input::show& input);
+  void handle(context& self, node_input::subscription& input);
+  void handle(context& self, node_input::gossip_interval& input);
+  void handle(context& self, node_input::new_tenant& input);
+  void handle(context& self, node_input::drain& input);
+  void handle(context& self, const node_input::handed_over& input);
+  void handle(context& self, node_input::leave& input);
+  void handle(context& self, node_input::core_ended& input);
+  void handle(context& self, node_input::tick& input);
 
-  /// Membership and time do not wait for what is in the mailbox: its probes are to be answered, and its timeouts to be
-  /// seen, while a table of registrations or a flood of messages comes in.
+  /// Membership frames and timers bypass the mailbox, so probes and timeouts stay on time under a flood of messages.
   void handle_urgent(context& self);
-  void handle(context& self, const node_input::membership_came& what);
-  void handle(context& self, const node_input::connection_broke& what);
+  void handle(context& self, const node_input::membership_received& input);
+  void handle(context& self, const node_input::connection_broke& input);
 
-  /// Calls what users gave. What it throws is logged and harms nobody else: false then.
+  /// Calls user code. If that throws, logs the exception and returns false.
   template <typename Function>
   bool guard(context& self, std::string_view doing, Function&& function) const noexcept;
 
-  // What the core wants.
+  // Effects.
   void settle(context& self);
   void take(context& self, ready effects);
   void send(const std::vector<outgoing>& frames);
-  void deliver(context& self, const delivery& what);
+  void deliver(context& self, const delivery& delivery);
+  void answer_path_question(const delivery& question);
+  void set_watched(context& self, const local_watch& request);
   void publish(context& self, ready& effects);
-  void end_ways_out(context& self);
-  /// What waits for others to stop sending goes on.
-  void end_farewell(context& self);
-  void welcome_observers(context& self);
-  /// Tells it all that is visible now. `has_followed`: it was an observer of this system's former node.
-  void welcome(context& self, const std::shared_ptr<registration_observer>& who, bool has_followed);
-  void subscribe(context& self, const actor_ref<member_news>& who);
-  void open_ways(const member_snapshot& now);
-  void lose(const lost_letter& what) const;
+  void stop_transport(context& self);
+  /// Runs the callbacks that wait for the end of the drain period.
+  void finish_drain(context& self);
+  void add_new_observers(context& self);
+  /// Sends all visible registrations to a new observer. `has_followed`: it observed the system's previous node.
+  void add_observer(context& self, const std::shared_ptr<registration_observer>& observer, bool has_followed);
+  void subscribe(context& self, const actor_ref<member_news>& subscriber);
+  void update_routes(const member_snapshot& now);
+  void lose(const lost_letter& letter) const;
   void arm(context& self);
 
   // registrations
   [[nodiscard]] actor_node self() const override { return core_->self(); }
-  [[nodiscard]] result<bool> add(const gossip::shared_text& key, const gossip::entry& what) override;
-  bool remove(const gossip::shared_text& key, const gossip::entry& what) override;
+  [[nodiscard]] result<bool> add(const gossip::shared_text& key, const gossip::entry& entry) override;
+  bool remove(const gossip::shared_text& key, const gossip::entry& entry) override;
   void withdraw_own() override;
   void for_each_entry(std::string_view key,
                       const std::function<void(const gossip::origin_id&, const gossip::entry&)>& visit) const override;
   void for_each_own(const std::function<void(const gossip::shared_text&, const gossip::entry&)>& visit) const override {
     core_->registrations().for_each_registration(core_->registrations().self().node, visit);
   }
-  [[nodiscard]] bool is_reachable(const actor_node& which) const override { return core_->is_reachable(which); }
-  void observe(std::shared_ptr<registration_observer> who) override { newcomers_.push_back(std::move(who)); }
-  void stop_observing(const registration_observer& who) override;
+  [[nodiscard]] bool is_reachable(const actor_node& node) const override { return core_->is_reachable(node); }
+  void observe(std::shared_ptr<registration_observer> observer) override {
+    new_observers_.push_back(std::move(observer));
+  }
+  void stop_observing(const registration_observer& observer) override;
 
   actor_system& system_;
   const std::shared_ptr<node_state> state_;
   const std::shared_ptr<const inbound_codecs> codecs_;
   const std::unique_ptr<prng> random_;
   const std::unique_ptr<node_core> core_;
+  tenancy tenancy_;
+  local_paths paths_;
 
   std::vector<std::shared_ptr<registration_observer>> observers_;
-  std::vector<std::shared_ptr<registration_observer>> newcomers_;  // observers from the end of this turn on
-  node_followers heirs_;                                           // taken over from the former node, until it begins
+  std::vector<std::shared_ptr<registration_observer>> new_observers_;  // observers from the end of this turn on
+  node_followers inherited_;                                           // from the previous node; held until `on_start`
   std::vector<actor_ref<member_news>> subscribers_;
   std::vector<std::function<void()>> when_quiet_;
   std::vector<std::function<void()>> when_left_;
   std::shared_ptr<const member_snapshot> members_;
-  /// Of messages that were taken in this turn, by address.
+  /// The bytes accepted in this turn and not yet sent, by address.
   std::unordered_map<std::string, std::size_t> unsent_bytes_;
-  /// What was posted while `is_withdrawing_`, in order.
+  /// The functions posted while `is_withdrawing_`, in order.
   std::deque<std::function<void(registrations&)>> waiting_to_run_;
   bool is_withdrawing_{false};
   bool has_left_{false};

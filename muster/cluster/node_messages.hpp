@@ -15,18 +15,18 @@
 #include "muster/cluster/actor_messages.hpp"
 #include "muster/cluster/members.hpp"
 #include "muster/cluster/registrations.hpp"
+#include "muster/cluster/tenant.hpp"
 #include "muster/cluster/transport.hpp"
 
-/// What the actor of a node is told. Inside the folder only.
+/// The messages of the node actor. Internal to this folder.
 ///
-/// What `teller_may_handle` is on the way of a single registration from one node to another, and is handled on the
-/// threads that bring it. All else may call what users gave (codecs, functions), or ends the transport, which waits for
-/// those who bring frames: never on their threads.
+/// Types marked `teller_may_handle` carry a single registration between nodes and may run on the sender's thread. The
+/// others must not: they may call user code, or stop the transport, which waits for its own threads.
 namespace muster::cluster {
 
 class node_core;
 
-/// Bytes that wait in a mailbox, counted for as long as they do.
+/// Adds a message's size to a counter while the message exists.
 class counted_bytes {
  public:
   counted_bytes(std::shared_ptr<std::atomic<std::size_t>> in, std::size_t count) : in_{std::move(in)}, count_{count} {
@@ -45,14 +45,14 @@ class counted_bytes {
 
 namespace node_input {
 
-struct frame_came {
+struct frame_received {
   static constexpr bool dies_with_actor = true;
   bytes frame;
   std::string authenticated_name;
   counted_bytes waits;
 };
 /// A small frame of gossip.
-struct gossip_came {
+struct gossip_received {
   static constexpr bool dies_with_actor = true;
   static constexpr bool teller_may_handle = true;
   bytes frame;
@@ -64,49 +64,54 @@ struct connection_broke {
   std::string address;
   bool was_refused{false};
 };
-/// One of this node's own, for another: it never left this process.
+/// An outgoing frame that never left this process.
 struct frame_lost {
   static constexpr bool dies_with_actor = true;
   std::string address;
   shared_frame frame;
 };
-/// A small frame of membership, which is not counted among those that wait.
-struct membership_came {
+/// A small membership frame. It does not count towards the mailbox's bytes.
+struct membership_received {
   bytes frame;
   std::string authenticated_name;
 };
-using urgent = std::variant<membership_came, connection_broke>;
-/// Something urgent waits, which is handled before any message.
-struct look_up {
+using urgent = std::variant<membership_received, connection_broke>;
+/// Wakes the node to handle its urgent inputs.
+struct wake_up {
   static constexpr bool dies_with_actor = true;
 };
-struct tell_far {
+struct remote_tell {
   actor_address to;
   std::string name;
   bytes content;
   counted_bytes waits;
 };
-struct watch_far {
-  death_watch who;
+struct remote_watch {
+  death_watch watcher;
   bool is_wanted{true};
 };
-struct stop_far {
-  actor_address which;
+struct remote_stop {
+  actor_address target;
   stop_when when{};
 };
 struct local_ended {
   static constexpr bool dies_with_actor = true;
-  actor_key which;
+  actor_key target;
+};
+/// Watches of this path may have ended.
+struct recheck_path {
+  static constexpr bool dies_with_actor = true;
+  std::string path;
 };
 struct run_here {
-  std::function<void(registrations&)> what;
+  std::function<void(registrations&)> callback;
 };
-/// Likewise, and it calls nothing of a user's.
+/// Like `run_here`, but calls no user code.
 struct own_changes {
   static constexpr bool teller_may_handle = true;
-  std::function<void(registrations&)> what;
+  std::function<void(registrations&)> callback;
 };
-/// Goes on with withdrawing what this node has registered.
+/// Continues withdrawing this node's registrations.
 struct withdraw_more {
   static constexpr bool dies_with_actor = true;
 };
@@ -114,20 +119,27 @@ struct show {
   std::function<void(const node_core&)> to;
 };
 struct subscription {
-  actor_ref<member_news> who;
+  actor_ref<member_news> subscriber;
   bool is_wanted{true};
+};
+struct new_tenant {
+  actor_ref<tenant_news> tenant;
+};
+/// The tenants have passed their work on, so the drain period can start.
+struct handed_over {
+  static constexpr bool dies_with_actor = true;
 };
 struct gossip_interval {
   duration wanted{};
 };
-/// Others are to stop sending; `then` is called when they have.
-struct farewell {
+/// Starts the drain period. `then` is called when it ends.
+struct drain {
   std::function<void()> then;
 };
 struct leave {
   std::function<void()> when_left;
 };
-/// The core has ended: now the transport may, and those who wait for it are told.
+/// The core has ended. Stops the transport and runs the leave callbacks.
 struct core_ended {
   static constexpr bool dies_with_actor = true;
 };
@@ -138,10 +150,11 @@ struct tick {
 }  // namespace node_input
 
 using node_message =
-    std::variant<node_input::frame_came, node_input::gossip_came, node_input::frame_lost, node_input::look_up,
-                 node_input::tell_far, node_input::watch_far, node_input::stop_far, node_input::local_ended,
-                 node_input::run_here, node_input::own_changes, node_input::withdraw_more, node_input::show,
-                 node_input::subscription, node_input::gossip_interval, node_input::farewell, node_input::leave,
-                 node_input::core_ended, node_input::tick>;
+    std::variant<node_input::frame_received, node_input::gossip_received, node_input::frame_lost, node_input::wake_up,
+                 node_input::remote_tell, node_input::remote_watch, node_input::remote_stop, node_input::local_ended,
+                 node_input::recheck_path, node_input::run_here, node_input::own_changes, node_input::withdraw_more,
+                 node_input::show, node_input::subscription, node_input::gossip_interval, node_input::drain,
+                 node_input::leave, node_input::core_ended, node_input::tick, node_input::new_tenant,
+                 node_input::handed_over>;
 
 }  // namespace muster::cluster

@@ -22,16 +22,17 @@ namespace muster::cluster {
 
 class node;
 
-/// Who is told what happens at a node. They go on with the next one when the system joins again.
+/// A node's observers, subscribers and tenants. They move to the next node if the system joins again.
 struct node_followers {
   std::vector<std::shared_ptr<registration_observer>> observers;
   std::vector<actor_ref<member_news>> subscribers;
+  std::vector<actor_ref<tenant_news>> tenants;
 };
 
-/// What is known of a node outside of its turn. Inside the folder only.
+/// The state that a node shares with other threads. Internal to this folder.
 struct node_state {
   /// Where messages for a member go, and how many bytes of them wait for this node's turn.
-  struct way {
+  struct peer_route {
     node_incarnation incarnation;
     std::string address;
     std::shared_ptr<std::atomic<std::size_t>> waiting_bytes;
@@ -40,14 +41,14 @@ struct node_state {
 
   std::string address;
   std::shared_ptr<transport> over;
-  gossip::options bounds;                         ///< as the node was given them
-  std::atomic<duration::rep> gossip_interval{0};  ///< as it is now
-  duration gossip_interval_max{0};                ///< that it may be changed to
+  gossip::options bounds;                         ///< the options at the time of joining
+  std::atomic<duration::rep> gossip_interval{0};  ///< the current value
+  duration gossip_interval_max{0};                ///< the limit for `node::set_gossip_interval`
   std::size_t frame_bytes_max{0};
   std::size_t waiting_bytes_max{0};
   std::size_t arrived_bytes_max{0};
 
-  /// What goes before all that waits in the node's mailbox, in the order of its coming. `has_urgent` is set with it.
+  /// Inputs that bypass the mailbox, in arrival order. `has_urgent` is set when one is added.
   struct urgent_inputs {
     std::vector<node_input::urgent> all;
     std::size_t bytes{0};
@@ -59,21 +60,22 @@ struct node_state {
 
   actor_kernel::guarded<actor_ref<node_message>> actor;  ///< null before the node has begun and after it has stopped
   actor_kernel::guarded<std::shared_ptr<const member_snapshot>> members;
-  actor_kernel::guarded<std::unordered_map<std::string, way>> ways;
+  actor_kernel::guarded<std::unordered_map<std::string, peer_route>> routes;
   actor_kernel::guarded<node_followers> followers;  ///< left here when the node has stopped
-  std::weak_ptr<node> handle;                       ///< written before anybody else sees this
+  std::weak_ptr<node> handle;                       ///< written before other threads can see it
   const std::shared_ptr<std::atomic<std::size_t>> arrived_bytes{std::make_shared<std::atomic<std::size_t>>(0)};
-  std::atomic<std::uint64_t> dropped_frames{0};  ///< came when too many waited
+  std::atomic<std::size_t> size_to_remember{0};  ///< if it had to leave: `membership::options::former_size`
+  std::atomic<std::uint64_t> dropped_frames{0};  ///< arrived while the queue was full
 
-  /// Puts it before all that waits, and sees to it that the node has a turn. False when it finds no room.
-  bool tell_urgent(node_input::urgent&& what, std::size_t size_bytes);
+  /// Queues an input ahead of the mailbox and wakes the node. Returns false if there is no room.
+  bool tell_urgent(node_input::urgent&& input, std::size_t size_bytes);
   [[nodiscard]] std::vector<node_input::urgent> take_urgent();
 
-  /// False when there is no node (any more).
-  bool tell(node_message&& what) const {
+  /// Returns false if the node actor is not running.
+  bool tell(node_message&& message) const {
     const auto to = actor.with([](const auto& ref) { return ref; });
     if (!to) return false;
-    return to.try_tell(std::move(what)).has_value();
+    return to.try_tell(std::move(message)).has_value();
   }
 };
 

@@ -1,6 +1,7 @@
 #include "muster/cluster/options.hpp"
 
 #include "muster/actor/actor_address.hpp"
+#include "muster/cluster/roles.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -18,24 +19,25 @@ result<void> check_time(duration value, std::string_view name) {
 
 }  // namespace
 
-result<void> validate(const options& how) {
-  if (auto named = actor_kernel::check_name("the name of a node", how.name, membership::name_bytes_max); !named) {
+result<void> validate(const options& options) {
+  if (auto named = actor_kernel::check_name("the name of a node", options.name, membership::name_bytes_max); !named) {
     return named;
   }
   for (const auto& checked : {
-           check(how.frame_bytes_max >= frame_bytes_least && how.frame_bytes_max <= frame_bytes_most, "frame_bytes_max",
-                 how.frame_bytes_max, "4096 to 268435456"),
-           check(how.waiting_bytes_max >= how.frame_bytes_max, "waiting_bytes_max", how.waiting_bytes_max,
+           check_roles({options.meta, options.roles}),
+           check(options.frame_bytes_max >= frame_bytes_least && options.frame_bytes_max <= frame_bytes_most,
+                 "frame_bytes_max", options.frame_bytes_max, "4096 to 268435456"),
+           check(options.waiting_bytes_max >= options.frame_bytes_max, "waiting_bytes_max", options.waiting_bytes_max,
                  "frame_bytes_max or more"),
-           check(how.arrived_bytes_max >= how.frame_bytes_max, "arrived_bytes_max", how.arrived_bytes_max,
+           check(options.arrived_bytes_max >= options.frame_bytes_max, "arrived_bytes_max", options.arrived_bytes_max,
                  "frame_bytes_max or more"),
-           check(how.watches_per_node_max > 0, "watches_per_node_max", how.watches_per_node_max, "1 or more"),
-           check(how.gap_frames_max > 0, "gap_frames_max", how.gap_frames_max, "1 or more"),
-           check(how.gap_bytes_max > 0, "gap_bytes_max", how.gap_bytes_max, "1 or more"),
-           check_time(how.gap_timeout, "gap_timeout"),
-           check_time(how.watch_retry, "watch_retry"),
-           check_time(how.unknown_node_timeout, "unknown_node_timeout"),
-           check_time(how.reunion_timeout, "reunion_timeout"),
+           check(options.watches_per_node_max > 0, "watches_per_node_max", options.watches_per_node_max, "1 or more"),
+           check(options.gap_frames_max > 0, "gap_frames_max", options.gap_frames_max, "1 or more"),
+           check(options.gap_bytes_max > 0, "gap_bytes_max", options.gap_bytes_max, "1 or more"),
+           check_time(options.gap_timeout, "gap_timeout"),
+           check_time(options.watch_retry, "watch_retry"),
+           check_time(options.unknown_node_timeout, "unknown_node_timeout"),
+           check_time(options.reunion_timeout, "reunion_timeout"),
        }) {
     if (!checked) return checked;
   }

@@ -16,49 +16,50 @@ namespace muster::cluster {
 
 class known_node_pool;
 
-// What `options::frame_bytes_max` may be.
+// The allowed range of `options::frame_bytes_max`.
 inline constexpr std::size_t frame_bytes_least = 4096;
 inline constexpr std::size_t frame_bytes_most = std::size_t{256} * 1024 * 1024;
 
-/// What one node is told about itself and the cluster, and its bounds.
+/// A node's identity, seeds and limits.
 struct options {
-  std::string name;     ///< unique in the cluster, membership::name_bytes_max at most; empty: the system's node's
+  std::string name;     ///< unique in the cluster, at most membership::name_bytes_max; empty: the system's node name
   std::string cluster;  ///< nodes of another cluster are refused; empty: the actor system's name
-  /// Addresses of nodes to join; this one's own may be among them. None: a cluster of one, which others may join.
+  /// The addresses to join; may include this node's own. If empty, it starts a cluster that others may join.
   std::vector<std::string> seeds;
   bytes meta;  ///< shown to all members; membership::meta_bytes_max at most
+  /// What this node is for, such as "worker". Shown to all members. The roles count towards the size of `meta`.
+  std::vector<std::string> roles{};
 
-  /// Timing and bounds; name, incarnation, address, cluster, seeds and meta in it are set from what stands above.
+  /// Timing and bounds. The node overwrites name, incarnation, address, cluster, seeds and meta.
   membership::options membership;
-  /// Its forgotten_horizon is cut to what membership remembers: whom membership takes back, gossip must take, too.
+  /// The node caps `forgotten_horizon` at membership's horizon, so that gossip accepts every member.
   gossip::options gossip;
 
   // Actors of other nodes.
-  std::size_t frame_bytes_max{std::size_t{1024} * 1024};  ///< of one message between actors, as it travels
-  /// Messages to one node that wait for this node's turn; beyond, telling gives `limit_exceeded`.
+  std::size_t frame_bytes_max{std::size_t{1024} * 1024};  ///< of one encoded actor message
+  /// Limits the queued messages to one node. Beyond it, telling fails with `limit_exceeded`.
   std::size_t waiting_bytes_max{std::size_t{8} * 1024 * 1024};
-  /// Frames that came and wait for this node's turn; beyond, they are dropped and counted, those of membership last.
+  /// Limits the queued incoming frames. Beyond it, frames are dropped and counted; membership has its own reserve.
   std::size_t arrived_bytes_max{std::size_t{64} * 1024 * 1024};
-  std::size_t watches_per_node_max{100'000};             ///< of actors there by actors here, and the other way round
-  duration gap_timeout{std::chrono::milliseconds{200}};  ///< for what overtook to wait for what was overtaken
-  std::size_t gap_frames_max{4096};                      ///< that wait so, of one node
+  std::size_t watches_per_node_max{100'000};             ///< between this node and one other, in each direction
+  duration gap_timeout{std::chrono::milliseconds{200}};  ///< how long a message waits for a missing earlier one
+  std::size_t gap_frames_max{4096};                      ///< messages waiting behind a gap, per node
   std::size_t gap_bytes_max{std::size_t{4} * 1024 * 1024};
-  duration watch_retry{std::chrono::milliseconds{500}};  ///< a watch, or the news of an end, unconfirmed is sent again
-  /// A watched actor's node that nobody has told of for so long counts as gone.
+  duration watch_retry{std::chrono::milliseconds{500}};  ///< before an unconfirmed watch message is resent
+  /// A watched actor counts as terminated if its node stays unknown for this long.
   duration unknown_node_timeout{std::chrono::seconds{10}};
-  /// Before it leaves, a node takes back what it has registered and serves on until no message has come or gone for
-  /// `drain_quiet`, for `drain_timeout` at most. 0: it leaves at once.
+  /// Before leaving, a node withdraws its registrations and serves until no message has been sent or received for
+  /// `drain_quiet`, but at most for `drain_timeout`. With 0 it leaves at once.
   duration drain_quiet{std::chrono::milliseconds{200}};
   duration drain_timeout{std::chrono::seconds{2}};
-  /// After this node had to come back under a new incarnation, members that it knew before are taken for unreachable
-  /// when they have not been met again for so long.
+  /// After this node rejoins, a previous member becomes unreachable unless it is met again within this time.
   duration reunion_timeout{std::chrono::seconds{3}};
 
-  /// Shared by the nodes of a simulation, as `membership.pool`; none: every node makes its own.
+  /// Shared by the nodes of a simulation, like `membership.pool`. If null, every node makes its own.
   known_node_pool* known_nodes{nullptr};
 };
 
 /// `invalid_argument`, naming the option, its value and what is allowed. Membership and gossip check their own.
-[[nodiscard]] result<void> validate(const options& how);
+[[nodiscard]] result<void> validate(const options& options);
 
 }  // namespace muster::cluster

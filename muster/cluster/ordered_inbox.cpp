@@ -4,7 +4,7 @@
 
 namespace muster::cluster {
 
-void ordered_inbox::take(std::uint64_t sequence, actor_message what, std::size_t frame_bytes, instant now,
+void ordered_inbox::take(std::uint64_t sequence, actor_message message, std::size_t frame_bytes, instant now,
                          std::vector<actor_message>& out) {
   if (sequence < expected_ || waiting_.contains(sequence)) {
     ++counted_.doubled;
@@ -12,19 +12,19 @@ void ordered_inbox::take(std::uint64_t sequence, actor_message what, std::size_t
   }
   if (sequence == expected_) {
     ++expected_;
-    out.push_back(std::move(what));
+    out.push_back(std::move(message));
     hand_out_next(out);
     return;
   }
-  waiting_.emplace(sequence, early{std::move(what), frame_bytes, now});
+  waiting_.emplace(sequence, early{std::move(message), frame_bytes, now});
   waiting_bytes_ += frame_bytes;
-  while (waiting_.size() > how_.gap_frames_max || waiting_bytes_ > how_.gap_bytes_max) {
+  while (waiting_.size() > options_.gap_frames_max || waiting_bytes_ > options_.gap_bytes_max) {
     skip_gap(out);
   }
 }
 
 void ordered_inbox::handle_tick(instant now, std::vector<actor_message>& out) {
-  // Each gap has its time from when it was seen: many that were lost together cost no more than one.
+  // Each gap times out from when it was seen, so the delays of several gaps do not add up.
   while (next_deadline() <= now) {
     skip_gap(out);
   }
@@ -47,7 +47,7 @@ void ordered_inbox::hand_out_next(std::vector<actor_message>& out) {
   while (!waiting_.empty() && waiting_.begin()->first == expected_) {
     auto next = waiting_.extract(waiting_.begin());
     waiting_bytes_ -= next.mapped().bytes;
-    out.push_back(std::move(next.mapped().what));
+    out.push_back(std::move(next.mapped().message));
     ++expected_;
   }
 }

@@ -11,42 +11,42 @@
 
 namespace muster::cluster {
 
-/// Puts numbered messages of one sender back into their order, each once. What overtook others waits for them, but
-/// neither long nor in great numbers: then what is lacking is given up, and dropped should it come after all.
+/// Restores the order of one sender's numbered messages and drops duplicates. Messages wait behind a gap within limits
+/// of time and size. Then the gap is skipped, and its messages are dropped if they still arrive.
 class ordered_inbox {
  public:
-  explicit ordered_inbox(const options& how) noexcept : how_{how} {}
+  explicit ordered_inbox(const options& options) noexcept : options_{options} {}
 
   /// Since the last `reset`.
   struct counters {
-    std::uint64_t doubled{0};   ///< came again, or after they had been given up
-    std::uint64_t given_up{0};  ///< numbers that were not waited for any longer
+    std::uint64_t doubled{0};   ///< duplicates, and arrivals after their gap was skipped
+    std::uint64_t given_up{0};  ///< skipped sequence numbers
   };
 
-  /// Appends what can be handed out now.
-  void take(std::uint64_t sequence, actor_message what, std::size_t frame_bytes, instant now,
+  /// Adds a message, and appends the messages that are now in order to `out`.
+  void take(std::uint64_t sequence, actor_message message, std::size_t frame_bytes, instant now,
             std::vector<actor_message>& out);
   void handle_tick(instant now, std::vector<actor_message>& out);
-  /// The sender says no more: appends all that waits.
+  /// The sender has ended. Appends all waiting messages to `out`.
   void handle_end(std::vector<actor_message>& out);
-  /// The sender begins anew with number 1; what waited is dropped.
+  /// The sender restarts at number 1. Drops the waiting messages.
   void reset();
   [[nodiscard]] instant next_deadline() const noexcept {
-    return waiting_.empty() ? instant_never : waiting_.begin()->second.came_at + how_.gap_timeout;
+    return waiting_.empty() ? instant_never : waiting_.begin()->second.arrived_at + options_.gap_timeout;
   }
   [[nodiscard]] const counters& counted() const noexcept { return counted_; }
 
  private:
   struct early {
-    actor_message what;
+    actor_message message;
     std::size_t bytes{0};
-    instant came_at;
+    instant arrived_at;
   };
 
   void hand_out_next(std::vector<actor_message>& out);
   void skip_gap(std::vector<actor_message>& out);
 
-  const options& how_;
+  const options& options_;
   std::uint64_t expected_{1};
   std::map<std::uint64_t, early> waiting_;
   std::size_t waiting_bytes_{0};

@@ -7,21 +7,19 @@
 
 namespace muster::cluster {
 
-known_node_ptr make_known_node(const membership::member_ptr& who) {
-  actor_node node = to_node(*who);
+known_node_ptr make_known_node(const membership::member_ptr& member) {
+  actor_node node = to_node(*member);
   gossip::origin_id origin = to_origin(node);
-  return known_node_ptr{new known_node{who, std::move(node), std::move(origin)}};
+  return known_node_ptr{new known_node{member, std::move(node), std::move(origin)}};
 }
 
-known_node_ptr known_node_pool::share(const membership::member_ptr& who) {
-  if (const auto found = known_.find(who.get()); found != known_.end()) {
-    return found->second;
-  }
+known_node_ptr known_node_pool::share(const membership::member_ptr& member) {
+  if (const auto found = known_.find(member.get()); found != known_.end()) return found->second;
   if (known_.size() >= forget_at_) {
-    std::erase_if(known_, [](const auto& one) { return one.second->use_count() == 1; });
+    std::erase_if(known_, [](const auto& entry) { return entry.second->use_count() == 1; });
     forget_at_ = std::max<std::size_t>(1024, 2 * known_.size());
   }
-  return known_.emplace(who.get(), make_known_node(who)).first->second;
+  return known_.emplace(member.get(), make_known_node(member)).first->second;
 }
 
 const known_node* peer_table::find(std::string_view name) const {
@@ -29,13 +27,13 @@ const known_node* peer_table::find(std::string_view name) const {
   return found == all_.end() ? nullptr : found->get();
 }
 
-const known_node* peer_table::find(const actor_node& which) const {
-  const known_node* const found = find(which.name);
-  return found != nullptr && found->node == which ? found : nullptr;
+const known_node* peer_table::find(const actor_node& node) const {
+  const known_node* const found = find(node.name);
+  return found != nullptr && found->node == node ? found : nullptr;
 }
 
-void peer_table::add(known_node_ptr who) {
-  const bool is_new = all_.insert(std::move(who)).second;
+void peer_table::add(known_node_ptr peer) {
+  const bool is_new = all_.insert(std::move(peer)).second;
   MUSTER_INVARIANT(is_new, "one incarnation of a node is a member at a time");
 }
 
@@ -58,9 +56,7 @@ void peer_table::set_reachable(std::string_view name, bool is_reachable) {
 }
 
 void peer_table::set_met(std::string_view name) {
-  if (const auto found = old_until_.find(name); found != old_until_.end()) {
-    old_until_.erase(found);
-  }
+  if (const auto found = old_until_.find(name); found != old_until_.end()) old_until_.erase(found);
 }
 
 instant peer_table::next_old() const {
@@ -74,9 +70,7 @@ instant peer_table::next_old() const {
 std::vector<std::string> peer_table::due_old(instant now) const {
   std::vector<std::string> out;
   for (const auto& [name, until] : old_until_) {
-    if (until <= now) {
-      out.push_back(name);
-    }
+    if (until <= now) out.push_back(name);
   }
   return out;
 }

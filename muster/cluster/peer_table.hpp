@@ -23,8 +23,7 @@
 
 namespace muster::cluster {
 
-/// One life of another node in the spellings of all three parts of a node. Immutable and shared, within one thread: a
-/// strand has its own.
+/// A peer's identity in the types of membership, actors and gossip. Immutable, and shared only within one strand.
 struct known_node : boost::intrusive_ref_counter<known_node, boost::thread_unsafe_counter> {
   known_node(membership::member_ptr known_as, actor_node with_actors, gossip::origin_id with_registrations)
       : member{std::move(known_as)}, node{std::move(with_actors)}, origin{std::move(with_registrations)} {}
@@ -37,53 +36,52 @@ struct known_node : boost::intrusive_ref_counter<known_node, boost::thread_unsaf
 };
 using known_node_ptr = boost::intrusive_ptr<const known_node>;
 
-/// Lets many nodes of one process (a simulation of thousands) share what they know of each other, as
-/// `membership::member_pool` does. Not for use from several threads.
+/// Lets the nodes of a large simulation share `known_node` objects, like `membership::member_pool`. Not thread-safe.
 class known_node_pool {
  public:
-  [[nodiscard]] known_node_ptr share(const membership::member_ptr& who);
+  [[nodiscard]] known_node_ptr share(const membership::member_ptr& member);
 
  private:
-  std::unordered_map<const membership::member*, known_node_ptr> known_;  // a key is kept alive by what it leads to
+  std::unordered_map<const membership::member*, known_node_ptr> known_;  // each value keeps its key alive
   std::size_t forget_at_{1024};
 };
 
-[[nodiscard]] known_node_ptr make_known_node(const membership::member_ptr& who);
+[[nodiscard]] known_node_ptr make_known_node(const membership::member_ptr& member);
 
-/// The other members of the cluster, each name once. Made for many of whom nothing special is to be said: 9 bytes each
-/// in an index; who is unreachable, or old, is noted apart. Inside the folder only.
+/// The other members of the cluster, by name. A healthy peer costs 9 bytes in an index; unreachable and old peers are
+/// listed separately. Internal to this folder.
 class peer_table {
  public:
   [[nodiscard]] const known_node* find(std::string_view name) const;
-  /// This very incarnation.
-  [[nodiscard]] const known_node* find(const actor_node& which) const;
+  /// Finds exactly this incarnation.
+  [[nodiscard]] const known_node* find(const actor_node& node) const;
   [[nodiscard]] std::size_t size() const noexcept { return all_.size(); }
   [[nodiscard]] bool empty() const noexcept { return all_.empty(); }
 
-  /// None of that name may be there. It is reachable.
-  void add(known_node_ptr who);
-  /// Gives it back.
+  /// Adds a reachable peer. Its name must not be in the table.
+  void add(known_node_ptr peer);
+  /// Removes and returns the peer.
   known_node_ptr take(std::string_view name);
-  /// Any; there must be one.
+  /// The table must not be empty.
   [[nodiscard]] const known_node& any() const { return **all_.begin(); }
 
   [[nodiscard]] bool is_reachable(std::string_view name) const { return !unreachable_.contains(name); }
   void set_reachable(std::string_view name, bool is_reachable);
 
-  /// Known from before this node came back, and not met again yet: until then, when it counts as unreachable, and later
-  /// as removed.
+  /// An *old* peer was known before this node rejoined and has not been met since. At its deadline it becomes
+  /// unreachable, and later it is removed.
   [[nodiscard]] bool is_old(std::string_view name) const { return old_until_.contains(name); }
   void set_old(std::string_view name, instant until) { old_until_.insert_or_assign(std::string{name}, until); }
   void set_met(std::string_view name);
-  /// When the first of the old ones is due; `instant_never` if none is old.
+  /// The earliest deadline of an old peer, or `instant_never`.
   [[nodiscard]] instant next_old() const;
-  /// The old ones that are due, by name.
+  /// The names of the old peers whose deadline has passed.
   [[nodiscard]] std::vector<std::string> due_old(instant now) const;
 
   /// In no particular order, but the same in every run.
   template <typename Visit>
   void each(Visit&& visit) const {
-    for (const known_node_ptr& one : all_) visit(*one);
+    for (const known_node_ptr& peer : all_) visit(*peer);
   }
 
  private:
@@ -93,7 +91,7 @@ class peer_table {
     std::size_t operator()(std::string_view name) const noexcept {
       return static_cast<std::size_t>(membership::text_key(name));
     }
-    std::size_t operator()(const known_node_ptr& who) const noexcept { return (*this)(who->node.name); }
+    std::size_t operator()(const known_node_ptr& peer) const noexcept { return (*this)(peer->node.name); }
   };
   struct by_name_equal {
     using is_transparent = void;

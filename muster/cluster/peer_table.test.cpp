@@ -24,7 +24,7 @@ TEST(peer_table, finds_members_by_name_and_by_incarnation) {
   EXPECT_EQ(all.find("b"), nullptr);
 }
 
-TEST(peer_table, forgets_all_that_it_noted_of_one_who_is_taken_out) {
+TEST(peer_table, clears_the_state_of_a_removed_peer) {
   peer_table all;
   all.add(make_known_node(member_of("a", 7)));
   all.set_reachable("a", false);
@@ -51,12 +51,12 @@ TEST(peer_table, names_the_old_ones_when_they_are_due) {
 
 TEST(known_node_pool, gives_one_object_for_one_member_and_a_new_one_for_the_next) {
   known_node_pool pool;
-  auto who = member_of("a", 1);
-  auto first = pool.share(who);
-  EXPECT_EQ(pool.share(who), first);
+  auto member = member_of("a", 1);
+  auto first = pool.share(member);
+  EXPECT_EQ(pool.share(member), first);
   first.reset();
-  who = member_of("b", 2);  // perhaps at the same place in memory
-  EXPECT_EQ(pool.share(who)->node.name, "b");
+  member = member_of("b", 2);  // perhaps at the same place in memory
+  EXPECT_EQ(pool.share(member)->node.name, "b");
 }
 
 }  // namespace

@@ -25,48 +25,48 @@ struct outgoing {
   std::optional<actor_address> told{};
 };
 
-/// A message for an actor of this node. What cannot be handed over is reported by `node_core::handle_undelivered`.
+/// A message for a local actor. Report a failure with `node_core::handle_undelivered`.
 struct delivery {
   actor_node from;
-  tell what;  ///< its `to` is an actor of this node
+  tell message;  ///< its `to` is an actor of this node
 };
 
-/// Somebody elsewhere asks an actor of this node to stop.
+/// A remote request to stop a local actor.
 struct local_stop {
-  actor_key whom;
+  actor_key target;
   stop_when when{};
 };
 
-/// An actor of this node is watched for others from now on (or no more): its end is reported by
-/// `node_core::handle_local_ended`, at once when it has ended already.
+/// Starts or stops watching a local actor for other nodes. Report its end with `node_core::handle_local_ended`, at once
+/// if it has already ended.
 struct local_watch {
-  actor_key whom;
+  actor_key target;
   bool is_wanted{true};
 };
 
-/// A message that this node sent for an actor was not handed over.
+/// An outgoing actor message that was not delivered.
 struct lost_letter {
   actor_address to;
   dead_letter_reason why{};
-  std::string name{};  ///< the message's; empty where it is not known any more
+  std::string name{};  ///< the message's name; empty if unknown
 };
 
-/// What the driver has to do, in this order of members: a name comes before what is said under it, and messages of an
-/// actor before the news of its end.
+/// The effects for the driver, to be carried out in the order of the fields. A new name then precedes the frames that
+/// use it, and an actor's messages precede its `terminated`.
 struct ready {
   std::optional<actor_node> renamed;  ///< for `actor_system::set_node`
   std::vector<outgoing> frames;
   std::vector<delivery> deliveries;
   std::vector<local_watch> watches;
   std::vector<local_stop> stops;
-  std::vector<death_watch> terminated;  ///< to be told, each exactly once
+  std::vector<death_watch> terminated;  ///< each is reported exactly once
   std::vector<lost_letter> lost_letters;
   registration_news news;
   std::vector<member_event> events;
-  /// Take `node_core::members()` anew, if it is wanted: making it costs time for each member.
+  /// `node_core::members()` has changed. Building the snapshot takes time linear in the members.
   bool members_changed{false};
   std::vector<event> log;
-  /// After `node_core::handle_farewell`: others have stopped sending, or have had the time for it.
+  /// After `node_core::handle_drain`: the drain period is over.
   bool is_quiet{false};
 
   [[nodiscard]] bool empty() const noexcept {

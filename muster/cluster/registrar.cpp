@@ -6,33 +6,32 @@
 
 namespace muster::cluster {
 
-result<void> registrar::add(const gossip::shared_text& key, const gossip::entry& what) {
-  if (auto judged = gossip::judge_own(node_->bounds(), key, what, count_->load(std::memory_order_relaxed)); !judged) {
+result<void> registrar::add(const gossip::shared_text& key, const gossip::entry& entry) {
+  if (auto judged = gossip::check_own_bounds(node_->bounds(), key, entry, count_->load(std::memory_order_relaxed));
+      !judged) {
     return judged;
   }
   count_->fetch_add(1, std::memory_order_relaxed);
-  waiting_.push_back({{key, what}, false});
+  waiting_.push_back({{key, entry}, false});
   return {};
 }
 
-void registrar::remove(const gossip::shared_text& key, const gossip::entry& what) {
+void registrar::remove(const gossip::shared_text& key, const gossip::entry& entry) {
   count_->fetch_sub(1, std::memory_order_relaxed);
-  waiting_.push_back({{key, what}, true});
+  waiting_.push_back({{key, entry}, true});
 }
 
 void registrar::commit() {
-  if (waiting_.empty()) {
-    return;
-  }
+  if (waiting_.empty()) return;
   const auto steps = std::make_shared<const std::vector<step>>(std::exchange(waiting_, {}));
   node_->change([steps, count = count_, on_refused = on_refused_](registrations& all) {
-    for (const step& one : *steps) {
-      if (one.removes) {
-        // What was refused before has been taken from the count already.
-        if (!all.remove(one.what.key, one.what.what)) count->fetch_add(1, std::memory_order_relaxed);
-      } else if (const auto added = all.add(one.what.key, one.what.what); !added) {
+    for (const step& step : *steps) {
+      if (step.removes) {
+        // A refused registration has already been subtracted.
+        if (!all.remove(step.registration.key, step.registration.entry)) count->fetch_add(1, std::memory_order_relaxed);
+      } else if (const auto added = all.add(step.registration.key, step.registration.entry); !added) {
         count->fetch_sub(1, std::memory_order_relaxed);
-        if (*on_refused) (*on_refused)(one.what, added.error());
+        if (*on_refused) (*on_refused)(step.registration, added.error());
       }
     }
   });

@@ -14,39 +14,39 @@
 
 namespace muster::cluster {
 
-/// Changes a node's own registrations from outside of its turn: for one writer, who does so on one strand of its own
-/// and keeps account of what it has registered. Bounds of one node are checked at once, so that the writer can answer
-/// at once; those of all nodes together by the node's turn, in the order of the changes.
+/// Changes a node's own registrations from outside its turn. There is one writer, which uses one strand and tracks its
+/// own registrations. Per-node bounds are checked at once, so the writer can answer at once. Cluster-wide bounds are
+/// checked later on the node's turn, in the order of the changes.
 class registrar {
  public:
-  /// Called on a turn of the node with a registration that it refused after all, and why. The turn may take place
-  /// within any call that tells a receptionist something: what is called takes no lock that others hold meanwhile.
-  using refusal = std::function<void(const gossip::registration& what, const error& why)>;
+  /// Called on the node's turn for a registration that the node refused. That turn may run inside any `tell` to a
+  /// receptionist, so the callback must not take a lock that such a caller may hold.
+  using refusal = std::function<void(const gossip::registration& registration, const error& why)>;
 
-  explicit registrar(std::shared_ptr<node> of, refusal on_refused = {})
-      : node_{std::move(of)}, on_refused_{std::make_shared<const refusal>(std::move(on_refused))} {}
+  explicit registrar(std::shared_ptr<node> node, refusal on_refused = {})
+      : node_{std::move(node)}, on_refused_{std::make_shared<const refusal>(std::move(on_refused))} {}
 
-  /// One that is not there yet. `limit_exceeded`, naming the bound, or `invalid_argument`: nothing is changed then.
-  [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& what);
-  /// One that was added; nothing happens when it was refused later.
-  void remove(const gossip::shared_text& key, const gossip::entry& what);
-  /// The node has joined anew and has none of them.
+  /// The registration must be new. Fails with `limit_exceeded` or `invalid_argument`, and then changes nothing.
+  [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry);
+  /// The registration must have been added. Does nothing if the node has refused it.
+  void remove(const gossip::shared_text& key, const gossip::entry& entry);
+  /// Call this when the node has joined again and has no registrations.
   void forget() {
     count_ = std::make_shared<std::atomic<std::int64_t>>(0);
     waiting_.clear();
   }
-  /// What was changed since the last time goes to the node, and from there at once to all others, as one.
+  /// Sends the pending changes to the node, which pushes them to its peers as one batch.
   void commit();
 
  private:
   struct step {
-    gossip::registration what;
+    gossip::registration registration;
     bool removes{false};
   };
 
   std::shared_ptr<node> node_;
   std::shared_ptr<const refusal> on_refused_;
-  /// Of those that were added and not removed. The node's turn corrects it for what it refuses.
+  /// The number of registrations. The node's turn subtracts those that it refuses.
   std::shared_ptr<std::atomic<std::int64_t>> count_{std::make_shared<std::atomic<std::int64_t>>(0)};
   std::vector<step> waiting_;
 };

@@ -6,9 +6,9 @@ namespace muster::cluster::testing {
 namespace {
 
 gossip::entry entry_at(std::string_view path) { return {gossip::shared_text{path}, 1, gossip::shared_text{"test"}}; }
-gossip::shared_text text(std::string_view what) { return gossip::shared_text{what}; }
+gossip::shared_text text(std::string_view text) { return gossip::shared_text{text}; }
 
-TEST(registrar, commits_what_was_changed_as_one) {
+TEST(registrar, commits_changes_as_one_batch) {
   test_cluster c;
   c.start_all(2);
   c.run(seconds{1});
@@ -26,15 +26,15 @@ TEST(registrar, commits_what_was_changed_as_one) {
   EXPECT_TRUE(c.everywhere("one", 0));
 }
 
-TEST(registrar, refuses_at_once_what_is_over_the_bounds_of_a_node) {
+TEST(registrar, checks_per_node_bounds_at_once) {
   test_cluster c;
-  c.how.gossip.registrations_per_origin_max = 2;
-  c.how.gossip.key_bytes_max = 10;
+  c.settings.gossip.registrations_per_origin_max = 2;
+  c.settings.gossip.key_bytes_max = 10;
   c.start("A");
   registrar own{c.at("A").handle};
   EXPECT_EQ(own.add(text(""), entry_at("/user/a")).error().code, errc::invalid_argument);
   EXPECT_EQ(own.add(text("a key too long"), entry_at("/user/a")).error().message,
-            "the key of a registration has 14 bytes; at most 10 are taken");
+            "the key of a registration has 14 bytes; at most 10 are allowed");
   EXPECT_TRUE(own.add(text("one"), entry_at("/user/a")));
   EXPECT_TRUE(own.add(text("two"), entry_at("/user/a")));
   EXPECT_EQ(own.add(text("three"), entry_at("/user/a")).error().code, errc::limit_exceeded);
@@ -42,16 +42,16 @@ TEST(registrar, refuses_at_once_what_is_over_the_bounds_of_a_node) {
   EXPECT_TRUE(own.add(text("three"), entry_at("/user/a"))) << "there is room again";
 }
 
-TEST(registrar, hears_later_of_what_is_over_the_bounds_of_all_nodes) {
+TEST(registrar, reports_cluster_wide_bounds_through_the_callback) {
   test_cluster c;
-  c.how.gossip.keys_max = 2;
+  c.settings.gossip.keys_max = 2;
   c.start_all(2);
   c.add("B", "theirs");
   ASSERT_TRUE(c.run_until([&] { return c.everywhere("theirs", 1); }, seconds{1}));
   std::vector<std::string> refused;
-  registrar own{c.at("A").handle, [&](const gossip::registration& what, const error& why) {
+  registrar own{c.at("A").handle, [&](const gossip::registration& registration, const error& why) {
                   EXPECT_EQ(why.code, errc::limit_exceeded);
-                  refused.emplace_back(what.key.view());
+                  refused.emplace_back(registration.key.view());
                 }};
   EXPECT_TRUE(own.add(text("one"), entry_at("/user/a")));
   EXPECT_TRUE(own.add(text("two"), entry_at("/user/a")));

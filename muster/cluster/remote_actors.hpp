@@ -21,11 +21,11 @@
 
 namespace muster::cluster {
 
-/// What one node has to do with actors of others, and they with its own: messages in their order, watches, stops. A
-/// part of `node_core`, which says who is a member; inside the folder only.
+/// Handles ordered messages, watches and stop requests between local and remote actors. It is a part of `node_core`,
+/// which tells it the members. Internal to this folder.
 ///
-/// Messages of actors are sent once. Watches are states that both sides agree on in the end, whatever is lost: what is
-/// wanted is sent again until it is confirmed, and so is the news of an end.
+/// Actor messages are sent once. Watch requests and end notices are resent until confirmed, so both sides eventually
+/// agree despite losses.
 class remote_actors {
  public:
   struct outgoing_payload {
@@ -36,7 +36,7 @@ class remote_actors {
   struct counters {
     std::uint64_t told{0};
     std::uint64_t delivered{0};    ///< handed over to this node's actors
-    std::uint64_t undelivered{0};  ///< came for actors that are no more, or could not be read
+    std::uint64_t undelivered{0};  ///< for stopped actors, or undecodable
     std::uint64_t misdirected{0};  ///< meant for another incarnation of this node
     std::uint64_t doubled{0};
     std::uint64_t given_up{0};
@@ -49,40 +49,39 @@ class remote_actors {
     std::vector<local_stop> stops;
     std::vector<death_watch> terminated;
     std::vector<lost_letter> lost_letters;
-    std::vector<actor_node> over_bound;  ///< nodes with which there are as many watches as may be
+    std::vector<actor_node> over_bound;  ///< nodes that have reached the limit of watches
   };
 
-  /// Whether a member would listen now; nothing for who is no member.
+  /// Whether a member is reachable. Empty for a non-member.
   using reach_lookup = std::function<std::optional<bool>(const actor_node&)>;
 
-  remote_actors(const options& how, actor_node self, reach_lookup reach)
-      : how_{how}, self_{std::move(self)}, reach_{std::move(reach)} {}
+  remote_actors(const options& options, actor_node self, reach_lookup reach)
+      : options_{options}, self_{std::move(self)}, reach_{std::move(reach)} {}
 
   // --- nodes, as node_core knows them ---
 
-  /// A new one, or one that is reachable again. It is a member by then.
-  void handle_node_up(const actor_node& who, instant now);
-  void handle_node_unreachable(const actor_node& who);
-  void handle_node_removed(const actor_node& who, instant now);
-  /// Not met again, and taken for gone; but the same incarnation may be met after all, and goes on counting then.
-  void handle_node_let_go(const actor_node& who);
-  /// This node is no member any more, and nobody is for it: no other node will be met.
+  /// A member is new or reachable again.
+  void handle_node_up(const actor_node& node, instant now);
+  void handle_node_unreachable(const actor_node& node);
+  void handle_node_removed(const actor_node& node, instant now);
+  /// The node was not met again after a rejoin. It may still return, so its sequence numbers are kept.
+  void handle_node_dropped(const actor_node& node);
+  /// This node has left the cluster. Ends the watches that wait for unknown nodes.
   void handle_alone();
-  /// The others begin anew with what they say: what waits for lost messages of theirs is taken now.
+  /// Delivers all messages that wait behind gaps, because the peers are about to restart their numbering.
   void end_waiting(instant now);
-  /// After `end_waiting`. This node goes on under this name: others know nothing of what was agreed with the one
-  /// before.
+  /// This node has a new incarnation, so peers have forgotten its watches. Call `end_waiting` first.
   void handle_renamed(actor_node self);
 
   // --- from this node's actors ---
 
-  /// False where no such node is known.
+  /// Returns false if the target's node is unknown.
   bool tell(const actor_address& to, std::string_view name, bytes content);
-  void watch(const death_watch& who, bool is_known_gone, instant now);
-  void unwatch(const death_watch& who, instant now);
-  void stop(const actor_address& which, stop_when when);
-  void handle_local_ended(const actor_key& which, instant now);
-  void handle_undelivered(const delivery& what, fate why);
+  void watch(const death_watch& watcher, bool is_known_gone, instant now);
+  void unwatch(const death_watch& watcher, instant now);
+  void stop(const actor_address& address, stop_when when);
+  void handle_local_ended(const actor_key& key, instant now);
+  void handle_undelivered(const delivery& delivery, fate why);
 
   // --- from others, and time ---
 
@@ -93,30 +92,34 @@ class remote_actors {
 
   [[nodiscard]] effects take_effects() { return std::exchange(out_, {}); }
   [[nodiscard]] counters counted() const;
-  /// Actors elsewhere that are watched from here.
+  /// Whether the actors of this node and that one have exchanged a message or a watch.
+  [[nodiscard]] bool has_conversation(const actor_node& node) const { return conversations_.contains(node); }
+  /// The number of remote actors that this node watches.
   [[nodiscard]] std::size_t watch_count() const;
-  /// Actors here that are watched by others, each node counted.
+  /// The number of (local actor, watching node) pairs.
   [[nodiscard]] std::size_t watched_count() const;
+  /// Whether another node watches a local path with this prefix.
+  [[nodiscard]] bool is_watched_below(std::string_view prefix) const;
 
  private:
   struct watched {
     bool is_wanted{true};
-    std::uint64_t round{0};  ///< since when; an answer to an earlier one says nothing
+    std::uint64_t round{0};  ///< of the latest request; answers to earlier rounds are ignored
     std::vector<death_watch> watchers;
   };
   enum class watched_state : std::uint8_t { alive, ended };
-  /// Between this incarnation and one of another node.
+  /// The state between this incarnation and one incarnation of a peer.
   struct conversation {
-    explicit conversation(const options& how) : inbox{how} {}
+    explicit conversation(const options& options) : inbox{options} {}
 
     bool is_reachable{true};
     std::uint64_t sent{0};    ///< the number of the last payload
     std::uint64_t rounds{0};  ///< begun by this side
     ordered_inbox inbox;
-    std::map<actor_key, watched> watches;           ///< of its actors by ours
-    std::set<actor_key> unconfirmed;                ///< of those
-    std::map<actor_key, watched_state> watched_by;  ///< our actors that it watches
-    std::map<actor_key, std::uint64_t> unheard;     ///< of those, by round: ended, and it has not said that it knows
+    std::map<actor_key, watched> watches;                 ///< the peer's actors that we watch
+    std::set<actor_key> unconfirmed;                      ///< watches whose latest request is unconfirmed
+    std::map<actor_key, watched_state> watched_by;        ///< our actors that it watches
+    std::map<actor_key, std::uint64_t> unconfirmed_ends;  ///< unconfirmed `ended` notices, with their rounds
     instant retry_at{instant_never};
   };
   using conversations = std::map<actor_node, conversation>;
@@ -125,50 +128,50 @@ class remote_actors {
     std::vector<death_watch> watchers;
   };
 
-  /// With a member it begins when it is asked for first: of many nodes' actors most never speak with each other.
-  [[nodiscard]] conversations::iterator conversation_with(const actor_node& who);
-  void send(conversations::iterator to, actor_message what, std::optional<actor_address> told = {});
-  void take(conversations::iterator from, actor_message& what, instant now);
+  /// Creates a member's conversation on first use, because most pairs of nodes never exchange actor messages.
+  [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
+  void send(conversations::iterator to, actor_message message, std::optional<actor_address> told = {});
+  void take(conversations::iterator from, actor_message& message, instant now);
   void end_waiting(conversations::iterator with, instant now);
-  void handle(conversations::iterator from, cluster::tell& what, instant now);
-  void handle(conversations::iterator from, undelivered& what, instant now);
-  void handle(conversations::iterator from, cluster::watch& what, instant now);
-  void handle(conversations::iterator from, watching& what, instant now);
-  void handle(conversations::iterator from, watch_refused& what, instant now);
-  void handle(conversations::iterator from, cluster::unwatch& what, instant now);
-  void handle(conversations::iterator from, unwatched& what, instant now);
-  void handle(conversations::iterator from, ended& what, instant now);
-  void handle(conversations::iterator from, ended_heard& what, instant now);
-  void handle(conversations::iterator from, stop_request& what, instant now);
+  void handle(conversations::iterator from, cluster::tell& message, instant now);
+  void handle(conversations::iterator from, undelivered& message, instant now);
+  void handle(conversations::iterator from, cluster::watch& message, instant now);
+  void handle(conversations::iterator from, watching& message, instant now);
+  void handle(conversations::iterator from, watch_refused& message, instant now);
+  void handle(conversations::iterator from, cluster::unwatch& message, instant now);
+  void handle(conversations::iterator from, unwatched& message, instant now);
+  void handle(conversations::iterator from, ended& message, instant now);
+  void handle(conversations::iterator from, ended_heard& message, instant now);
+  void handle(conversations::iterator from, stop_request& message, instant now);
 
-  /// Tells the other side what is wanted of a watch, now and again until it confirms.
-  void negotiate(conversations::iterator with, const actor_key& whom, instant now);
-  /// Says, or says again, what is wanted of it.
-  void say(conversations::iterator with, const actor_key& whom);
+  /// Starts a new round for a watch, and repeats the request until it is confirmed.
+  void negotiate(conversations::iterator with, const actor_key& key, instant now);
+  /// Sends or resends the current `watch` or `unwatch` request.
+  void send_request(conversations::iterator with, const actor_key& key);
   void retry(conversations::iterator with, instant now);
   void expect_answer(conversation& from, instant at) {
     from.retry_at = std::min(from.retry_at, at);
     wake_at(at);
   }
   void wake_at(instant at) { earliest_ = std::min(earliest_, at); }
-  /// What is wanted of it by this side, if it began this round; else null.
-  [[nodiscard]] static watched* find_asked(conversation& with, const actor_key& whom, std::uint64_t round);
-  /// All who watched it here hear of the end; nothing is left of the watch.
-  void conclude(conversation& with, const actor_key& whom);
-  /// Earlier lives of this node, which were never met, are over.
-  void conclude_awaited_before(const actor_node& who);
-  void end_watches(const actor_node& who, conversation& with);
-  void add_watch(conversations::iterator with, const death_watch& who, instant now);
-  void drop_watched_by(const actor_node& who, conversation& with);
-  void release_local(const actor_node& watcher, const actor_key& whom);
+  /// The watch whose current round this is, or null.
+  [[nodiscard]] static watched* find_asked(conversation& with, const actor_key& key, std::uint64_t round);
+  /// Reports `terminated` to all local watchers and removes the watch.
+  void terminate_watch(conversation& with, const actor_key& key);
+  /// Ends the watches that wait for earlier incarnations of this node.
+  void terminate_awaited_before(const actor_node& node);
+  void end_watches(const actor_node& node, conversation& with);
+  void add_watch(conversations::iterator with, const death_watch& watcher, instant now);
+  void drop_watched_by(const actor_node& node, conversation& with);
+  void release_local(const actor_node& watcher, const actor_key& key);
 
-  const options& how_;
+  const options& options_;
   actor_node self_;
   reach_lookup reach_;
   conversations conversations_;
-  std::map<actor_node, awaited> awaited_;            ///< watches of actors on nodes that nobody has told of yet
-  std::map<actor_key, std::set<actor_node>> local_;  ///< our actors that are watched, by whom
-  instant earliest_{instant_never};                  // no deadline is before it; there may be none at it
+  std::map<actor_node, awaited> awaited_;            ///< watches that wait for an unknown node
+  std::map<actor_key, std::set<actor_node>> local_;  ///< the watching nodes of each local actor
+  instant earliest_{instant_never};                  // a lower bound on the next deadline
   effects out_;
   counters counted_;
 };

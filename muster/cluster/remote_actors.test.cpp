@@ -8,12 +8,12 @@ namespace {
 using muster::testing::probe;
 using kind = member_event_kind;
 
-/// Watches what it is told to, and keeps what it hears.
+/// Commands for `watcher`, which records each `terminated`.
 struct watch_it {
-  any_ref whom;
+  any_ref target;
 };
 struct forget_it {
-  any_ref whom;
+  any_ref target;
 };
 using watch_talk = std::variant<watch_it, forget_it, terminated>;
 
@@ -22,14 +22,15 @@ class watcher {
   explicit watcher(actor_system& in)
       : ref_{in.spawn<watch_talk>(spawn_options{},
                                   [heard = heard_](actor_context<watch_talk>& self, const watch_talk& message) {
-                                    if (const auto* begin = std::get_if<watch_it>(&message)) self.watch(begin->whom);
-                                    if (const auto* end = std::get_if<forget_it>(&message)) self.unwatch(end->whom);
-                                    if (const auto* gone = std::get_if<terminated>(&message))
+                                    if (const auto* begin = std::get_if<watch_it>(&message)) self.watch(begin->target);
+                                    if (const auto* end = std::get_if<forget_it>(&message)) self.unwatch(end->target);
+                                    if (const auto* gone = std::get_if<terminated>(&message)) {
                                       heard->push_back(gone->ref);
+                                    }
                                   })} {}
 
-  void watch(const any_ref& whom) const { ref_.tell(watch_it{whom}); }
-  void unwatch(const any_ref& whom) const { ref_.tell(forget_it{whom}); }
+  void watch(const any_ref& target) const { ref_.tell(watch_it{target}); }
+  void unwatch(const any_ref& target) const { ref_.tell(forget_it{target}); }
   [[nodiscard]] const std::vector<any_ref>& heard() const { return *heard_; }
 
  private:
@@ -46,7 +47,7 @@ TEST(remote_tell, arrives_in_order_and_once_though_the_network_reorders_and_doub
   c.start_all(2);
   const probe<word> receiver{c.system("B")};
   const auto there = c.far("A", receiver.ref());
-  c.network.weather = {.lost_percent = 0, .doubled_percent = 30, .delay_max = milliseconds{20}, .in_order = false};
+  c.network.link_faults = {.lost_percent = 0, .doubled_percent = 30, .delay_max = milliseconds{20}, .in_order = false};
   constexpr std::size_t count = 1000;
   for (std::size_t i = 0; i < count; ++i) {
     there.tell({std::to_string(i)});
@@ -60,20 +61,57 @@ TEST(remote_tell, arrives_in_order_and_once_though_the_network_reorders_and_doub
   }
 }
 
+actor_ref<word> worker_of_b(test_cluster& c) {
+  return *remote_ref<word, word_codec>(c.system("A"), {c.system("B").node(), "/user/worker", any_incarnation});
+}
+
+TEST(any_incarnation, reaches_the_actor_that_lives_at_the_path_on_arrival) {
+  test_cluster c;
+  c.start_all(2);
+  for (std::size_t life = 1; life <= 2; ++life) {
+    worker_of_b(c).tell({"too early"});
+    c.run(seconds{1});
+    EXPECT_EQ(dead_letters(c, "A", dead_letter_reason::stopped), life);
+    const probe<word> worker{c.system("B"), {.name = "worker"}};
+    worker_of_b(c).tell({"in time"});
+    c.run(seconds{1});
+    EXPECT_EQ(worker.messages().size(), 1U);
+    c.system("B").stop(worker.ref());
+  }
+}
+
+TEST(any_incarnation, is_watched_until_the_actor_stops_and_ends_at_once_without_one) {
+  test_cluster c;
+  c.start_all(2);
+  const watcher observer{c.system("A")};
+  observer.watch(worker_of_b(c));
+  c.run(seconds{1});
+  EXPECT_EQ(observer.heard().size(), 1U);
+
+  const probe<word> worker{c.system("B"), {.name = "worker"}};
+  observer.watch(worker_of_b(c));
+  observer.watch(c.far("A", worker.ref()));
+  c.run(seconds{1});
+  EXPECT_EQ(observer.heard().size(), 1U);
+  c.system("B").stop(worker.ref());
+  c.run(seconds{1});
+  EXPECT_EQ(observer.heard().size(), 3U);
+}
+
 TEST(remote_tell, keeps_its_order_where_frames_are_lost) {
   test_cluster c;
   c.start_all(2);
   const probe<word> receiver{c.system("B")};
   const auto there = c.far("A", receiver.ref());
-  c.network.weather = {.lost_percent = 10, .doubled_percent = 10, .delay_max = milliseconds{5}, .in_order = false};
+  c.network.link_faults = {.lost_percent = 10, .doubled_percent = 10, .delay_max = milliseconds{5}, .in_order = false};
   for (std::size_t i = 0; i < 500; ++i) {
     there.tell({std::to_string(i)});
     c.run(milliseconds{1});
   }
   c.run(seconds{2});
   std::optional<int> last;
-  for (const word& one : receiver.messages()) {
-    const int number = std::stoi(one.text);
+  for (const word& message : receiver.messages()) {
+    const int number = std::stoi(message.text);
     ASSERT_TRUE(!last || number > *last);
     last = number;
   }
@@ -83,14 +121,14 @@ TEST(remote_tell, keeps_its_order_where_frames_are_lost) {
 
 TEST(remote_tell, arrives_though_the_one_before_it_was_lost_and_its_sender_is_gone) {
   test_cluster c;
-  c.how.gap_timeout = seconds{10};
+  c.settings.gap_timeout = seconds{10};
   c.start_all(2);
   const probe<word> receiver{c.system("B")};
   const auto there = c.far("A", receiver.ref());
-  c.network.weather.lost_percent = 100;
+  c.network.link_faults.lost_percent = 100;
   there.tell({"lost"});
   c.run(milliseconds{1});
-  c.network.weather.lost_percent = 0;
+  c.network.link_faults.lost_percent = 0;
   there.tell({"last"});
   c.run(milliseconds{100});
   ASSERT_TRUE(receiver.messages().empty()) << "it waits for the one before it";
@@ -116,7 +154,7 @@ TEST(remote_tell, is_answered_by_the_address_in_it) {
   EXPECT_EQ(answer.get()->text, "hello!");
 }
 
-TEST(remote_tell, to_one_that_is_no_more_is_a_dead_letter_of_the_sender) {
+TEST(remote_tell, to_a_stopped_actor_is_a_dead_letter_at_the_sender) {
   test_cluster c;
   c.start_all(2);
   const probe<word> receiver{c.system("B")};
@@ -140,13 +178,13 @@ struct unheard_of_codec {
   static std::string_view name(const unheard_of&) { return unheard_of::message_name; }
   static void write(const unheard_of&, byte_writer&) {}
 };
-/// Writes what `word_codec` cannot read.
+/// Writes bytes that `word_codec` cannot read.
 struct garbled_codec {
   static std::string_view name(const word&) { return word::message_name; }
   static void write(const word&, byte_writer& into) { into.size(1'000'000); }
 };
 
-TEST(remote_tell, of_what_the_receiver_cannot_read_or_does_not_take_harms_nobody) {
+TEST(remote_tell, of_an_undecodable_or_unaccepted_message_is_a_dead_letter) {
   test_cluster c;
   c.start_all(2);
   const probe<word> receiver{c.system("B")};
@@ -177,15 +215,15 @@ TEST(remote_tell, to_a_node_that_is_no_member_fails_at_once) {
 
 TEST(remote_tell, is_bounded_by_what_is_on_its_way_to_the_node) {
   test_cluster c;
-  c.how.frame_bytes_max = 64 * 1024;
-  c.how.waiting_bytes_max = 256 * 1024;
+  c.settings.frame_bytes_max = 64 * 1024;
+  c.settings.waiting_bytes_max = 256 * 1024;
   c.start_all(3);
   const probe<word> receiver{c.system("B")};
   const probe<word> elsewhere{c.system("C")};
   const auto there = c.far("A", receiver.ref());
   const auto too_long = there.try_tell({std::string(100'000, 'x')});
   EXPECT_EQ(too_long.error().code, errc::limit_exceeded);
-  EXPECT_NE(too_long.error().message.find("larger than"), std::string::npos) << "to wait would not help";
+  EXPECT_NE(too_long.error().message.find("too large to send"), std::string::npos) << "to wait would not help";
   there.tell({std::string(100'000, 'x')});
   EXPECT_EQ(dead_letters(c, "A", dead_letter_reason::unsendable), 1U);
   std::size_t taken = 0;
@@ -204,7 +242,7 @@ TEST(remote_tell, is_bounded_by_what_the_transport_has_in_flight) {
   const probe<word> receiver{c.system("B")};
   const auto there = c.far("A", receiver.ref());
   c.network.in_flight_bytes_max = 30'000;
-  c.network.weather.delay_min = c.network.weather.delay_max = milliseconds{50};
+  c.network.link_faults.delay_min = c.network.link_faults.delay_max = milliseconds{50};
   for (int i = 0; i < 10; ++i) there.tell({std::string(10'000, 'x')});
   c.run(milliseconds{1});
   EXPECT_EQ(dead_letters(c, "A", dead_letter_reason::mailbox_full), 8U);
@@ -235,18 +273,18 @@ TEST(remote_watch, tells_of_a_stop_once_and_after_all_that_the_actor_said) {
   std::vector<std::string> heard;
   using talk = std::variant<word, watch_it, terminated>;
   const auto listener = c.system("A").spawn<talk>("ear", [&](actor_context<talk>& self, const talk& message) {
-    if (const auto* begin = std::get_if<watch_it>(&message)) self.watch(begin->whom);
+    if (const auto* begin = std::get_if<watch_it>(&message)) self.watch(begin->target);
     if (const auto* said = std::get_if<word>(&message)) heard.push_back(said->text);
     if (std::holds_alternative<terminated>(message)) heard.push_back("terminated");
   });
   const auto back = *remote_ref<word, word_codec>(c.system("B"), listener.address());
-  const auto speaker = c.system("B").spawn<word>("speaker", [&](actor_context<word>& self, const word& what) {
-    back.tell({what.text});
-    if (what.text == "last") self.stop();
+  const auto speaker = c.system("B").spawn<word>("speaker", [&](actor_context<word>& self, const word& incoming) {
+    back.tell({incoming.text});
+    if (incoming.text == "last") self.stop();
   });
   listener.tell(watch_it{c.far("A", speaker)});
   c.run(milliseconds{10});
-  c.network.weather = {.delay_max = milliseconds{10}, .in_order = false};
+  c.network.link_faults = {.delay_max = milliseconds{10}, .in_order = false};
   for (const auto* text : {"one", "two", "last"}) c.far("A", speaker).tell({text});
   c.run(seconds{5});
   EXPECT_EQ(heard, (std::vector<std::string>{"one", "two", "last", "terminated"}));
@@ -263,7 +301,7 @@ TEST(remote_watch, of_one_that_has_stopped_already_tells_at_once) {
   w.watch(there);
   EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 1; }, milliseconds{10}));
   w.watch(there);
-  EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 2; }, milliseconds{10})) << "and whoever asks again";
+  EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 2; }, milliseconds{10})) << "also for a second watch";
   c.run(seconds{5});
   EXPECT_EQ(w.heard().size(), 2U);
 }
@@ -281,7 +319,7 @@ TEST(remote_watch, tells_of_the_crash_of_the_node_when_it_is_removed) {
   c.kill("B");
   c.run(seconds{5});
   EXPECT_TRUE(w.heard().empty()) << "unreachable is not gone";
-  c.run(c.how.membership.removal_timeout + seconds{5});
+  c.run(c.settings.membership.removal_timeout + seconds{5});
   EXPECT_EQ(w.heard(), std::vector<any_ref>{there});
   EXPECT_EQ(also.heard().size(), 1U);
   w.watch(there);
@@ -311,9 +349,9 @@ TEST(remote_watch, tells_of_a_node_that_leaves) {
   there.watch(c.far("B", other.ref()));
   c.run(seconds{1});
   c.leave("B");
-  EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 1; }, c.how.membership.leave_timeout + seconds{1}));
+  EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 1; }, c.settings.membership.leave_timeout + seconds{1}));
   EXPECT_TRUE(c.run_until([&] { return there.heard().size() == 1; }, seconds{3}))
-      << "whoever has left hears nothing of the others any more";
+      << "a node that leaves ends its own watches";
 }
 
 TEST(remote_watch, goes_on_after_a_short_partition) {
@@ -328,7 +366,7 @@ TEST(remote_watch, goes_on_after_a_short_partition) {
   c.system("B").stop(target.ref());
   c.run(milliseconds{100});
   EXPECT_TRUE(w.heard().empty());
-  c.network.mend_all();
+  c.network.heal_all();
   EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 1; }, seconds{30})) << "the end is told when it can be";
   c.run(seconds{30});
   EXPECT_EQ(w.heard().size(), 1U);
@@ -354,7 +392,7 @@ TEST(remote_watch, that_was_taken_back_tells_nothing_and_leaves_nothing_behind) 
 
 TEST(remote_watch, over_the_bound_counts_as_ended_and_is_named) {
   test_cluster c;
-  c.how.watches_per_node_max = 3;
+  c.settings.watches_per_node_max = 3;
   c.start_all(2);
   std::vector<probe<word>> targets;
   const watcher w{c.system("A")};
@@ -367,19 +405,19 @@ TEST(remote_watch, over_the_bound_counts_as_ended_and_is_named) {
   EXPECT_EQ(c.at("A").log.values("offence_in_cluster", "offence"), std::vector<std::string>{"too_many_watches"});
 }
 
-TEST(remote_watch, of_an_actor_on_a_node_that_nobody_knows_ends_after_a_while) {
+TEST(remote_watch, of_an_actor_on_an_unknown_node_times_out) {
   test_cluster c;
   c.start_all(2);
   const watcher w{c.system("A")};
   w.watch(
       *remote_ref<word, word_codec>(c.system("A"), {{"Nobody", node_incarnation{5}}, "/user/x", actor_incarnation{1}}));
-  c.run(c.how.unknown_node_timeout - seconds{1});
+  c.run(c.settings.unknown_node_timeout - seconds{1});
   EXPECT_TRUE(w.heard().empty()) << "news of the node may be on its way";
   c.run(seconds{2});
   EXPECT_EQ(w.heard().size(), 1U);
 }
 
-TEST(remote_watch, of_an_actor_on_a_node_that_nobody_knows_ends_when_the_watchers_own_node_leaves) {
+TEST(remote_watch, of_an_actor_on_an_unknown_node_ends_when_the_watching_node_leaves) {
   test_cluster c;
   c.start_all(2);
   const watcher w{c.system("A")};
@@ -389,8 +427,8 @@ TEST(remote_watch, of_an_actor_on_a_node_that_nobody_knows_ends_when_the_watcher
   c.leave("A");
   ASSERT_TRUE(c.run_until([&] { return c.at("A").last_phase == phase::ended; }, seconds{5}));
   c.run(milliseconds{10});
-  EXPECT_EQ(w.heard().size(), 1U) << "nobody can tell it of that node any more";
-  c.run(c.how.unknown_node_timeout * 2);
+  EXPECT_EQ(w.heard().size(), 1U) << "it can no longer meet that node";
+  c.run(c.settings.unknown_node_timeout * 2);
   EXPECT_EQ(w.heard().size(), 1U);
 }
 
@@ -401,32 +439,32 @@ TEST(remote_watch, of_an_actor_on_a_node_that_was_not_met_again_ends_after_a_whi
   const watcher before{c.system("A")};
   before.watch(c.far("A", target.ref()));
   c.run(seconds{1});
-  // A comes back where nobody hears of it: it finds B no more, though nobody has removed B.
+  // A rejoins while isolated, so it does not find B again although B was never removed.
   c.split({"A"});
   c.refuse("A", "B");
   ASSERT_TRUE(c.run_until([&] { return c.at("A").count(kind::removed, "B") == 1; },
-                          c.how.reunion_timeout + c.how.membership.removal_timeout + seconds{1}));
+                          c.settings.reunion_timeout + c.settings.membership.removal_timeout + seconds{1}));
   c.run(milliseconds{10});
   EXPECT_EQ(before.heard().size(), 1U);
   const watcher after{c.system("A")};
   after.watch(c.far("A", target.ref()));
-  c.run(c.how.unknown_node_timeout + seconds{1});
+  c.run(c.settings.unknown_node_timeout + seconds{1});
   EXPECT_EQ(after.heard().size(), 1U) << "it waited for a node that was let go";
 }
 
-/// The number-th frame that A sends to B's actors is lost, and no other.
+/// Drops exactly the n-th frame that A sends to B's actors.
 void lose_one(test_cluster& c, std::size_t number) {
   c.network.on_send = [&c, left = number](const auto& from, const auto&, channel on, const bytes&) mutable {
     if (on == channel::actors && from == "at-A" && --left == 0) c.network.cut("at-A", "at-B");
   };
 }
-/// Less than any frame takes; then the way is free again.
+/// Runs for less than the network delay, then restores the link.
 void take_a_turn(test_cluster& c) {
   c.run(std::chrono::microseconds{10});
-  c.network.mend("at-A", "at-B");
+  c.network.heal("at-A", "at-B");
 }
 
-TEST(remote_watch, is_not_taken_for_confirmed_by_a_late_answer_to_one_before) {
+TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_round) {
   test_cluster c;
   c.start_all(2);
   const probe<word> target{c.system("B")};
@@ -446,7 +484,7 @@ TEST(remote_watch, is_not_taken_for_confirmed_by_a_late_answer_to_one_before) {
   EXPECT_TRUE(before.heard().empty());
 }
 
-TEST(remote_watch, that_was_taken_back_is_not_forgotten_for_a_late_answer_to_one_before) {
+TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_round) {
   test_cluster c;
   c.start_all(2);
   const probe<word> target{c.system("B")};
@@ -465,7 +503,7 @@ TEST(remote_watch, that_was_taken_back_is_not_forgotten_for_a_late_answer_to_one
     return c.look(name, [](const node_core& n) { return n.actors().watch_count() + n.actors().watched_count(); });
   };
   EXPECT_EQ(remembered("A"), 0U);
-  EXPECT_EQ(remembered("B"), 0U) << "nobody told B that the last watch was taken back";
+  EXPECT_EQ(remembered("B"), 0U) << "B missed the last unwatch";
 }
 
 TEST(remote_watch, brings_exactly_one_terminated_whatever_is_lost) {
@@ -474,7 +512,8 @@ TEST(remote_watch, brings_exactly_one_terminated_whatever_is_lost) {
     c.start_all(2);
     std::vector<probe<word>> targets;
     const watcher w{c.system("A")};
-    c.network.weather = {.lost_percent = 20, .doubled_percent = 20, .delay_max = milliseconds{30}, .in_order = false};
+    c.network.link_faults = {
+        .lost_percent = 20, .doubled_percent = 20, .delay_max = milliseconds{30}, .in_order = false};
     std::vector<any_ref> expected;
     for (int i = 0; i < 20; ++i) {
       targets.emplace_back(c.system("B"));
@@ -484,8 +523,8 @@ TEST(remote_watch, brings_exactly_one_terminated_whatever_is_lost) {
       if (i % 3 != 0) expected.push_back(there);
       c.run(milliseconds{20});
     }
-    for (const auto& one : targets) {
-      c.system("B").stop(one.ref());
+    for (const auto& target : targets) {
+      c.system("B").stop(target.ref());
       c.run(milliseconds{20});
     }
     EXPECT_TRUE(c.run_until([&] { return w.heard().size() == expected.size(); }, seconds{30})) << "seed " << seed;

@@ -8,17 +8,16 @@
 
 namespace muster::cluster {
 
-/// The way from this system's actors to those of other members: checks on the caller's thread what can be checked
-/// there, and leaves the rest to the node's turn. What one thread tells one actor keeps its order, because the node's
-/// mailbox does. Inside the folder only.
+/// Routes messages from local actors to other members. It checks as much as possible on the caller's thread, and leaves
+/// the rest to the node's turn. The node's mailbox keeps each sender's messages in order. Internal to this folder.
 class route final : public remote_route {
  public:
   explicit route(std::shared_ptr<node_state> state) noexcept : state_{std::move(state)} {}
 
-  [[nodiscard]] result<void> tell(const actor_address& to, const outbound_message& what) override;
-  void watch(const death_watch& who) override;
-  void unwatch(const death_watch& who) override;
-  void stop(const actor_address& which, stop_when when) override;
+  [[nodiscard]] result<void> tell(const actor_address& to, const outbound_message& message) override;
+  void watch(const death_watch& watcher) override;
+  void unwatch(const death_watch& watcher) override;
+  void stop(const actor_address& address, stop_when when) override;
   void begin_leave(std::function<void()> then) override;
 
   [[nodiscard]] const std::shared_ptr<node_state>& state() const noexcept { return state_; }
@@ -27,7 +26,7 @@ class route final : public remote_route {
   const std::shared_ptr<node_state> state_;
 };
 
-/// Where the transport of a node puts what comes in. Inside the folder only.
+/// Passes the transport's input to the node. Internal to this folder.
 class frame_inlet final : public transport_receiver {
  public:
   explicit frame_inlet(std::shared_ptr<node_state> state) noexcept : state_{std::move(state)} {}

@@ -24,6 +24,7 @@
 #include "muster/cluster/inbound_codecs.hpp"
 #include "muster/cluster/node.hpp"
 #include "muster/cluster/node_core.hpp"
+#include "muster/cluster/path_messages.hpp"
 #include "muster/cluster/registrations.hpp"
 #include "muster/cluster/test_transport.hpp"
 #include "muster/gossip/message_codec.hpp"
@@ -43,9 +44,9 @@ struct word {
 
 struct word_codec {
   static std::string_view name(const word&) { return word::message_name; }
-  static void write(const word& what, byte_writer& into) {
-    into.string(what.text);
-    write_address(into, what.reply_to);
+  static void write(const word& message, byte_writer& into) {
+    into.string(message.text);
+    write_address(into, message.reply_to);
   }
   static std::optional<word> read(const actor_system&, byte_reader& from) {
     word out;
@@ -55,34 +56,35 @@ struct word_codec {
   }
 };
 
-/// What an observer was told, added up, and checked as it comes.
+/// An observer that checks and accumulates the news.
 class mirror final : public registration_observer {
  public:
   using seen = std::tuple<std::string, actor_node, std::string, std::uint64_t>;  // key, origin, path, actor
 
-  void handle_news(const registration_news& what) override {
+  void handle_news(const registration_news& update) override {
     ++news;
-    for (const auto& one : what.changes) {
-      seen item{std::string{one.key.view()}, to_node(one.origin), std::string{one.what.path.view()},
-                one.what.incarnation};
-      const bool fits = one.vanished ? all.erase(item) == 1 : all.insert(item).second;
-      EXPECT_TRUE(fits) << fmt::format("{} at {} {} twice", one.key, one.origin, one.vanished ? "vanishes" : "appears");
+    for (const auto& change : update.changes) {
+      seen item{std::string{change.key.view()}, to_node(change.origin), std::string{change.entry.path.view()},
+                change.entry.incarnation};
+      const bool fits = change.vanished ? all.erase(item) == 1 : all.insert(item).second;
+      EXPECT_TRUE(fits) << fmt::format("{} at {} {} twice", change.key, change.origin,
+                                       change.vanished ? "vanishes" : "appears");
     }
-    for (const auto& one : what.nodes) {
-      if (one.now == registration_news::reach::unreachable) {
-        unreachable.insert(one.node);
+    for (const auto& node_entry : update.nodes) {
+      if (node_entry.now == registration_news::reach::unreachable) {
+        unreachable.insert(node_entry.node);
       } else {
-        unreachable.erase(one.node);
+        unreachable.erase(node_entry.node);
       }
-      if (one.now == registration_news::reach::gone) {
-        EXPECT_TRUE(std::ranges::none_of(all, [&](const seen& item) { return std::get<1>(item) == one.node; }))
-            << "what " << one.node.name << " registered goes with it";
+      if (node_entry.now == registration_news::reach::gone) {
+        EXPECT_TRUE(std::ranges::none_of(all, [&](const seen& item) { return std::get<1>(item) == node_entry.node; }))
+            << "what " << node_entry.node.name << " registered goes with it";
       }
     }
-    if (what.renamed) renamed.push_back(*what.renamed);
+    if (update.renamed) renamed.push_back(*update.renamed);
   }
 
-  /// The keys of what is registered by nodes that can be reached.
+  /// The keys registered by reachable nodes.
   [[nodiscard]] std::multiset<std::string> reachable_keys() const {
     std::multiset<std::string> out;
     for (const auto& [key, origin, path, actor] : all) {
@@ -97,8 +99,8 @@ class mirror final : public registration_observer {
   std::size_t news{0};
 };
 
-/// Nodes of a cluster, each with an actor system of its own, all under one virtual time and on one network. What every
-/// observer and every subscriber must find true is checked as it happens.
+/// Runs several actor systems as nodes on one network in virtual time, and checks every notification of their observers
+/// and subscribers.
 class test_cluster {
  public:
   struct process {
@@ -108,13 +110,13 @@ class test_cluster {
     std::shared_ptr<node> handle;
     std::shared_ptr<mirror> sees{std::make_shared<mirror>()};
     std::vector<member_event> events;
-    std::map<actor_node, member_event_kind> story;
+    std::map<actor_node, member_event_kind> history;
     phase last_phase{phase::joining};
     std::string why_ended;
 
-    [[nodiscard]] std::size_t count(member_event_kind kind, const std::string& of) const {
+    [[nodiscard]] std::size_t count(member_event_kind kind, const std::string& peer) const {
       return static_cast<std::size_t>(std::ranges::count_if(
-          events, [&](const member_event& one) { return one.kind == kind && one.node.name == of; }));
+          events, [&](const member_event& event) { return event.kind == kind && event.node.name == peer; }));
     }
   };
 
@@ -123,8 +125,8 @@ class test_cluster {
     const auto words = std::make_shared<inbound_codecs>();
     words->add<word, word_codec>();
     codecs = words;
-    how.cluster = "shop";
-    how.membership.removal_timeout = seconds{10};
+    settings.cluster = "shop";
+    settings.membership.removal_timeout = seconds{10};
     now_ = executor->now();
     run(seconds{1});
   }
@@ -134,26 +136,26 @@ class test_cluster {
 
   [[nodiscard]] static std::string address_of(const std::string& name) { return "at-" + name; }
 
-  /// A process that joins by these seeds; in place of the one under this name, if that was killed.
+  /// Starts a process with these seeds. It may reuse the name of a killed one.
   process& start(const std::string& name, const std::vector<std::string>& seeds = {}) {
     auto& slot = nodes_[name];
     slot = std::make_unique<process>();
-    process& one = *slot;
-    one.name = name;
-    one.system = std::make_unique<actor_system>(
-        name, actor_system_options{.runs_on = executor, .log = &one.log, .shutdown_timeout = seconds{10}});
-    one.handle = join_as(one, seeds);
-    one.handle->post([sees = one.sees](registrations& all) { all.observe(sees); });
-    const auto listener = one.system->spawn<member_news>("listener", [&one](const member_news& news) {
-      one.last_phase = news.now->phase;
-      one.why_ended = news.now->why_ended;
+    process& process = *slot;
+    process.name = name;
+    process.system = std::make_unique<actor_system>(
+        name, actor_system_options{.runs_on = executor, .log = &process.log, .shutdown_timeout = seconds{10}});
+    process.handle = join_as(process, seeds);
+    process.handle->post([sees = process.sees](registrations& all) { all.observe(sees); });
+    const auto listener = process.system->spawn<member_news>("listener", [&process](const member_news& news) {
+      process.last_phase = news.now->phase;
+      process.why_ended = news.now->why_ended;
       for (const auto& event : news.events) {
-        check(one, event);
-        one.events.push_back(event);
+        check(process, event);
+        process.events.push_back(event);
       }
     });
-    one.handle->subscribe(listener);
-    return one;
+    process.handle->subscribe(listener);
+    return process;
   }
 
   /// A process whose node has left, or had to, joins again.
@@ -161,7 +163,7 @@ class test_cluster {
     EXPECT_EQ(join_as(at(name), seeds), at(name).handle);
   }
 
-  /// So many processes, A, B, ..., with the first as seed; they have met when this returns.
+  /// Starts processes A, B, ... with A as the seed, and waits until they have met.
   void start_all(std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) start(name_of(i), {name_of(0)});
     EXPECT_TRUE(run_until([&] { return all_met(); }, seconds{20}));
@@ -174,7 +176,7 @@ class test_cluster {
   [[nodiscard]] bool is_running(const std::string& name) const { return nodes_.contains(name); }
   [[nodiscard]] std::vector<std::string> running() const {
     std::vector<std::string> out;
-    for (const auto& [name, one] : nodes_) out.push_back(name);
+    for (const auto& [name, node_entry] : nodes_) out.push_back(name);
     return out;
   }
 
@@ -184,13 +186,16 @@ class test_cluster {
     const auto found = nodes_.find(name);
     const std::unique_ptr<process> dying = std::move(found->second);
     nodes_.erase(found);
+    // Without its node the system does not drain, so no virtual time passes.
+    dying->system->stop(dying->system->find(node_path), stop_when::now);
+    (void)executor->run_until([&] { return !dying->system->find(node_path); }, executor->now());
     dying->handle = nullptr;
     dying->system = nullptr;
   }
   void leave(const std::string& name) { at(name).handle->leave(); }
-  /// The two sides hear nothing of each other.
+  /// Cuts all links between `side` and the other nodes.
   void split(const std::vector<std::string>& side) {
-    for (const auto& [name, one] : nodes_) {
+    for (const auto& [name, node_entry] : nodes_) {
       for (const auto& other : side) {
         if (std::ranges::find(side, name) == side.end()) network.cut(address_of(name), address_of(other));
       }
@@ -214,7 +219,7 @@ class test_cluster {
     return came_true;
   }
 
-  /// What a node's core knows, looked at on its turn.
+  /// Evaluates a function of the node's core on the node's turn.
   template <typename Look>
   auto look(const std::string& name, Look&& see) {
     std::optional<decltype(see(std::declval<const node_core&>()))> out;
@@ -223,39 +228,39 @@ class test_cluster {
     return *std::move(out);
   }
 
-  /// Everybody has everybody else, in the present life, as a reachable member, and nobody more.
+  /// Whether every node lists exactly the running incarnations, all as reachable.
   [[nodiscard]] bool all_met() const {
     std::set<actor_node> alive;
-    for (const auto& [name, one] : nodes_) alive.insert(one->handle->self());
-    return std::ranges::all_of(nodes_, [&](const auto& one) {
-      const auto members = one.second->handle->members();
+    for (const auto& [name, node_entry] : nodes_) alive.insert(node_entry->handle->self());
+    return std::ranges::all_of(nodes_, [&](const auto& entry) {
+      const auto members = entry.second->handle->members();
       return members->members.size() == alive.size() && std::ranges::all_of(members->members, [&](const member& m) {
                return m.is_reachable && alive.contains(m.node);
              });
     });
   }
-  /// Everybody sees the same registrations, and these are those of nodes that run.
+  /// Whether all nodes see the same registrations, all from running nodes.
   [[nodiscard]] bool all_equal() const {
     std::set<actor_node> alive;
-    for (const auto& [name, one] : nodes_) alive.insert(one->handle->self());
+    for (const auto& [name, node_entry] : nodes_) alive.insert(node_entry->handle->self());
     const auto& first = nodes_.begin()->second->sees->all;
-    return std::ranges::all_of(nodes_, [&](const auto& one) { return one.second->sees->all == first; }) &&
-           std::ranges::all_of(first, [&](const auto& one) { return alive.contains(std::get<1>(one)); });
+    return std::ranges::all_of(nodes_, [&](const auto& entry) { return entry.second->sees->all == first; }) &&
+           std::ranges::all_of(first, [&](const auto& item) { return alive.contains(std::get<1>(item)); });
   }
   [[nodiscard]] bool everywhere(const std::string& key, std::size_t count) const {
-    return std::ranges::all_of(nodes_,
-                               [&](const auto& one) { return one.second->sees->reachable_keys().count(key) == count; });
+    return std::ranges::all_of(
+        nodes_, [&](const auto& entry) { return entry.second->sees->reachable_keys().count(key) == count; });
   }
 
-  /// `by` tells `whom` that its present incarnation is one that it has forgotten.
-  void refuse(const std::string& whom, const std::string& by) {
+  /// `by` sends `forgotten` for the current incarnation of `observer`.
+  void refuse(const std::string& observer, const std::string& by) {
     const actor_node speaker = at(by).handle->self();
-    network.inject(address_of(whom),
+    network.inject(address_of(observer),
                    encode_frame({.about = channel::gossip,
-                                 .cluster = cluster_key(how.cluster),
+                                 .cluster = cluster_key(settings.cluster),
                                  .name = speaker.name,
                                  .incarnation = speaker.incarnation.value()},
-                                gossip::encode(gossip::forgotten{to_origin(at(whom).handle->self())})),
+                                gossip::encode(gossip::forgotten{to_origin(at(observer).handle->self())})),
                    by);
   }
 
@@ -270,12 +275,12 @@ class test_cluster {
   }
 
  private:
-  std::shared_ptr<node> join_as(process& one, const std::vector<std::string>& seeds) {
-    options mine = how;
-    mine.name = one.name;
+  std::shared_ptr<node> join_as(process& process, const std::vector<std::string>& seeds) {
+    options mine = settings;
+    mine.name = process.name;
     for (const auto& seed : seeds) mine.seeds.push_back(address_of(seed));
-    return join(*one.system, mine,
-                {.over = network.make_transport(address_of(one.name), authenticated ? one.name : std::string{}),
+    return join(*process.system, mine,
+                {.over = network.make_transport(address_of(process.name), authenticated ? process.name : std::string{}),
                  .codecs = codecs,
                  .wall_clock_ms = wall_clock_ms(),
                  .seed = random_()});
@@ -286,26 +291,27 @@ class test_cluster {
   }
 
   /// For each incarnation: up, then unreachable and reachable by turns, then left or removed.
-  static void check(process& one, const member_event& event) {
+  static void check(process& process, const member_event& event) {
     using kind = member_event_kind;
-    const auto before = one.story.find(event.node);
-    const bool is_known = before != one.story.end() && before->second != kind::left && before->second != kind::removed;
+    const auto before = process.history.find(event.node);
+    const bool is_known =
+        before != process.history.end() && before->second != kind::left && before->second != kind::removed;
     const bool was_reachable = is_known && before->second != kind::unreachable;
     const bool fits = event.kind == kind::up            ? !is_known
                       : event.kind == kind::unreachable ? was_reachable
                       : event.kind == kind::reachable   ? is_known && !was_reachable
                                                         : is_known;
-    EXPECT_TRUE(fits) << fmt::format("{} is told that {}#{} is {}", one.name, event.node.name, event.node.incarnation,
-                                     to_string(event.kind));
-    one.story[event.node] = event.kind;
+    EXPECT_TRUE(fits) << fmt::format("{} is told that {}#{} is {}", process.name, event.node.name,
+                                     event.node.incarnation, to_string(event.kind));
+    process.history[event.node] = event.kind;
   }
 
   prng random_;
   instant now_;
 
  public:
-  options how;
-  bool authenticated{true};  ///< the transport vouches for names
+  options settings;
+  bool authenticated{true};  ///< the transport reports the sender's name
   duration clock_ahead{};    ///< of the wall clock that processes are started with
   std::shared_ptr<const inbound_codecs> codecs;
   const std::shared_ptr<muster::testing::manual_executor> executor;

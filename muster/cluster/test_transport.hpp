@@ -8,6 +8,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -19,8 +20,8 @@
 
 namespace muster::cluster::testing {
 
-/// A network in memory, under the virtual time of an executor: it loses, doubles, delays and cuts as it is told. The
-/// same seed and the same calls give the same run. Outlives its transports.
+/// A network in memory, under the virtual time of an executor: it can lose, duplicate and delay frames and cut links.
+/// The same seed and the same calls give the same run. Must outlive its transports.
 class memory_network {
  public:
   struct faults {
@@ -28,10 +29,10 @@ class memory_network {
     std::uint64_t doubled_percent{0};
     duration delay_min{std::chrono::microseconds{100}};
     duration delay_max{std::chrono::milliseconds{1}};
-    bool in_order{true};  ///< of one channel between two nodes, as a connection is; else frames overtake each other
+    bool in_order{true};  ///< per channel and pair of nodes; if false, frames may overtake each other
   };
 
-  faults weather;
+  faults link_faults;
   std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};  ///< to one address on one channel
   std::function<void(const std::string& from, const std::string& to, channel on, const bytes& frame)> on_send;
   std::uint64_t frames{0};
@@ -43,7 +44,7 @@ class memory_network {
   memory_network& operator=(const memory_network&) = delete;
   ~memory_network() { executor_->wake_at(instant_never, alarm_); }
 
-  /// One that will listen at this address. `authenticated` is what others are told of the sender's name.
+  /// Makes a transport for this address. Receivers see `authenticated` as the sender's name.
   [[nodiscard]] std::shared_ptr<transport> make_transport(std::string address, std::string authenticated = {}) {
     known_hosts_.insert(address);
     return std::make_shared<memory_transport>(*this, std::move(address), std::move(authenticated));
@@ -57,29 +58,32 @@ class memory_network {
     here->second->receiver_ = nullptr;
     listeners_.erase(here);
     if (quietly) return;
-    for (const auto& [other, one] : listeners_) {
+    for (const auto& [other, item] : listeners_) {
       if (contacts_.contains(std::minmax(other, address))) tell_lost(other, address);
     }
   }
 
-  /// Nothing gets through between the two, and nobody is told.
+  /// The process at this address reads no frames for this long, as on an overloaded machine.
+  void stall(const std::string& address, duration time) { stalled_until_[address] = executor_->now() + time; }
+
+  /// Silently drops all frames between the two addresses.
   void cut(const std::string& left, const std::string& right) { cuts_.insert(std::minmax(left, right)); }
-  void mend(const std::string& left, const std::string& right) { cuts_.erase(std::minmax(left, right)); }
-  void mend_all() { cuts_.clear(); }
+  void heal(const std::string& left, const std::string& right) { cuts_.erase(std::minmax(left, right)); }
+  void heal_all() { cuts_.clear(); }
   [[nodiscard]] bool is_cut(const std::string& left, const std::string& right) const {
     return cuts_.contains(std::minmax(left, right));
   }
-  /// A connection breaks and what was on its way is lost, though both ends live.
+  /// Breaks the connection between two live nodes and drops its frames in flight.
   void break_connection(const std::string& left, const std::string& right) {
-    std::erase_if(flights_, [&](const auto& one) {
-      return !one.second.deliver_to.empty() && one.second.carries(left, right) && (release(one.second), true);
+    std::erase_if(flights_, [&](const auto& entry) {
+      return !entry.second.deliver_to.empty() && entry.second.carries(left, right) && (release(entry.second), true);
     });
     tell_lost(left, right);
     tell_lost(right, left);
   }
 
-  /// Bytes that somebody sends from outside of the cluster.
-  void inject(const std::string& to, bytes frame, std::string authenticated = {}) {
+  /// Delivers raw bytes to a node.
+  void inject(const std::string& to, bytes frame, std::string_view authenticated = {}) {
     const auto here = listeners_.find(to);
     if (here != listeners_.end()) here->second->receiver_->handle_frame(std::move(frame), authenticated);
   }
@@ -93,7 +97,7 @@ class memory_network {
 
     result<std::string> start(std::shared_ptr<transport_receiver> to) override {
       if (!network_.listeners_.emplace(address_, this).second) {
-        return fail(errc::already_exists, "somebody listens at {} already", address_);
+        return fail(errc::already_exists, "the address {} is already in use", address_);
       }
       receiver_ = std::move(to);
       return address_;
@@ -104,7 +108,7 @@ class memory_network {
       receiver_ = nullptr;
     }
     send_outcome send(const std::string& address, channel on, const shared_frame& frame) override {
-      if (receiver_ == nullptr) return send_outcome::accepted;  // nobody is there any more who would care
+      if (receiver_ == nullptr) return send_outcome::accepted;  // stopped: drop it silently
       if (!has_room(address, on, frame->size())) return send_outcome::refused;
       network_.carry(*this, address, on, frame);
       return send_outcome::accepted;
@@ -128,7 +132,7 @@ class memory_network {
 
   struct flight {
     std::string from{};
-    std::string deliver_to{};  // empty: no frame, but news of the connection to `from`
+    std::string deliver_to{};  // empty for a connection event about `from`
     std::string authenticated{};
     channel on{};
     shared_frame frame{};
@@ -142,7 +146,7 @@ class memory_network {
 
   class alarm final : public runnable {
    public:
-    explicit alarm(memory_network& of) : network_{of} {}
+    explicit alarm(memory_network& network) : network_{network} {}
     void run() noexcept override { network_.arrive(); }
 
    private:
@@ -150,12 +154,12 @@ class memory_network {
   };
 
   [[nodiscard]] duration some_delay() {
-    const auto span = static_cast<std::uint64_t>((weather.delay_max - weather.delay_min).count());
-    return weather.delay_min + duration{static_cast<duration::rep>(random_.below(span + 1))};
+    const auto span = static_cast<std::uint64_t>((link_faults.delay_max - link_faults.delay_min).count());
+    return link_faults.delay_min + duration{static_cast<duration::rep>(random_.below(span + 1))};
   }
 
-  void schedule(instant when, flight what) {
-    flights_.emplace(std::pair{when, ++order_}, std::move(what));
+  void schedule(instant when, flight flight) {
+    flights_.emplace(std::pair{when, ++order_}, std::move(flight));
     if (!arriving_) executor_->wake_at(flights_.begin()->first.first, alarm_);
   }
 
@@ -167,7 +171,7 @@ class memory_network {
     contacts_.insert(std::minmax(from.address_, to));
     if (!listeners_.contains(to)) {
       if (known_hosts_.contains(to)) {
-        // The host is there and nobody listens.
+        // The host exists, but no process listens.
         schedule(executor_->now() + some_delay(), {.from = to, .instead = [this, asker = from.address_, to] {
                                                      const auto here = listeners_.find(asker);
                                                      if (here != listeners_.end() && !is_cut(asker, to)) {
@@ -177,12 +181,12 @@ class memory_network {
       }
       return;
     }
-    const std::uint64_t copies = random_.chance(weather.lost_percent, 100)      ? 0
-                                 : random_.chance(weather.doubled_percent, 100) ? 2
-                                                                                : 1;
+    const std::uint64_t copies = random_.chance(link_faults.lost_percent, 100)      ? 0
+                                 : random_.chance(link_faults.doubled_percent, 100) ? 2
+                                                                                    : 1;
     for (std::uint64_t i = 0; i < copies; ++i) {
-      instant due = executor_->now() + some_delay();
-      if (weather.in_order) {
+      instant due = std::max(executor_->now(), stalled_until_[to]) + some_delay();
+      if (link_faults.in_order) {
         instant& last = last_due_[{from.address_, to, on}];
         last = due = std::max(due, last);
       }
@@ -196,14 +200,14 @@ class memory_network {
     }
   }
 
-  static void release(const flight& what) {
-    if (what.counted_in) (*what.counted_in)[{what.deliver_to, what.on}] -= what.frame->size();
+  static void release(const flight& flight) {
+    if (flight.counted_in) (*flight.counted_in)[{flight.deliver_to, flight.on}] -= flight.frame->size();
   }
 
-  void tell_lost(const std::string& whom, const std::string& about) {
-    if (is_cut(whom, about)) return;
-    schedule(executor_->now() + some_delay(), {.from = about, .instead = [this, whom, about] {
-                                                 const auto here = listeners_.find(whom);
+  void tell_lost(const std::string& observer, const std::string& about) {
+    if (is_cut(observer, about)) return;
+    schedule(executor_->now() + some_delay(), {.from = about, .instead = [this, observer, about] {
+                                                 const auto here = listeners_.find(observer);
                                                  if (here != listeners_.end()) {
                                                    here->second->receiver_->handle_connection_lost(about);
                                                  }
@@ -213,15 +217,15 @@ class memory_network {
   void arrive() {
     arriving_ = true;
     while (!flights_.empty() && flights_.begin()->first.first <= executor_->now()) {
-      const flight what = std::move(flights_.extract(flights_.begin()).mapped());
-      release(what);
-      if (what.instead) {
-        what.instead();
+      const flight flight = std::move(flights_.extract(flights_.begin()).mapped());
+      release(flight);
+      if (flight.instead) {
+        flight.instead();
         continue;
       }
-      const auto here = listeners_.find(what.deliver_to);
-      if (here != listeners_.end() && !is_cut(what.from, what.deliver_to)) {
-        here->second->receiver_->handle_frame(*what.frame, what.authenticated);
+      const auto here = listeners_.find(flight.deliver_to);
+      if (here != listeners_.end() && !is_cut(flight.from, flight.deliver_to)) {
+        here->second->receiver_->handle_frame(*flight.frame, flight.authenticated);
       }
     }
     arriving_ = false;
@@ -237,6 +241,7 @@ class memory_network {
   std::set<std::pair<std::string, std::string>> cuts_;
   std::map<std::pair<instant, std::uint64_t>, flight> flights_;
   std::map<std::tuple<std::string, std::string, channel>, instant> last_due_;
+  std::map<std::string, instant> stalled_until_;
   std::uint64_t order_{0};
   bool arriving_{false};
 };

@@ -2,7 +2,7 @@
 
 #include "muster/cluster/test_cluster.hpp"
 
-/// What users give to a node may throw; the node goes on.
+/// A node survives exceptions from user code.
 namespace muster::cluster::testing {
 namespace {
 
@@ -19,11 +19,11 @@ TEST(a_posted_function, that_throws_fails_its_caller_and_the_node_goes_on) {
   c.start_all(3);
   auto posted = c.at("A").handle->post([](registrations&) { throw std::runtime_error{"oops"}; });
   auto inspected = c.at("A").handle->inspect([](const node_core&) { throw 1; });
-  auto sound = c.at("A").handle->post([](registrations&) {});
+  auto valid = c.at("A").handle->post([](registrations&) {});
   c.run(milliseconds{1});
   EXPECT_THROW(posted.get(), std::runtime_error);
   EXPECT_THROW(inspected.get(), int);
-  EXPECT_NO_THROW(sound.get());
+  EXPECT_NO_THROW(valid.get());
   EXPECT_EQ(c.at("A").log.values("function_of_user_failed", "cause"),
             (std::vector<std::string>{"oops", "an exception that is no std::exception"}));
   expect_alive(c);

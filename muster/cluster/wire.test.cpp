@@ -34,7 +34,7 @@ TEST(frame, refuses_what_it_does_not_know) {
   EXPECT_EQ(decode_frame(other).error().code, errc::incompatible);
   other = good;
   other.back() = 0;
-  EXPECT_EQ(decode_frame(other).error().code, errc::corrupt) << "incarnation 0 is nobody";
+  EXPECT_EQ(decode_frame(other).error().code, errc::corrupt) << "incarnation 0 is invalid";
   for (std::size_t cut = 0; cut < good.size(); ++cut) {
     EXPECT_FALSE(decode_frame(byte_view{good}.first(cut))) << cut;
   }
@@ -45,7 +45,7 @@ TEST(frame, refuses_what_it_does_not_know) {
 
 RC_GTEST_PROP(frame, comes_back_as_it_was, ()) {
   const auto name =
-      *rc::gen::suchThat<std::string>([](const std::string& one) { return !one.empty() && one.size() <= 128; });
+      *rc::gen::suchThat<std::string>([](const std::string& peer) { return !peer.empty() && peer.size() <= 128; });
   const auto payload = *rc::gen::arbitrary<bytes>();
   const auto incarnation = *rc::gen::nonZero<std::uint64_t>();
   const bytes frame =
@@ -65,14 +65,14 @@ RC_GTEST_PROP(frame, made_of_anything_is_read_or_refused, ()) {
   (void)decode_actor_envelope(noise);
 }
 
-const actor_key somebody{"/user/a", 5};
+const actor_key some_actor{"/user/a", 5};
 
 std::vector<actor_message> one_of_each() {
-  return {tell{somebody, "m", {9}},   undelivered{somebody, "m", fate::full},
-          watch{somebody, 1},         watching{somebody, 2},
-          watch_refused{somebody, 3}, unwatch{somebody, 4},
-          unwatched{somebody, 5},     ended{somebody, 6},
-          ended_heard{somebody, 300}, stop_request{somebody, stop_when::now}};
+  return {tell{some_actor, "m", {9}},   undelivered{some_actor, "m", fate::full},
+          watch{some_actor, 1},         watching{some_actor, 2},
+          watch_refused{some_actor, 3}, unwatch{some_actor, 4},
+          unwatched{some_actor, 5},     ended{some_actor, 6},
+          ended_heard{some_actor, 300}, stop_request{some_actor, stop_when::now}};
 }
 
 TEST(actors_golden_file, holds_every_kind_of_message) {
@@ -83,15 +83,15 @@ TEST(actors_golden_file, holds_every_kind_of_message) {
   ASSERT_EQ(all.size(), kinds.size());
   std::map<std::string, actor_envelope> named;
   for (std::size_t i = 0; i < all.size(); ++i)
-    named.emplace(kinds[i], actor_envelope{.to = 3, .sequence = 4, .what = all[i]});
+    named.emplace(kinds[i], actor_envelope{.to = 3, .sequence = 4, .message = all[i]});
   tests::expect_golden(
-      "actors-1", named, [](const actor_envelope& one) { return encode(one); },
+      "actors-1", named, [](const actor_envelope& envelope) { return encode(envelope); },
       [](const bytes& content) { return decode_actor_envelope(content); });
 }
 
 TEST(actor_message, comes_back_as_it_was_and_never_in_part) {
-  for (const auto& one : one_of_each()) {
-    const actor_envelope whole{.to = 1U << 30U, .sequence = 77, .what = one};
+  for (const auto& message : one_of_each()) {
+    const actor_envelope whole{.to = 1U << 30U, .sequence = 77, .message = message};
     const bytes encoded = encode(whole);
     EXPECT_EQ(decode_actor_envelope(encoded), whole);
     for (std::size_t cut = 0; cut < encoded.size(); ++cut) {
@@ -104,15 +104,15 @@ TEST(actor_message, comes_back_as_it_was_and_never_in_part) {
 }
 
 TEST(actor_message, refuses_what_is_beyond_its_bounds) {
-  const auto refused = [](const actor_message& what, std::uint64_t sequence = 1) {
-    return !decode_actor_envelope(encode({.to = 1, .sequence = sequence, .what = what}));
+  const auto refused = [](const actor_message& message, std::uint64_t sequence = 1) {
+    return !decode_actor_envelope(encode({.to = 1, .sequence = sequence, .message = message}));
   };
   EXPECT_TRUE(refused(watch{{std::string(path_bytes_max + 1, 'p'), 1}, 1}));
-  EXPECT_TRUE(refused(tell{somebody, std::string(message_name_bytes_max + 1, 'n'), {}}));
-  EXPECT_TRUE(refused(undelivered{somebody, "m", static_cast<fate>(4)}));
-  EXPECT_TRUE(refused(stop_request{somebody, static_cast<stop_when>(2)}));
-  EXPECT_TRUE(refused(watch{somebody, 1}, 0)) << "the first number is 1";
-  EXPECT_FALSE(refused(watch{somebody, 1}));
+  EXPECT_TRUE(refused(tell{some_actor, std::string(message_name_bytes_max + 1, 'n'), {}}));
+  EXPECT_TRUE(refused(undelivered{some_actor, "m", static_cast<fate>(4)}));
+  EXPECT_TRUE(refused(stop_request{some_actor, static_cast<stop_when>(2)}));
+  EXPECT_TRUE(refused(watch{some_actor, 1}, 0)) << "the first number is 1";
+  EXPECT_FALSE(refused(watch{some_actor, 1}));
 }
 
 // --- order ---
@@ -128,29 +128,29 @@ class ordered : public ::testing::Test {
   }
   [[nodiscard]] std::vector<std::uint64_t> order() const {
     std::vector<std::uint64_t> numbers;
-    for (const auto& one : out_) numbers.push_back(std::get<watch>(one).whom.incarnation);
+    for (const auto& message : out_) numbers.push_back(std::get<watch>(message).target.incarnation);
     return numbers;
   }
 
-  options how_;
-  ordered_inbox inbox_{how_};
+  options options_;
+  ordered_inbox inbox_{options_};
   std::vector<actor_message> out_;
   instant now_{};
 };
 
 using numbers = std::vector<std::uint64_t>;
 
-TEST_F(ordered, what_overtook_waits_for_what_was_overtaken) {
+TEST_F(ordered, messages_wait_behind_a_gap) {
   take(2);
   take(3);
   EXPECT_TRUE(out_.empty());
-  EXPECT_EQ(inbox_.next_deadline(), now_ + how_.gap_timeout);
+  EXPECT_EQ(inbox_.next_deadline(), now_ + options_.gap_timeout);
   take(1);
   EXPECT_EQ(order(), (numbers{1, 2, 3}));
   EXPECT_EQ(inbox_.next_deadline(), instant_never);
 }
 
-TEST_F(ordered, what_comes_twice_is_handed_out_once) {
+TEST_F(ordered, duplicates_are_dropped) {
   take(1);
   take(1);
   take(3);
@@ -161,9 +161,9 @@ TEST_F(ordered, what_comes_twice_is_handed_out_once) {
   EXPECT_EQ(inbox_.counted().doubled, 3U);
 }
 
-TEST_F(ordered, what_does_not_come_is_given_up_after_a_while_and_dropped_when_it_comes_after_all) {
+TEST_F(ordered, a_gap_times_out_and_its_late_message_is_dropped) {
   take(2);
-  pass(how_.gap_timeout - std::chrono::milliseconds{1});
+  pass(options_.gap_timeout - std::chrono::milliseconds{1});
   EXPECT_TRUE(out_.empty());
   pass(std::chrono::milliseconds{1});
   take(1);
@@ -172,7 +172,7 @@ TEST_F(ordered, what_does_not_come_is_given_up_after_a_while_and_dropped_when_it
   EXPECT_EQ(inbox_.counted().given_up, 1U);
 }
 
-TEST_F(ordered, what_waits_is_handed_out_when_the_sender_says_no_more) {
+TEST_F(ordered, waiting_messages_are_delivered_when_the_sender_ends) {
   take(2);
   take(4);
   inbox_.handle_end(out_);
@@ -183,20 +183,20 @@ TEST_F(ordered, what_waits_is_handed_out_when_the_sender_says_no_more) {
 
 TEST_F(ordered, each_gap_has_its_own_time) {
   take(2);
-  pass(how_.gap_timeout / 2);
+  pass(options_.gap_timeout / 2);
   take(4);
-  pass(how_.gap_timeout / 2);
+  pass(options_.gap_timeout / 2);
   EXPECT_EQ(order(), (numbers{2}));
-  EXPECT_EQ(inbox_.next_deadline(), now_ + how_.gap_timeout / 2);
-  pass(how_.gap_timeout / 2);
+  EXPECT_EQ(inbox_.next_deadline(), now_ + options_.gap_timeout / 2);
+  pass(options_.gap_timeout / 2);
   EXPECT_EQ(order(), (numbers{2, 4}));
 }
 
-TEST_F(ordered, too_much_that_waits_ends_the_waiting) {
-  how_.gap_frames_max = 3;
+TEST_F(ordered, a_gap_is_skipped_when_too_much_waits) {
+  options_.gap_frames_max = 3;
   for (std::uint64_t number = 2; number <= 5; ++number) take(number);
   EXPECT_EQ(order(), (numbers{2, 3, 4, 5}));
-  how_.gap_bytes_max = 1000;
+  options_.gap_bytes_max = 1000;
   take(7, 600);
   take(9, 600);
   EXPECT_EQ(order(), (numbers{2, 3, 4, 5, 7}));

@@ -147,11 +147,28 @@ result<endpoint_text> make_endpoint(std::span<const word> words, std::span<const
   return out;
 }
 
+/// Refuses an endpoint that was cut off at the first colon of an IPv6 address. `rest` begins with that colon.
+result<void> check_uncut_address(std::span<const word> words, std::string_view rest) {
+  if (words.size() < 2 || words.back().quoted) return {};
+  const bool has_start = !words.back().text.starts_with('-');
+  const std::string& option = words[words.size() - (has_start ? 2 : 1)].text;
+  if (option != "-h" && option != "--sourceAddress" && option != "--interface") return {};
+  std::string address = has_start ? words.back().text : "";
+  address += rest.substr(0, rest.find_first_of(" \t"));
+  std::erase_if(address, [](char c) { return c == '[' || c == ']'; });
+  if (std::ranges::count(address, ':') < 2 ||
+      address.find_first_not_of("0123456789abcdefABCDEF:.") != address.find('%'))
+    return {};
+  return fail(errc::invalid_argument, "':' separates endpoints, so put IPv6 addresses in quotes: {} \"{}\"", option,
+              address);
+}
+
 result<std::vector<endpoint_text>> read_endpoints(word_reader& in, std::span<const std::string_view> transports) {
   std::vector<endpoint_text> out;
   for (;;) {
     auto words = in.until(":");
     if (!words) return fail(words.error());
+    if (auto whole = check_uncut_address(*words, in.rest()); !whole) return fail(whole.error());
     auto endpoint = make_endpoint(*words, transports);
     if (!endpoint) return fail(endpoint.error());
     out.push_back(std::move(*endpoint));
@@ -180,8 +197,9 @@ result<void> split_identity(std::string_view text, proxy_text& out) {
     }
   }
   out.name = std::move(part);
-  if (out.name.empty())
+  if (out.name.empty()) {
     return fail(errc::invalid_argument, "the identity has no name; allowed is name or category/name");
+  }
   return {};
 }
 
@@ -225,8 +243,9 @@ result<proxy_text> parse_proxy(std::string_view text) {
   auto words = in.until(":@");
   if (!words) return fail(words.error());
   proxy_text out;
-  if (words->empty())
+  if (words->empty()) {
     return fail(errc::invalid_argument, "the proxy has no identity; allowed is name or category/name");
+  }
   if (auto split = split_identity(words->front().text, out); !split) return fail(split.error());
   if (auto options = check_proxy_options(std::span{*words}.subspan(1)); !options) return fail(options.error());
   if (in.at_end()) return out;

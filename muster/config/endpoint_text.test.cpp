@@ -28,7 +28,7 @@ TEST(endpoint_text, is_split_at_colons_outside_of_quotes) {
 
 TEST(endpoint_text, says_what_is_wrong_with_it) {
   EXPECT_THAT(refusal_of(""), HasSubstr("an endpoint is empty"));
-  EXPECT_THAT(refusal_of("tcp -h ::1 -p 1"), HasSubstr("-h needs a value"));
+  EXPECT_THAT(refusal_of("tcp -h ::1 -p 1"), HasSubstr("put IPv6 addresses in quotes"));
   EXPECT_THAT(refusal_of("tcp:"), HasSubstr("an endpoint is empty"));
   EXPECT_THAT(refusal_of("tcp -p 65536"), HasSubstr("-p 65536: allowed is a port from 0"));
   EXPECT_THAT(refusal_of("tcp -p"), HasSubstr("-p needs a value"));

@@ -34,8 +34,9 @@ class hocon_reader {
   bool read() {
     if (at_.comes(byte_order_mark)) at_.pass(byte_order_mark.size());
     pass_blank_lines();
-    if (at_.peek() == '[')
+    if (at_.peek() == '[') {
       return refuse(at_.place(), "the configuration is a list; it must be an object, with or without braces");
+    }
     if (at_.peek() != '{') return read_members({}, 0, std::nullopt);
     const text_place opened = at_.place();
     at_.pass();
@@ -118,9 +119,7 @@ class hocon_reader {
     std::string name = prefix;
     if (!read_name(name, depth)) return false;
     pass_blank_lines();
-    if (at_.comes("+=")) {
-      return refuse(at_.place(), "'+=' is not supported; write the whole list after '='");
-    }
+    if (at_.comes("+=")) return refuse(at_.place(), "'+=' is not supported; write the whole list after '='");
     if (at_.peek() == '{') return read_value(name, depth);
     if (at_.peek() != '=' && at_.peek() != ':') {
       return refuse(at_.place(),
@@ -143,9 +142,10 @@ class hocon_reader {
   bool read_name(std::string& name, std::size_t& depth) {
     while (true) {
       if (++depth > bounds_.depth_max) {
-        return refuse(at_.place(), fmt::format("more than {} objects or parts of a name lie within each other; that is "
-                                               "the limit",
-                                               bounds_.depth_max));
+        return refuse(at_.place(),
+                      fmt::format("more than {} objects or parts of a name are nested in each other; that is "
+                                  "the limit",
+                                  bounds_.depth_max));
       }
       const text_place began = at_.place();
       std::string part;
@@ -314,8 +314,9 @@ class hocon_reader {
   }
   bool refuse_name() {
     if (at_.peek() == '$') return refuse_substitution();
-    if (at_.peek() == ',')
+    if (at_.peek() == ',') {
       return refuse(at_.place(), "a comma has no value before it; write only one comma between two values");
+    }
     return refuse(
         at_.place(),
         fmt::format("{} is not allowed here; a name has letters, digits, - and _, with dots between its parts, or is "

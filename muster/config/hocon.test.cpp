@@ -180,7 +180,7 @@ TEST(hocon, bounds_the_text_the_depth_and_the_number_of_values) {
 }
 
 /// Writes names and values in a random one of the allowed forms.
-class scribe {
+class random_writer {
  public:
   std::string write(const property_map& values) {
     std::string out;
@@ -204,9 +204,7 @@ class scribe {
   static std::string member(const std::string& name, const std::string& value) {
     const auto dot = name.find('.');
     const bool nests = dot != std::string::npos && *rc::gen::arbitrary<bool>();
-    if (nests) {
-      return blank() + name.substr(0, dot) + blank() + "{" + member(name.substr(dot + 1), value) + "}" + end();
-    }
+    if (nests) return blank() + name.substr(0, dot) + blank() + "{" + member(name.substr(dot + 1), value) + "}" + end();
     const std::string written = *rc::gen::arbitrary<bool>() ? quoted(name) : name;
     return blank() + written + blank() + *rc::gen::element<std::string>(":", "=") + blank() + value + end();
   }
@@ -226,7 +224,7 @@ RC_GTEST_PROP(hocon, reads_the_same_values_in_whatever_way_they_are_written, ())
     values.insert_or_assign(joined + ".end", *value);
   }
   std::erase_if(values, [](const auto& one) { return std::count(one.first.begin(), one.first.end(), '.') > 20; });
-  const std::string text = scribe{}.write(values);
+  const std::string text = random_writer{}.write(values);
   const auto got = read_hocon(text, "x");
   RC_LOG() << text;
   RC_ASSERT(got.has_value());

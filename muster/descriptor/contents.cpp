@@ -1,143 +1,178 @@
 #include "muster/descriptor/contents.hpp"
 
-#include <algorithm>
-#include <charconv>
-#include <optional>
+#include <map>
+#include <set>
 #include <string_view>
+#include <utility>
 
-#include <IceGrid/Descriptor.h>
-
-#include "muster/descriptor/scopes.hpp"
-#include "muster/descriptor/variables.hpp"
+#include "muster/descriptor/application_part.hpp"
+#include "muster/descriptor/expand_adapters.hpp"
+#include "muster/descriptor/expand_server.hpp"
+#include "muster/descriptor/marshal.hpp"
+#include "muster/descriptor/templates.hpp"
+#include "muster/descriptor/values.hpp"
 
 namespace muster::descriptor {
 
 namespace {
 
-[[nodiscard]] int parse_number(std::string_view text, int otherwise) {
-  int value = 0;
-  const char* const end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, value);
-  return parsed.ec == std::errc{} && parsed.ptr == end ? value : otherwise;
-}
-
-[[nodiscard]] std::optional<object_entry> read_object(const IceGrid::ObjectDescriptor& object,
-                                                      const std::string& default_options, const variables& scope) {
-  const auto name = scope.substitute(object.id.name);
-  const auto category = scope.substitute(object.id.category);
-  const auto type = scope.substitute(object.type);
-  const auto options = scope.substitute(object.proxyOptions.empty() ? default_options : object.proxyOptions);
-  if (!name || !category || !type || !options || name->empty()) return std::nullopt;
-  return object_entry{{*name, *category}, *type, *options};
-}
-
-[[nodiscard]] std::vector<object_entry> read_objects(const IceGrid::ObjectDescriptorSeq& objects,
-                                                     const std::string& default_options, const variables& scope) {
-  std::vector<object_entry> entries;
-  for (const auto& object : objects) {
-    if (auto entry = read_object(object, default_options, scope)) entries.push_back(std::move(*entry));
+/// Collects the entries of one application, and finds those that are defined twice.
+class contents_builder {
+ public:
+  /// Call it once.
+  contents build(const IceGrid::ApplicationDescriptor& application) {
+    if (application.name.empty()) found_.problems.emplace_back("invalid application: empty name");
+    descriptor_scope scope{application, found_};
+    scope.define_property_sets(application.propertySets);
+    check_templates(scope);
+    const auto shared_problem = found_.recent_problem;  // any server may depend on the parts above
+    static_cast<void>(scope.description(application.description));
+    expand_distribution(scope, application.distrib);
+    blame({});
+    for (std::size_t index = 0; const auto& group : application.replicaGroups) {
+      add_group(scope, expand_group(scope, group));
+      blame({application_part::kind::replica_group, nullptr, index++});
+    }
+    for (const auto& [name, node] : application.nodes) {
+      found_.recent_problem = shared_problem;
+      add_node(scope, name, node);
+      blame({application_part::kind::node, &node});
+    }
+    out_.problems = std::move(found_.problems);
+    out_.warnings = std::move(found_.warnings);
+    return std::move(out_);
   }
-  return entries;
-}
 
-void read_policy(const std::shared_ptr<IceGrid::LoadBalancingPolicy>& policy, replica_group_entry& entry,
-                 const variables& scope) {
-  if (!policy) return;
-  entry.n_replicas = std::max(0, parse_number(scope.substitute(policy->nReplicas).value_or(""), 1));
-  if (dynamic_cast<const IceGrid::RoundRobinLoadBalancingPolicy*>(policy.get()) != nullptr) {
-    entry.policy = load_balancing::round_robin;
-  } else if (dynamic_cast<const IceGrid::OrderedLoadBalancingPolicy*>(policy.get()) != nullptr) {
-    entry.policy = load_balancing::ordered;
-  } else if (const auto* adaptive = dynamic_cast<const IceGrid::AdaptiveLoadBalancingPolicy*>(policy.get())) {
-    entry.policy = load_balancing::adaptive;
-    entry.load_sample = scope.substitute(adaptive->loadSample).value_or("");
+  [[nodiscard]] const std::vector<application_part>& blamed() const noexcept { return blamed_; }
+
+ private:
+  /// The problems since the last call are those of this part.
+  void blame(const application_part& part) { blamed_.resize(found_.problems.size(), part); }
+
+  void add_group(const descriptor_scope& application, replica_group_entry group) {
+    if (group.id.empty()) return;
+    if (!adapters_.emplace(group.id, "a replica group").second) {
+      application.refuse(fmt::format("duplicate replica group {}", cited(group.id)));
+    }
+    if (!application.spend(group.objects.size() * group.id.size())) return;  // each object's proxy holds the id
+    claim_objects({application, "replica group", group.id}, group.objects, {});
+    out_.replica_groups.push_back(std::move(group));
   }
-}
 
-[[nodiscard]] std::optional<replica_group_entry> read_group(const IceGrid::ReplicaGroupDescriptor& group,
-                                                            const variables& scope) {
-  const auto id = scope.substitute(group.id);
-  if (!id || id->empty()) return std::nullopt;
-  replica_group_entry entry;
-  entry.id = *id;
-  read_policy(group.loadBalancing, entry, scope);
-  entry.proxy_options = scope.substitute(group.proxyOptions).value_or("");
-  entry.filter = scope.substitute(group.filter).value_or("");
-  entry.description = group.description;
-  entry.objects = read_objects(group.objects, entry.proxy_options, scope);
-  return entry;
-}
-
-/// The proxy options from the adapter's property `<adapter>.ProxyOptions`.
-[[nodiscard]] std::string adapter_proxy_options(const IceGrid::CommunicatorDescriptor& communicator,
-                                                const IceGrid::AdapterDescriptor& adapter) {
-  for (const auto& property : communicator.propertySet.properties) {
-    if (property.name == adapter.name + ".ProxyOptions") return property.value;
+  void add_node(const descriptor_scope& application, const std::string& name, const IceGrid::NodeDescriptor& node) {
+    if (name.empty()) application.refuse("invalid node: empty name");
+    out_.nodes.push_back(name);
+    if (!application.spend(application.application().name.size())) return;
+    descriptor_scope scope{application, name, node};
+    scope.define_property_sets(node.propertySets);
+    server_entry common;
+    common.node = name;
+    common.application = scope.application().name;
+    common.problem = found_.recent_problem;
+    static_cast<void>(scope.description(node.description));
+    const auto factor = scope.text(node.loadFactor, "load-factor");
+    if (const auto number = parse_load_factor(factor)) {
+      if (*number >= 0) common.load_factor = fmt::to_string(*number);  // a negative one asks for the default
+    } else if (!factor.empty()) {
+      scope.refuse_value("load-factor", cited(factor) + " is not a number");
+    }
+    blame({application_part::kind::node, &node});
+    const auto add_all = [&](const auto& servers, application_part::kind type) {
+      for (std::size_t index = 0; const auto& server : servers) {
+        if (!scope.spend(sizeof common + name.size() + common.application.size() + common.problem.size())) return;
+        found_.recent_problem = common.problem;
+        add_server(scope, common, expand_server(scope, server));
+        blame({type, &node, index++});
+      }
+    };
+    add_all(node.servers, application_part::kind::server);
+    add_all(node.serverInstances, application_part::kind::server_instance);
   }
-  return {};
-}
 
-void read_adapters(const IceGrid::CommunicatorDescriptor& communicator, const server_entry& server,
-                   const variables& scope, contents& out) {
-  for (const auto& adapter : communicator.adapters) {
-    const auto id = scope.substitute(adapter.id);
-    const auto group = scope.substitute(adapter.replicaGroupId);
-    if (!id || id->empty() || !group) continue;
-    const auto options = adapter_proxy_options(communicator, adapter);
-    adapter_entry entry;
-    entry.id = *id;
-    entry.server = server.id;
-    entry.node = server.node;
-    entry.replica_group = *group;
-    entry.priority = parse_number(scope.substitute(adapter.priority).value_or(""), 0);
-    entry.objects = read_objects(adapter.objects, options, scope);
-    entry.allocatables = read_objects(adapter.allocatables, options, scope);
-    out.adapters.push_back(std::move(entry));
+  void add_server(const descriptor_scope& node, server_entry entry, const expanded_server& expanded) {
+    if (!expanded.server) return;
+    entry.id = without_escapes(expanded.server->id);
+    entry.server = expanded.server;
+    entry.is_from_template = expanded.is_from_template;
+    entry.encoded = std::make_shared<const bytes>(encode(expanded.server));
+    const descriptor_scope scope{node, "server", entry.id};
+    if (entry.encoded->size() > server_bytes_max) {
+      scope.refuse(fmt::format("it expands to more than {} MiB", server_bytes_max >> 20U));
+    }
+    if (const auto [first, is_new] = servers_.emplace(entry.id, entry.node); !is_new) {
+      node.refuse(fmt::format("duplicate server {}: node {} has it already", cited(entry.id), cited(first->second)));
+    }
+    add_adapters(scope, entry, *entry.server, entry.is_from_template);
+    for (const auto& instance : services_of(*entry.server)) {
+      const auto& service = *instance.descriptor;
+      add_adapters({scope, "service", service.name}, entry, service,
+                   entry.is_from_template || expanded.services_from_templates.contains(&service));
+    }
+    entry.problem = found_.recent_problem;
+    out_.servers.push_back(std::move(entry));
   }
-}
 
-/// The services that an IceBox defines directly; services from templates are left out.
-void read_services(const IceGrid::ServerDescriptor& server, const server_entry& entry, const variables& scope,
-                   contents& out) {
-  const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(&server);
-  if (box == nullptr) return;
-  for (const auto& instance : box->services) {
-    if (!instance.descriptor) continue;
-    variables service_scope{scope};
-    service_scope.define("service", scope.substitute(instance.descriptor->name).value_or(""));
-    read_adapters(*instance.descriptor, entry, service_scope, out);
+  void add_adapters(const descriptor_scope& communicator, const server_entry& server,
+                    const IceGrid::CommunicatorDescriptor& expanded, bool is_from_template) {
+    for (const auto& adapter : expanded.adapters) {
+      const descriptor_scope scope{communicator, "adapter", adapter.name};
+      const auto proxy_bytes = (adapter.objects.size() + adapter.allocatables.size()) * adapter.id.size();
+      if (!scope.spend(sizeof(adapter_entry) + server.id.size() + server.node.size() + proxy_bytes)) return;
+      adapter_entry entry{.id = without_escapes(adapter.id),
+                          .server = server.id,
+                          .node = server.node,
+                          .replica_group = without_escapes(adapter.replicaGroupId),
+                          .priority = parse_integer(adapter.priority).value_or(0),
+                          .objects = entries_of(adapter.objects),
+                          .allocatables = entries_of(adapter.allocatables),
+                          .is_from_template = is_from_template};
+      if (const auto [first, is_new] = adapters_.emplace(entry.id, "server " + cited(server.id)); !is_new) {
+        scope.refuse(fmt::format("duplicate adapter {}: {} has this id already", cited(entry.id), first->second));
+      }
+      claim_objects(scope, entry.objects, entry.allocatables);
+      out_.adapters.push_back(std::move(entry));
+    }
   }
-}
 
-void read_node(const std::string& name, const IceGrid::NodeDescriptor& node, const variables& application_scope,
-               contents& out) {
-  out.nodes.push_back(name);
-  variables node_scope{application_scope};
-  define_node(node_scope, name, node);
-  for (const auto& server : node.servers) {
-    if (!server) continue;
-    const auto id = node_scope.substitute(server->id);
-    if (!id || id->empty()) continue;
-    variables server_scope{node_scope};
-    server_scope.define("server", *id);
-    out.servers.push_back({*id, name, server});
-    const auto entry = out.servers.back();
-    read_adapters(*server, entry, server_scope, out);
-    read_services(*server, entry, server_scope, out);
+  /// An object may be in both lists of one adapter: to be located and to be allocated.
+  void claim_objects(const descriptor_scope& owner, const std::vector<object_entry>& objects,
+                     const std::vector<object_entry>& allocatables) {
+    std::set<Ice::Identity> together;
+    for (const auto* list : {&objects, &allocatables}) {
+      std::set<Ice::Identity> listed;
+      for (const auto& object : *list) {
+        if (!objects_.contains(object.id) && listed.insert(object.id).second) continue;
+        owner.refuse(fmt::format("duplicate object {}", cited(identity_for_message(object.id))));
+      }
+      together.merge(listed);
+    }
+    objects_.merge(together);
   }
-}
+
+  findings found_;
+  contents out_;
+  std::vector<application_part> blamed_;
+  std::map<std::string, std::string> servers_;   // with their nodes
+  std::map<std::string, std::string> adapters_;  // and groups, because one operation looks up both; with their owners
+  std::set<Ice::Identity> objects_;
+};
 
 }  // namespace
 
+bool operator==(const server_entry& left, const server_entry& right) {
+  return left.id == right.id && left.node == right.node && left.application == right.application &&
+         left.problem == right.problem &&
+         (left.server == right.server || (left.encoded && right.encoded && *left.encoded == *right.encoded));
+}
+
 contents contents_of(const IceGrid::ApplicationDescriptor& application) {
-  contents out;
-  variables scope;
-  define_application(scope, application);
-  for (const auto& group : application.replicaGroups) {
-    if (auto entry = read_group(group, scope)) out.replica_groups.push_back(std::move(*entry));
-  }
-  for (const auto& [name, node] : application.nodes) read_node(name, node, scope, out);
-  return out;
+  return contents_builder{}.build(application);
+}
+
+std::vector<application_part> parts_with_problems(const IceGrid::ApplicationDescriptor& application) {
+  contents_builder builder;
+  builder.build(application);
+  return builder.blamed();
 }
 
 }  // namespace muster::descriptor

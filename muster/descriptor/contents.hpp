@@ -6,6 +6,7 @@
 
 #include <Ice/Identity.h>
 
+#include "muster/base/bytes.hpp"
 #include "muster/descriptor/slice_types.hpp"
 
 namespace muster::descriptor {
@@ -33,7 +34,17 @@ struct replica_group_entry {
 struct server_entry {
   std::string id;
   std::string node;
-  std::shared_ptr<IceGrid::ServerDescriptor> server;  ///< as in the application; must not be changed
+  /// Templates, property sets and variables are expanded, but for escapes and the facts of the node's machine: plan.hpp
+  /// expands those. Never null; must not be changed.
+  std::shared_ptr<IceGrid::ServerDescriptor> server;
+  std::string application{};
+  std::string load_factor{};               ///< of its node in this application: a number, or empty for the default
+  std::string problem{};                   ///< why it cannot run; see `contents::problems`
+  std::shared_ptr<const bytes> encoded{};  ///< `server` as bytes, for comparisons
+  bool is_from_template{false};
+
+  /// Equal entries give equal plans. Costs one comparison of bytes; the load factor does not count.
+  friend bool operator==(const server_entry& left, const server_entry& right);
 };
 
 struct adapter_entry {
@@ -44,19 +55,23 @@ struct adapter_entry {
   int priority{0};            ///< lower comes first in an ordered group
   std::vector<object_entry> objects;
   std::vector<object_entry> allocatables;  ///< cannot be located, but their identities are taken
+  bool is_from_template{false};            ///< its server or its service is
 };
 
-/// The entries that an application adds to the registry: replica groups, the plain servers of its nodes, and their
-/// adapters and objects. Templates are not expanded. Variables in names are replaced: those of the application and the
-/// node, and `${application}`, `${node}` and `${server}`. A name that still contains `${` afterwards is left out.
+/// The entries that an application adds to the registry, with templates and variables expanded (docs/descriptors.md).
 struct contents {
   std::vector<replica_group_entry> replica_groups;
   std::vector<server_entry> servers;
   std::vector<adapter_entry> adapters;
   std::vector<std::string> nodes;
+  /// Sentences about parts that are accepted, but have no effect or need care.
+  std::vector<std::string> warnings;
+  /// Sentences about invalid parts. A master refuses such an application, but an earlier version may have stored it.
+  std::vector<std::string> problems;
 };
 
-/// Leaves out invalid entries and never fails; `validate` reports them.
+/// Expands and validates an application, in bounded time and memory. An entry without a valid id is left out;
+/// duplicates are kept. Only the first 20 problems and warnings are listed.
 [[nodiscard]] contents contents_of(const IceGrid::ApplicationDescriptor& application);
 
 }  // namespace muster::descriptor

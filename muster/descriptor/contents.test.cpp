@@ -24,7 +24,7 @@ TEST(contents, are_the_groups_servers_adapters_and_objects_of_an_application) {
   EXPECT_EQ(found.nodes, std::vector<std::string>{"node1"});
 }
 
-TEST(contents, have_the_variables_replaced_that_are_known_without_templates) {
+TEST(contents, have_their_variables_replaced) {
   IceGrid::ApplicationDescriptor application;
   application.name = "app";
   application.variables = {{"prefix", "p"}, {"override", "of the application"}};
@@ -80,6 +80,68 @@ TEST(contents, know_the_services_that_stand_in_an_icebox) {
   application.name = "app";
   application.nodes["n"].servers = {box};
   EXPECT_EQ(contents_of(application).adapters.at(0).id, "box.Weather");
+}
+
+TEST(contents, have_the_servers_of_templates_with_their_parameters_and_defaults) {
+  auto described = sample::rich_application("app");
+  described.nodes["node2"].serverInstances.push_back({"Template", {}, {}, {}});
+  described.nodes["node2"].loadFactor = " 0.${port} ";
+  const auto found = contents_of(described);
+  ASSERT_EQ(found.servers.size(), 5U);
+  EXPECT_EQ(found.servers[3].id, "app-7");
+  EXPECT_EQ(found.servers[4].server->id, "app-0");
+  EXPECT_EQ(found.servers[4].load_factor, "0.4711");
+  EXPECT_EQ(found.adapters.back().id, "app-0.Hello");
+}
+
+TEST(contents, flatten_a_diamond_of_property_sets_each_in_the_scope_that_defines_it) {
+  auto described = sample::rich_application("app");
+  described.propertySets = {
+      {"left", {{"base"}, {{"p", "left"}}}}, {"base", {{"root"}, {}}}, {"root", {{}, {{"p", "${port}"}}}}};
+  auto& node = described.nodes["node2"];
+  node.variables["port"] = "1";
+  node.propertySets["right"] = {{"base"}, {{"p", "${port}"}}};
+  node.serverInstances[0].propertySet.references.assign({"left", "right"});
+  node.serverInstances[0].propertySet.properties = {{"p", "${index}"}};
+  const auto found = contents_of(described);
+  std::string values;
+  for (const auto& entry : found.servers.back().server->propertySet.properties) values += entry.value + ",";
+  EXPECT_EQ(values, "tcp -h 127.0.0.1,4711,left,4711,1,7,");
+  EXPECT_TRUE(found.problems.empty());
+}
+
+TEST(contents, take_a_whole_identity_from_a_variable) {
+  auto described = sample::application("app");
+  described.variables["id"] = "category/name";
+  described.replicaGroups[0].objects = {sample::object("${id}"), sample::object("a/b")};
+  const auto objects = contents_of(described).replica_groups.at(0).objects;
+  EXPECT_EQ(objects.at(0).id, (Ice::Identity{"name", "category"}));
+  EXPECT_EQ(objects.at(1).id, (Ice::Identity{"a/b", ""}));
+}
+
+TEST(contents, warn_about_distributions_filters_awkward_ids_and_databases) {
+  auto described = sample::application("app");
+  EXPECT_TRUE(contents_of(described).warnings.empty());
+  described.distrib.icepatch = "patcher";
+  described.replicaGroups[0].filter = "near";
+  described.nodes["node1"].servers[0]->adapters[0].id = "a b";
+  described.nodes["node1"].servers[0]->dbEnvs.emplace_back().name = "db";
+  const auto found = contents_of(described);
+  EXPECT_TRUE(found.problems.empty());
+  ASSERT_EQ(found.warnings.size(), 4U);
+  auto warning = found.warnings.begin();
+  for (const auto* part : {"not distributed", "filter `near'", "escape the id `a b'", "dbenv `db'"}) {
+    EXPECT_NE((warning++)->find(part), std::string::npos) << part;
+  }
+}
+
+TEST(contents, give_a_problem_only_to_the_servers_that_it_concerns) {
+  auto described = sample::rich_application("app");
+  described.nodes["node1"].servers[0]->pwd = "${x}";
+  described.nodes["node2"].propertySets["set"].properties = {{"p", "${x}"}};
+  std::string concerned;
+  for (const auto& entry : contents_of(described).servers) concerned += entry.problem.empty() ? "" : entry.id + " ";
+  EXPECT_EQ(concerned, "app-server1 app-7 ");
 }
 
 TEST(contents, tell_each_load_balancing_policy) {

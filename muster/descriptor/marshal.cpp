@@ -197,6 +197,9 @@ template <typename Value>
 bytes encode(const IceGrid::ApplicationDescriptor& application) { return encode_value(application); }
 bytes encode(const IceGrid::ApplicationInfo& application) { return encode_value(application); }
 bytes encode(const IceGrid::ApplicationUpdateDescriptor& update) { return encode_value(update); }
+bytes encode(const std::shared_ptr<IceGrid::ServerDescriptor>& server) { return encode_value(server); }
+bytes encode(const IceGrid::ReplicaGroupDescriptor& group) { return encode_value(group); }
+bytes encode(const IceGrid::TemplateDescriptor& definition) { return encode_value(definition); }
 
 result<IceGrid::ApplicationDescriptor> decode_application(byte_view input) {
   return decode_value<IceGrid::ApplicationDescriptor>(input, "an application descriptor");

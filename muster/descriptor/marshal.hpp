@@ -1,5 +1,7 @@
 #pragma once
 
+#include <memory>
+
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/descriptor/slice_types.hpp"
@@ -13,6 +15,9 @@ namespace muster::descriptor {
 [[nodiscard]] bytes encode(const IceGrid::ApplicationDescriptor& application);
 [[nodiscard]] bytes encode(const IceGrid::ApplicationInfo& application);
 [[nodiscard]] bytes encode(const IceGrid::ApplicationUpdateDescriptor& update);
+[[nodiscard]] bytes encode(const std::shared_ptr<IceGrid::ServerDescriptor>& server);
+[[nodiscard]] bytes encode(const IceGrid::ReplicaGroupDescriptor& group);
+[[nodiscard]] bytes encode(const IceGrid::TemplateDescriptor& definition);
 
 /// `corrupt` for malformed bytes, `incompatible` for another version. Any input is safe.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> decode_application(byte_view input);

@@ -100,7 +100,7 @@ TEST(marshal, keeps_classes_to_the_places_where_they_may_stand) {
   *at = 10;
   EXPECT_FALSE(decode_application(encoded)) << "a boxed string is no policy";
   *at = 200;
-  EXPECT_FALSE(decode_application(encoded)) << "nobody knows this class";
+  EXPECT_FALSE(decode_application(encoded)) << "the class is unknown";
 }
 
 TEST(marshal, names_a_version_that_it_does_not_know) {

@@ -32,12 +32,14 @@ namespace muster::descriptor::sample {
 }
 
 template <typename Server = IceGrid::ServerDescriptor>
-[[nodiscard]] std::shared_ptr<Server> server(std::string id, IceGrid::AdapterDescriptorSeq adapters = {}) {
+[[nodiscard]] std::shared_ptr<Server> server(const std::string& id,
+                                             const IceGrid::AdapterDescriptorSeq& adapters = {}) {
   auto made = std::make_shared<Server>();
-  made->id = std::move(id);
+  made->id = id;
   made->exe = "/bin/true";
   made->activation = "on-demand";
-  made->adapters = std::move(adapters);
+  if (!adapters.empty()) made->propertySet.properties = {{"Hello.Endpoints", "tcp -h 127.0.0.1"}};
+  made->adapters = adapters;
   return made;
 }
 
@@ -67,7 +69,9 @@ template <typename Server = IceGrid::ServerDescriptor>
   service->entry = "library:create";
   made.serviceTemplates["Service"] = {service, {}, {}};
   auto box = server<IceGrid::IceBoxDescriptor>(name + "-box");
-  box->services.push_back({"", {}, service, {}});
+  auto plain = std::make_shared<IceGrid::ServiceDescriptor>(*service);
+  plain->name = "Plain";
+  box->services.push_back({"", {}, plain, {}});
   box->services.push_back({"Service", {}, nullptr, {}});
   made.nodes["node1"].servers.push_back(box);
   made.nodes["node2"].serverInstances.push_back({"Template", {{"index", "7"}}, {}, {}});

@@ -7,6 +7,8 @@ struct ApplicationDescriptor;
 struct ApplicationInfo;
 struct ApplicationUpdateDescriptor;
 struct NodeDescriptor;
+struct ReplicaGroupDescriptor;
 struct ServerInstanceDescriptor;
+struct TemplateDescriptor;
 class ServerDescriptor;
 }  // namespace IceGrid

@@ -1,117 +1,114 @@
 #include "muster/descriptor/update.hpp"
 
+#include <algorithm>
+#include <optional>
 #include <set>
-#include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
-#include <IceGrid/Descriptor.h>
-
-#include "muster/descriptor/scopes.hpp"
-#include "muster/descriptor/variables.hpp"
+#include "muster/descriptor/expand_server.hpp"
+#include "muster/descriptor/merge.hpp"
+#include "muster/descriptor/values.hpp"
 
 namespace muster::descriptor {
 
 namespace {
 
-using names = std::vector<std::string>;
+/// Merges servers and groups. A stored entry is named by the old variables, an entry of the update by the new ones.
+class entry_merge {
+ public:
+  explicit entry_merge(const IceGrid::ApplicationDescriptor& before) : old_scope_{before, old_findings_} {}
 
-/// Updates a dictionary: first removes entries, then replaces and adds others.
-template <typename Dictionary>
-void update_dictionary(Dictionary& dictionary, const Dictionary& given, const names& removed) {
-  for (const auto& name : removed) dictionary.erase(name);
-  for (const auto& [name, value] : given) dictionary.insert_or_assign(name, value);
-}
-
-/// Updates a sequence in the same way; new elements come first. `name_of` returns the name of an element, or nothing if
-/// it has none. Elements without a name remain.
-template <typename Sequence, typename NameOf>
-void update_sequence(Sequence& sequence, const Sequence& given, const names& removed, const NameOf& name_of) {
-  std::set<std::string> unwanted{removed.begin(), removed.end()};
-  for (const auto& element : given) {
-    if (auto name = name_of(element)) unwanted.insert(std::move(*name));
+  void merge_servers(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
+                     const IceGrid::NodeUpdateDescriptor& update) {
+    if (!new_scope_) new_scope_.emplace(after, new_findings_);
+    const auto& old_nodes = old_scope_.application().nodes;
+    const auto stored = old_nodes.find(update.name);
+    const descriptor_scope old_node{old_scope_, update.name, stored != old_nodes.end() ? stored->second : node};
+    const descriptor_scope new_node{*new_scope_, update.name, node};
+    // One set serves both kinds, because a plain server may become an instance of a template, or the reverse.
+    std::set<std::string> unwanted{update.removeServers.begin(), update.removeServers.end()};
+    for (const auto& server : update.servers) unwanted.insert(server_id(new_node, server));
+    for (const auto& instance : update.serverInstances) unwanted.insert(server_id(new_node, instance));
+    const auto is_unwanted = [&](const auto& server) {
+      const auto old_id = server_id(old_node, server);
+      if (unwanted.contains(old_id)) return true;
+      const auto new_id = server_id(new_node, server);
+      if (!old_id.empty() && !new_id.empty() && old_id != new_id && outcome_) {
+        outcome_ = fail(errc::invalid_argument,
+                        "application {}: node {}: the update changes the id of server {} to {}; remove the server and "
+                        "add it again",
+                        cited(after.name), cited(update.name), cited(old_id), cited(new_id));
+      }
+      return false;
+    };
+    merge_sequence(node.servers, update.servers, is_unwanted);
+    merge_sequence(node.serverInstances, update.serverInstances, is_unwanted);
   }
-  std::erase_if(sequence, [&](const auto& element) {
-    const auto name = name_of(element);
-    return name && unwanted.contains(*name);
-  });
-  sequence.insert(sequence.begin(), given.begin(), given.end());
-}
 
-void update_node(const IceGrid::ApplicationDescriptor& application, IceGrid::NodeDescriptor& node,
-                 const IceGrid::NodeUpdateDescriptor& update) {
-  if (update.description) node.description = update.description->value;
-  if (update.loadFactor) node.loadFactor = update.loadFactor->value;
-  update_dictionary(node.variables, update.variables, update.removeVariables);
-  update_dictionary(node.propertySets, update.propertySets, update.removePropertySets);
-
-  // The ids of servers depend on the present variables.
-  variables application_scope;
-  define_application(application_scope, application);
-  variables scope{application_scope};
-  define_node(scope, update.name, node);
-  const auto id_of_server = [&](const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
-    return server ? scope.substitute(server->id) : std::nullopt;
-  };
-  const auto id_of_instance = [&](const IceGrid::ServerInstanceDescriptor& instance) {
-    return instance_id(application, scope, instance);
-  };
-
-  // A plain server may become an instance of a template, or the reverse. So each new entry also removes the other kind
-  // with the same id.
-  names servers_removed = update.removeServers;
-  names instances_removed = update.removeServers;
-  for (const auto& server : update.servers) {
-    if (auto id = id_of_server(server)) instances_removed.push_back(std::move(*id));
+  /// The last step. Ice's tools name a group as it is written, so both that and the expanded id count.
+  void merge_groups(IceGrid::ApplicationDescriptor& after, const IceGrid::ApplicationUpdateDescriptor& update) {
+    const auto& scope = new_scope_.emplace(after, new_findings_);
+    std::set<std::string> unwanted{update.removeReplicaGroups.begin(), update.removeReplicaGroups.end()};
+    for (const auto& group : update.replicaGroups) unwanted.insert({group.id, scope.text(group.id, "id")});
+    merge_sequence(after.replicaGroups, update.replicaGroups, [&](const auto& group) {
+      return unwanted.contains(group.id) || unwanted.contains(old_scope_.text(group.id, "id"));
+    });
   }
-  for (const auto& instance : update.serverInstances) {
-    if (auto id = id_of_instance(instance)) servers_removed.push_back(std::move(*id));
-  }
-  update_sequence(node.servers, update.servers, servers_removed, id_of_server);
-  update_sequence(node.serverInstances, update.serverInstances, instances_removed, id_of_instance);
-}
 
-/// Refuses to remove entries from a node that the application does not have, because the node's name is probably wrong.
-result<void> check_removals(std::string_view application, const IceGrid::NodeUpdateDescriptor& update) {
-  const char* entries = !update.removeServers.empty()        ? "servers"
-                        : !update.removeVariables.empty()    ? "variables"
-                        : !update.removePropertySets.empty() ? "property sets"
-                                                             : nullptr;
-  if (entries == nullptr) return {};
-  return fail(errc::invalid_argument,
-              "application `{}': can't remove {} from node `{}': the application has no such node", application,
-              entries, update.name);
-}
+  /// Other problems are left to the validation of the result, because the update may remove their cause.
+  [[nodiscard]] result<void> outcome() const {
+    if (!old_findings_.is_abandoned && !new_findings_.is_abandoned) return outcome_;
+    return fail(errc::invalid_argument, "application {}: its ids expand to more than {} MiB",
+                cited(old_scope_.application().name), application_bytes_max >> 20U);
+  }
+
+ private:
+  findings old_findings_;
+  findings new_findings_;
+  descriptor_scope old_scope_;
+  std::optional<descriptor_scope> new_scope_;
+  result<void> outcome_;
+};
 
 }  // namespace
 
 result<IceGrid::ApplicationDescriptor> apply_update(const IceGrid::ApplicationDescriptor& before,
                                                     const IceGrid::ApplicationUpdateDescriptor& update) {
-  auto after = before;
-  if (update.description) after.description = update.description->value;
-  if (update.distrib) after.distrib = update.distrib->value;
-  update_dictionary(after.variables, update.variables, update.removeVariables);
-  update_dictionary(after.propertySets, update.propertySets, update.removePropertySets);
-  update_dictionary(after.serverTemplates, update.serverTemplates, update.removeServerTemplates);
-  update_dictionary(after.serviceTemplates, update.serviceTemplates, update.removeServiceTemplates);
-
-  variables scope;
-  define_application(scope, after);
-  const auto id_of_group = [&](const IceGrid::ReplicaGroupDescriptor& group) { return scope.substitute(group.id); };
-  update_sequence(after.replicaGroups, update.replicaGroups, update.removeReplicaGroups, id_of_group);
-
-  for (const auto& name : update.removeNodes) after.nodes.erase(name);
+  std::set<std::string_view> nodes;
   for (const auto& node : update.nodes) {
-    const auto there = before.nodes.find(node.name);
-    if (there == before.nodes.end()) {
-      if (auto possible = check_removals(before.name, node); !possible) return fail(possible.error());
-    } else {
-      after.nodes.insert(*there);  // a node that is both removed and updated remains
-    }
-    update_node(after, after.nodes[node.name], node);
+    if (nodes.insert(node.name).second) continue;
+    return fail(errc::invalid_argument, "application {}: the update has node {} twice", cited(before.name),
+                cited(node.name));
   }
+  entry_merge entries{before};
+  auto after = merge_update(before, update, std::bind_front(&entry_merge::merge_servers, &entries));
+  if (!after) return after;
+  entries.merge_groups(*after, update);
+  if (const auto merged = entries.outcome(); !merged) return fail(merged.error());
   return after;
+}
+
+result<IceGrid::ApplicationUpdateDescriptor> instantiation(const IceGrid::ApplicationDescriptor& application,
+                                                           const std::string& node,
+                                                           const IceGrid::ServerInstanceDescriptor& instance) {
+  if (const auto stored = application.nodes.find(node); stored != application.nodes.end()) {
+    findings ignored;  // the validation of the update reports them
+    const descriptor_scope outer{application, ignored};
+    const descriptor_scope scope{outer, node, stored->second};
+    const auto id = server_id(scope, instance);
+    const auto has_id = [&](const auto& server) { return !id.empty() && server_id(scope, server) == id; };
+    if (std::ranges::any_of(stored->second.servers, has_id) ||
+        std::ranges::any_of(stored->second.serverInstances, has_id)) {
+      return fail(errc::invalid_argument, "application {}: node {}: duplicate server {}", cited(application.name),
+                  cited(node), cited(id));
+    }
+  }
+  IceGrid::ApplicationUpdateDescriptor update;
+  update.name = application.name;
+  auto& changed = update.nodes.emplace_back();
+  changed.name = node;
+  changed.serverInstances = {instance};
+  return update;
 }
 
 }  // namespace muster::descriptor

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 #include "muster/base/result.hpp"
 #include "muster/descriptor/slice_types.hpp"
 
@@ -9,11 +11,23 @@ namespace muster::descriptor {
 /// - Entries to remove are removed; they need not exist.
 /// - New entries come first, and replace entries with the same name. The other old entries follow.
 /// - A node that is both removed and updated remains.
-/// - An instance of a server template is named by the id of the server that it defines.
+/// - A server or an instance of a template is named by its expanded id: a stored one by the id that it has in `before`.
 ///
 /// The result is not validated, and shares class instances with both arguments. `invalid_argument` if entries are to be
-/// removed from a node that the application does not have.
+/// removed from a node that the application does not have, if a node is updated twice, or if a server that
+/// remains on an updated node would get another id.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> apply_update(const IceGrid::ApplicationDescriptor& before,
                                                                   const IceGrid::ApplicationUpdateDescriptor& update);
+
+/// Applies an update from the log, exactly as the master of an earlier version did that logged it. Today's master logs
+/// the resulting descriptor instead (docs/adr/0010-only-the-master-judges.md).
+[[nodiscard]] result<IceGrid::ApplicationDescriptor> replay_update(const IceGrid::ApplicationDescriptor& before,
+                                                                   const IceGrid::ApplicationUpdateDescriptor& update);
+
+/// The update that `Admin::instantiateServer` makes; it adds the node if necessary. `invalid_argument` if the node has
+/// a server with the instance's id already.
+[[nodiscard]] result<IceGrid::ApplicationUpdateDescriptor> instantiation(
+    const IceGrid::ApplicationDescriptor& application, const std::string& node,
+    const IceGrid::ServerInstanceDescriptor& instance);
 
 }  // namespace muster::descriptor

@@ -155,6 +155,41 @@ TEST(update, takes_nothing_from_a_node_that_is_not_there) {
   EXPECT_NE(refusal_of(node), "not refused");
 }
 
+TEST(update, does_not_rename_a_server_in_silence_and_removes_it_by_its_old_id) {
+  auto before = sample::application("app");
+  before.variables["v"] = "old";
+  before.nodes["node1"].servers = {sample::server("${v}")};
+  auto update = update_of_node(node_update("node1"));
+  update.variables["v"] = "new";
+  const std::string sentence =
+      "application `app': node `node1': the update changes the id of server `old' to `new'; remove the server and add "
+      "it again";
+  EXPECT_EQ(apply_update(before, update).error().message, sentence);
+  update.nodes[0].removeServers = {"old"};
+  EXPECT_TRUE(updated(before, update).nodes.at("node1").servers.empty());
+  EXPECT_EQ(replay_update(before, update).value().nodes.at("node1").servers.size(), 1U) << "as earlier versions did";
+}
+
+TEST(update, removes_a_group_by_its_written_or_its_expanded_id) {
+  auto before = sample::application("app");
+  before.replicaGroups = {sample::group("${application}-1"), sample::group("${application}-2")};
+  IceGrid::ApplicationUpdateDescriptor update;
+  update.removeReplicaGroups = {"${application}-1", "app-2"};
+  EXPECT_TRUE(updated(before, update).replicaGroups.empty());
+  EXPECT_EQ(replay_update(before, update).value().replicaGroups.size(), 1U) << "as earlier versions did";
+}
+
+TEST(update, for_an_instantiation_adds_a_server_and_never_replaces_one) {
+  const auto before = sample::rich_application("app");
+  const auto instantiate = [&](const std::string& node, const std::string& index) {
+    return instantiation(before, node, {"Template", {{"index", index}}, {}, {}});
+  };
+  EXPECT_EQ(updated(before, instantiate("node2", "8").value()).nodes.at("node2").serverInstances.size(), 2U);
+  EXPECT_EQ(updated(before, instantiate("new", "8").value()).nodes.at("new").serverInstances.size(), 1U);
+  EXPECT_EQ(instantiate("node2", "7").error().message, "application `app': node `node2': duplicate server `app-7'");
+  EXPECT_FALSE(instantiate("node1", "server1"));
+}
+
 TEST(update, leaves_the_application_that_it_starts_from_alone) {
   const auto before = sample::rich_application("app");
   const auto encoded = encode(before);

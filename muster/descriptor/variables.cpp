@@ -1,89 +1,216 @@
 #include "muster/descriptor/variables.hpp"
 
 #include <algorithm>
+#include <array>
+#include <optional>
 #include <utility>
+#include <vector>
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
+#include "muster/descriptor/values.hpp"
 
 namespace muster::descriptor {
 
 namespace {
 
-// Real descriptors do not nest deeper. Only a value that refers to itself does.
-constexpr std::size_t depth_max = 32;
-// Longer cycles are not searched for, because substitution fails at this depth anyway.
-constexpr std::size_t cycle_names_max = 1000;
-// The limit for replacements plus bytes in one text. Values that each refer to another one twice grow exponentially.
-constexpr std::size_t budget_max = 1U << 20U;
+constexpr auto machine_variables = std::to_array<std::string_view>(
+    {"node.os", "node.hostname", "node.release", "node.version", "node.machine", "node.data", "node.datadir"});
+constexpr auto scope_variables =
+    std::to_array<std::string_view>({"application", "application.distrib", "node", "server", "server.data",
+                                     "server.distrib", "service", "service.data", "session.id"});
+
+[[nodiscard]] bool is_of_machine(std::string_view name) noexcept {
+  return name.starts_with("node.") && std::ranges::find(machine_variables, name) != machine_variables.end();
+}
+
+/// Literal text, and the reference that follows it, if any.
+struct text_piece {
+  std::string_view literal{};
+  std::optional<std::string_view> reference{};
+  std::size_t dollars{0};  // the length of the run of `$` that ends the piece
+  bool is_unclosed{false};
+};
+
+[[nodiscard]] std::size_t trailing_dollars(std::string_view text) noexcept {
+  return text.size() - (text.find_last_not_of('$') + 1);
+}
+
+/// Takes the first piece off `text`. The `{` of an escape begins the next piece.
+[[nodiscard]] text_piece take_piece(std::string_view& text) noexcept {
+  const auto last_dollar = text.find("${");
+  if (last_dollar == std::string_view::npos) return {.literal = std::exchange(text, {})};
+  const auto brace = last_dollar + 1;
+  text_piece piece{.dollars = trailing_dollars(text.substr(0, brace))};
+  piece.literal = text.substr(0, brace - piece.dollars + piece.dollars / 2);
+  text.remove_prefix(brace);
+  if (piece.dollars % 2 == 0) return piece;
+  const auto close = text.find('}');
+  piece.is_unclosed = close == std::string_view::npos;
+  if (!piece.is_unclosed) piece.reference = text.substr(1, close - 1);
+  text.remove_prefix(piece.is_unclosed ? text.size() : close + 1);
+  return piece;
+}
+
+[[nodiscard]] tl::unexpected<error> nests_too_deeply(std::string_view name) {
+  return fail(errc::invalid_argument, "variable {} nests more than {} variables deep", cited(name), nesting_max);
+}
+
+/// Appends `name` to the variables that are being expanded, unless that makes a cycle or too long a chain.
+[[nodiscard]] result<void> enter_variable(std::vector<std::string_view>& path, std::string_view name) {
+  if (auto step = std::ranges::find(path, name); step != path.end()) {
+    std::string cycle;
+    for (; step != path.end(); ++step) cycle += cited(*step) + " -> ";
+    return fail(errc::invalid_argument, "variables refer to themselves: {}{}", cycle, cited(name));
+  }
+  if (path.size() == nesting_max) return nests_too_deeply(path.front());
+  path.push_back(name);
+  return {};
+}
 
 }  // namespace
 
-std::optional<std::string> variables::substitute(std::string_view text) const {
-  std::string out;
-  std::size_t budget = budget_max + text.size();
-  if (!append(out, text, 0, budget)) return std::nullopt;
-  return out;
-}
+/// The first pass over one text.
+class variables::substitution {
+ public:
+  substitution(const variables& scope, work_budget& budget, use as) : scope_{scope}, budget_{budget}, as_{as} {}
 
-bool variables::leads_back(path& names, std::set<std::string>& known, std::size_t& budget) const {
-  const auto* value = find(names.back());
-  if (value == nullptr || names.size() > cycle_names_max || known.contains(names.back())) return false;
-  const auto spend = [&budget](std::size_t bytes) { budget -= std::min(budget, bytes); };
-  spend(value->size() / 16);
-  for (std::size_t at = value->find("${"); at != std::string::npos; at = value->find("${", at + 2)) {
-    const auto close = value->find('}', at);
-    spend(names.size() + std::min(close, value->size()) - at);
-    if (close == std::string::npos || budget == 0) break;
-    if (at != 0 && (*value)[at - 1] == '$') continue;
-    auto name = value->substr(at + 2, close - at - 2);
-    const bool is_met_again = std::ranges::find(names, name) != names.end();
-    names.push_back(std::move(name));
-    if (is_met_again || leads_back(names, known, budget)) return true;
-    names.pop_back();
+  [[nodiscard]] result<void> append(std::string_view text, bool sees_parameters) {
+    if (!own_budget_.spend(text.size()) || !budget_.spend(text.size())) {
+      return fail(errc::invalid_argument, "it expands to more than {} MiB", text_bytes_max >> 20U);
+    }
+    while (!text.empty()) {
+      const auto piece = take_piece(text);
+      if (piece.is_unclosed) return fail(errc::invalid_argument, "`${{' lacks its `}}'; a literal one is `$${{'");
+      // Replicas of earlier versions read such a run differently, and all replicas must agree on ids.
+      if (as_ == use::id && piece.dollars > 2) return fail(errc::invalid_argument, "an id may not contain `$$${{'");
+      if (piece.literal.starts_with('{')) escape_trailing_dollars();
+      out_ += piece.literal;
+      if (!piece.reference) continue;
+      if (auto appended = append_value(*piece.reference, sees_parameters); !appended) return appended;
+    }
+    return {};
   }
-  known.insert(names.back());
-  return false;
+
+  [[nodiscard]] std::string take() && { return std::move(out_); }
+
+ private:
+  [[nodiscard]] result<void> append_value(std::string_view name, bool sees_parameters) {
+    if (is_of_machine(name)) return defer(name);
+    if (sees_parameters) {
+      const auto parameter = scope_.parameters_->find(name);
+      if (parameter != scope_.parameters_->end()) return append(parameter->second, false);
+    }
+    const auto* value = scope_.find(name);
+    if (value == nullptr) return fail(errc::invalid_argument, "undefined variable {}", cited(name));
+    if (name == "session.id") return defer(name);
+    if (auto entered = enter_variable(path_, name); !entered) return entered;
+    auto appended = append(*value, false);
+    path_.pop_back();
+    return appended;
+  }
+
+  [[nodiscard]] result<void> defer(std::string_view name) {
+    if (as_ == use::id) {
+      return fail(errc::invalid_argument, "variable {} is not allowed here, because it has no value at deployment",
+                  cited(name));
+    }
+    escape_trailing_dollars();
+    out_.append("${").append(name).append("}");
+    return {};
+  }
+
+  void escape_trailing_dollars() { out_.append(trailing_dollars(out_), '$'); }
+
+  const variables& scope_;
+  work_budget& budget_;
+  work_budget own_budget_{text_bytes_max};
+  use as_;
+  std::vector<std::string_view> path_;
+  std::string out_;
+};
+
+/// A depth-first search that reads each value once.
+class variables::nesting_check {
+ public:
+  nesting_check(const variables& scope, work_budget& budget) : scope_{scope}, budget_{budget} {}
+
+  /// The length of the longest chain of variables that begins with `name`.
+  [[nodiscard]] result<std::size_t> depth_of(std::string_view name) {
+    const auto* value = scope_.find(name);
+    if (value == nullptr) return 0U;  // an inner scope may define it
+    if (const auto known = depths_.find(value); known != depths_.end()) return known->second;
+    if (value->size() > text_bytes_max) {
+      return fail(errc::invalid_argument, "variable {} has more than {} MiB", cited(name), text_bytes_max >> 20U);
+    }
+    if (auto entered = enter_variable(path_, name); !entered) return fail(entered.error());
+    budget_.spend(value->size());
+    std::size_t below = 0;
+    for (std::string_view rest = *value; !rest.empty() && budget_.spend(0);) {
+      const auto piece = take_piece(rest);
+      if (!piece.reference) continue;
+      auto depth = depth_of(*piece.reference);
+      if (!depth) return depth;
+      below = std::max(below, *depth);
+    }
+    path_.pop_back();
+    if (below == nesting_max) return nests_too_deeply(name);
+    return depths_[value] = below + 1;
+  }
+
+ private:
+  const variables& scope_;
+  work_budget& budget_;
+  std::vector<std::string_view> path_;
+  std::map<const std::string*, std::size_t> depths_;
+};
+
+void variables::set_parameters(values parameters) {
+  own_parameters_ = std::move(parameters);
+  parameters_ = &own_parameters_;
 }
 
-std::optional<std::string> variables::find_cycle(std::size_t& budget) const {
-  std::set<std::string> known;
+result<std::string> variables::substitute(std::string_view text, work_budget& budget, use as) const {
+  substitution pass{*this, budget, as};
+  if (auto appended = pass.append(text, true); !appended) return fail(std::move(appended).error());
+  return std::move(pass).take();
+}
+
+result<void> variables::check_nesting(work_budget& budget) const {
+  nesting_check check{*this, budget};
   for (const auto& [name, value] : own_) {
-    path names{name};
-    if (!leads_back(names, known, budget)) continue;
-    names.erase(names.begin(), std::ranges::find(names, names.back()));
-    return fmt::format("{}", fmt::join(names, " -> "));
+    if (const auto depth = check.depth_of(name); !depth) return fail(depth.error());
   }
-  return std::nullopt;
+  return {};
 }
 
-const std::string* variables::find(const std::string& name) const {
+const std::string* variables::find(std::string_view name) const {
   for (const auto* scope = this; scope != nullptr; scope = scope->outer_) {
     if (const auto found = scope->own_.find(name); found != scope->own_.end()) return &found->second;
   }
   return nullptr;
 }
 
-bool variables::append(std::string& out, std::string_view text, std::size_t depth, std::size_t& budget) const {
-  if (depth == depth_max || budget <= text.size()) return false;
-  budget -= text.size() + 1;
+bool is_predefined(std::string_view name) noexcept {
+  return is_of_machine(name) || std::ranges::find(scope_variables, name) != scope_variables.end();
+}
+
+std::string finish_text(std::string_view text, const variables::values& facts, work_budget& budget) {
+  std::string out;
   while (!text.empty()) {
-    const auto dollar = text.find("${");
-    if (dollar == std::string_view::npos) break;
-    if (dollar != 0 && text[dollar - 1] == '$') {
-      out.append(text.substr(0, dollar - 1)).append("${");
-      text.remove_prefix(dollar + 2);
-      continue;
+    const auto piece = take_piece(text);
+    out += piece.literal;
+    if (!piece.reference) continue;
+    if (const auto fact = facts.find(*piece.reference); fact == facts.end()) {
+      out.append("${").append(*piece.reference).append("}");
+    } else if (budget.spend(fact->second.size())) {
+      out += fact->second;
     }
-    out.append(text.substr(0, dollar));
-    const auto close = text.find('}', dollar);
-    if (close == std::string_view::npos) return false;
-    const auto* value = find(std::string{text.substr(dollar + 2, close - dollar - 2)});
-    if (value == nullptr || !append(out, *value, depth + 1, budget)) return false;
-    text.remove_prefix(close + 1);
   }
-  out.append(text);
-  return true;
+  return out;
+}
+
+std::string without_escapes(std::string_view text) {
+  work_budget unused{0};
+  return finish_text(text, {}, unused);
 }
 
 }  // namespace muster::descriptor

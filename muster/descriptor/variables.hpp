@@ -1,49 +1,64 @@
 #pragma once
 
-#include <cstddef>
+#include <functional>
 #include <map>
-#include <optional>
-#include <set>
 #include <string>
 #include <string_view>
-#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/descriptor/limits.hpp"
 
 namespace muster::descriptor {
 
-/// The variables of one scope of an application. They hide those of the outer scope, which must outlive this one.
+/// The variables of one scope of an application (Ice manual, "Using Descriptor Variables and Parameters"). They hide
+/// those of the outer scope, which must outlive this one.
+///
+/// Expansion has two passes, because only a running node knows its machine. `substitute` is the first pass, and
+/// `finish_text` the second. In both inputs, each pair of a run of `$` before `{` stands for one `$`, and an unpaired
+/// `$` begins a reference.
 class variables {
  public:
-  using values = std::map<std::string, std::string>;
+  using values = std::map<std::string, std::string, std::less<>>;
+  enum class use { text, id };
 
   variables() noexcept = default;
-  explicit variables(const variables& outer) noexcept : outer_{&outer} {}
+  explicit variables(const variables& outer) noexcept : outer_{&outer}, parameters_{outer.parameters_} {}
   variables& operator=(const variables&) = delete;
   ~variables() = default;
 
   void define(std::string name, std::string value) { own_.insert_or_assign(std::move(name), std::move(value)); }
-  /// Defines several variables. Names that this scope already defines keep their values.
-  void define_all(const values& several) { own_.insert(several.begin(), several.end()); }
+  /// Sets the parameters of a template, in place of those of an outer one. They hide variables in a text, but not in
+  /// the value of a variable.
+  void set_parameters(values parameters);
+  /// Leaves `${session.id}` to the second pass. Otherwise it is undefined.
+  void defer_session_id() { define("session.id", ""); }
 
-  /// Replaces each `${name}` with its value, recursively; `$${` stands for a literal `${` (Ice manual, "Using
-  /// Descriptor Variables and Parameters"). Returns nothing if a name is undefined, if a value refers to itself, or if
-  /// the result is too long.
-  [[nodiscard]] std::optional<std::string> substitute(std::string_view text) const;
+  /// Replaces each `${name}` with its value, recursively. The result keeps escapes, and references to the node's
+  /// machine and the session; an id must have no such reference. The error says what is wrong, but not where.
+  [[nodiscard]] result<std::string> substitute(std::string_view text, work_budget& budget, use as = use::text) const;
 
-  /// Finds a cycle of references that includes a variable of this scope, and returns it as "x -> y -> x". `budget`
-  /// limits the search, roughly in bytes of text; at 0 the search ends without a result.
-  [[nodiscard]] std::optional<std::string> find_cycle(std::size_t& budget) const;
+  /// Checks that the variables of this scope, used or not, form no cycle and do not nest too deeply.
+  [[nodiscard]] result<void> check_nesting(work_budget& budget) const;
 
  private:
-  using path = std::vector<std::string>;
+  class substitution;
+  class nesting_check;
 
-  [[nodiscard]] const std::string* find(const std::string& name) const;
-  /// Whether the references in the value of the last name of `names` lead back to a name in `names`. If so, appends
-  /// that name. `known` are names that are in no cycle.
-  [[nodiscard]] bool leads_back(path& names, std::set<std::string>& known, std::size_t& budget) const;
-  [[nodiscard]] bool append(std::string& out, std::string_view text, std::size_t depth, std::size_t& budget) const;
+  [[nodiscard]] const std::string* find(std::string_view name) const;
 
   const variables* outer_{nullptr};
   values own_;
+  values own_parameters_;
+  const values* parameters_{&own_parameters_};
 };
+
+/// Whether IceGrid defines this variable, so that an application may not.
+[[nodiscard]] bool is_predefined(std::string_view name) noexcept;
+
+/// Removes the escapes from a result of `substitute`, and fills in `facts` literally. Other references remain. The
+/// result is incomplete if the budget is spent.
+[[nodiscard]] std::string finish_text(std::string_view text, const variables::values& facts, work_budget& budget);
+/// The same without facts.
+[[nodiscard]] std::string without_escapes(std::string_view text);
 
 }  // namespace muster::descriptor

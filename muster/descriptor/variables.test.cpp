@@ -6,86 +6,104 @@
 namespace muster::descriptor {
 namespace {
 
-TEST(variables, are_replaced_by_their_values) {
-  variables scope;
-  scope.define("server", "s1");
-  scope.define("dir", "/var/${server}");
-  EXPECT_EQ(scope.substitute("${server}.Hello"), "s1.Hello");
-  EXPECT_EQ(scope.substitute("${dir}/db"), "/var/s1/db") << "a value may refer to others";
-  EXPECT_EQ(scope.substitute("no variables, no } harm $"), "no variables, no } harm $");
-  EXPECT_EQ(scope.substitute("$${server} is literal"), "${server} is literal");
+/// The text after both passes, or the error.
+[[nodiscard]] std::string both_passes(const variables& scope, std::string_view text,
+                                      variables::use as = variables::use::text) {
+  work_budget budget{application_bytes_max};
+  const auto first = scope.substitute(text, budget, as);
+  return first ? finish_text(*first, {{"node.os", "Linux"}, {"node.data", "/${odd}"}}, budget) : first.error().message;
 }
 
-TEST(variables, of_an_inner_scope_hide_those_of_an_outer_one) {
+[[nodiscard]] std::string nesting_error(const variables& scope) {
+  work_budget budget{application_bytes_max};
+  const auto checked = scope.check_nesting(budget);
+  return checked ? "" : checked.error().message;
+}
+
+TEST(variables, are_replaced_by_the_values_of_the_innermost_scope) {
   variables outer;
-  outer.define("a", "outer a");
-  outer.define("b", "outer b");
+  outer.define("name", "outer");
+  outer.define("dir", "/var/${name}");
   variables inner{outer};
-  inner.define("a", "inner a");
-  EXPECT_EQ(inner.substitute("${a}, ${b}"), "inner a, outer b");
-  EXPECT_EQ(outer.substitute("${a}"), "outer a");
+  inner.define("name", "inner");
+  EXPECT_EQ(both_passes(outer, "${dir}/db"), "/var/outer/db");
+  EXPECT_EQ(both_passes(inner, "${dir}/db"), "/var/inner/db");
+  EXPECT_EQ(both_passes(inner, "$$ and } and { and $"), "$$ and } and { and $");
 }
 
-TEST(variables, that_are_not_defined_or_not_closed_give_nothing) {
-  const variables scope;
-  EXPECT_EQ(scope.substitute("${x}"), std::nullopt);
-  EXPECT_EQ(scope.substitute("${x"), std::nullopt);
-}
-
-TEST(variables, that_refer_to_themselves_give_nothing) {
+TEST(variables, are_hidden_by_parameters_but_do_not_see_them) {
   variables scope;
-  scope.define("a", "${b}");
+  scope.define("a", "variable");
   scope.define("b", "${a}");
-  EXPECT_EQ(scope.substitute("${a}"), std::nullopt);
+  scope.set_parameters({{"a", "parameter"}});
+  EXPECT_EQ(both_passes(scope, "${a} ${b}"), "parameter variable");
+  variables inner{scope};
+  EXPECT_EQ(both_passes(inner, "${a}"), "parameter");
+  inner.set_parameters({});
+  EXPECT_EQ(both_passes(inner, "${a}"), "variable");
+}
+
+TEST(variables, lose_their_escapes_exactly_once) {
+  variables scope;
+  scope.define("a", "A");
+  scope.define("dollar", "$");
+  EXPECT_EQ(both_passes(scope, "$${a} $$${a} $$$${a} $$$$${a}"), "${a} $A $${a} $$A");
+  EXPECT_EQ(both_passes(scope, "${node.os} $${node.os} $$${node.os}"), "Linux ${node.os} $Linux");
+  EXPECT_EQ(both_passes(scope, "${dollar}${node.os} ${dollar}{node.os}"), "$Linux ${node.os}");
+  EXPECT_EQ(both_passes(scope, "${node.data}"), "/${odd}") << "facts are literal";
+}
+
+TEST(variables, say_why_they_have_no_value) {
+  variables scope;
+  EXPECT_EQ(both_passes(scope, "${x}"), "undefined variable `x'");
+  EXPECT_EQ(both_passes(scope, "${x"), "`${' lacks its `}'; a literal one is `$${'");
+  EXPECT_EQ(both_passes(scope, "${session.id}"), "undefined variable `session.id'");
+  EXPECT_EQ(both_passes(scope, "${node.os}", variables::use::id),
+            "variable `node.os' is not allowed here, because it has no value at deployment");
+  EXPECT_EQ(both_passes(scope, "$$${x}", variables::use::id), "an id may not contain `$$${'");
+  scope.defer_session_id();
+  EXPECT_EQ(both_passes(scope, "${session.id}"), "${session.id}");
 }
 
 TEST(variables, that_refer_to_each_other_in_a_circle_are_named) {
-  std::size_t budget = 1000;
   variables outer;
-  outer.define_all({{"a", "${b}${c}"}, {"b", "plain $${a} ${unknown}"}, {"c", "${d} ${"}, {"d", "end"}});
-  EXPECT_EQ(outer.find_cycle(budget), std::nullopt);
+  outer.define("a", "$${a} ${b}");
+  EXPECT_EQ(nesting_error(outer), "");
   variables inner{outer};
-  EXPECT_EQ(inner.find_cycle(budget), std::nullopt);
-  inner.define("d", "x${a}");
-  EXPECT_EQ(inner.find_cycle(budget), "d -> a -> c -> d");
-  outer.define("self", "${d} ${self}");
-  EXPECT_EQ(outer.find_cycle(budget), "self -> self");
+  inner.define("b", "x${a}");
+  EXPECT_EQ(nesting_error(inner), "variables refer to themselves: `b' -> `a' -> `b'");
+  EXPECT_EQ(both_passes(inner, "${a}"), "variables refer to themselves: `a' -> `b' -> `a'");
 }
 
-TEST(variables, in_a_chain_that_no_stack_holds_are_looked_through) {
-  std::size_t budget = 1'000'000;
-  variables many;
-  for (int i = 0; i < 100'000; ++i) many.define(fmt::format("v{:06}", i), fmt::format("${{v{:06}}}", i + 1));
-  EXPECT_EQ(many.find_cycle(budget), std::nullopt);
+TEST(variables, nest_thirty_deep_whatever_the_order_of_their_names) {
+  for (const int step : {1, -1}) {
+    variables scope;
+    const auto name = [&](int i) { return std::to_string(50'000 + i * step); };
+    scope.define(name(1), "end");
+    for (int i = 2; i <= 30; ++i) scope.define(name(i), "${" + name(i - 1) + "}");
+    EXPECT_EQ(nesting_error(scope), "");
+    EXPECT_EQ(both_passes(scope, "${" + name(30) + "}"), "end");
+    for (int i = 31; i <= 10'000; ++i) scope.define(name(i), "${" + name(i - 1) + "}");
+    EXPECT_TRUE(nesting_error(scope).ends_with("nests more than 30 variables deep"));
+    EXPECT_TRUE(both_passes(scope, "${" + name(31) + "}").ends_with("nests more than 30 variables deep"));
+  }
 }
 
-TEST(variables, that_would_take_long_to_look_through_are_given_up) {
-  std::size_t budget = 1'000'000;
-  variables hostile;
-  std::string text;
-  for (int i = 0; i < 300'000; ++i) text += "${";
-  hostile.define("open", text);
-  hostile.define("shut", text + "}");
-  for (int i = 0; i < 990; ++i) hostile.define(fmt::format("v{:03}", i), fmt::format("${{v{:03}}}", i + 1));
-  EXPECT_EQ(hostile.find_cycle(budget), std::nullopt);
-  EXPECT_EQ(budget, 0U);
-}
-
-TEST(variables, that_grow_beyond_reason_give_nothing) {
+TEST(variables, that_grow_exponentially_are_refused_even_if_they_are_empty) {
   variables scope;
   scope.define("0", "");
-  for (int i = 1; i != 31; ++i) {
-    const auto below = "${" + std::to_string(i - 1) + "}";
-    scope.define(std::to_string(i), below + below);
-  }
-  EXPECT_EQ(scope.substitute("${30}"), std::nullopt) << "a thousand million replacements, even of nothing";
+  for (int i = 1; i != 30; ++i) scope.define(std::to_string(i), fmt::format("${{{0}}}${{{0}}}", i - 1));
+  EXPECT_EQ(both_passes(scope, "${29}"), "it expands to more than 4 MiB");
 }
 
-RC_GTEST_PROP(variables, read_any_text_without_harm, (const std::string& text)) {
+RC_GTEST_PROP(variables, leave_their_own_result_unchanged, ()) {
+  std::string text;
+  for (int i = 0; i != 6; ++i) text += *rc::gen::element<std::string>("$", "$$", "{", "}", "${a}", "${node.os}", "x");
   variables scope;
-  scope.define("a", text);
-  const auto read = scope.substitute("${a}");
-  if (text.find("${") == std::string::npos) RC_ASSERT(read == text);
+  scope.define("a", *rc::gen::element<std::string>("", "$", "{", "$${"));
+  work_budget budget{application_bytes_max};
+  const auto once = scope.substitute(text, budget);
+  if (once) RC_ASSERT(scope.substitute(*once, budget).value() == *once);
 }
 
 }  // namespace

@@ -8,66 +8,56 @@
 
 namespace muster::gossip {
 
-assemblies::taken assemblies::add(const origin_id& from, chunk what, instant now) {
-  auto found = assemblies_.find(what.origin.node);
+assemblies::taken assemblies::add(const origin_id& from, chunk chunk, instant now) {
+  auto found = assemblies_.find(chunk.origin.node);
   const bool is_new = found == assemblies_.end();
-  if (is_new && assemblies_.size() >= how_.transfers_max) {
-    return {};
-  }
+  if (is_new && assemblies_.size() >= options_.transfers_max) return {};
   if (!is_new) {
     const assembly& present = found->second;
-    const bool is_same =
-        present.source == from && present.origin == what.origin && present.at == what.at && present.count == what.count;
+    const bool is_same = present.source == from && present.origin == chunk.origin && present.at == chunk.at &&
+                         present.count == chunk.count;
     const bool is_newer = present.source == from &&
-                          std::pair{present.origin.life, present.at.at} < std::pair{what.origin.life, what.at.at};
-    if (!is_same && !is_newer) {
-      return {};
-    }
-    if (is_newer) {
-      assemblies_.erase(found);
-    }
+                          std::pair{present.origin.life, present.at.at} < std::pair{chunk.origin.life, chunk.at.at};
+    if (!is_same && !is_newer) return {};
+    if (is_newer) assemblies_.erase(found);
   }
-  found = assemblies_.try_emplace(what.origin.node).first;
-  assembly& one = found->second;
-  if (one.count == 0) {
-    one.origin = what.origin;
-    one.source = from;
-    one.at = what.at;
-    one.count = what.count;
-    one.due = now + how_.transfer_timeout;
-    one.next_to_ask = what.index == 0 ? 1 : 0;
+  found = assemblies_.try_emplace(chunk.origin.node).first;
+  assembly& transfer = found->second;
+  if (transfer.count == 0) {
+    transfer.origin = chunk.origin;
+    transfer.source = from;
+    transfer.at = chunk.at;
+    transfer.count = chunk.count;
+    transfer.due = now + options_.transfer_timeout;
+    transfer.next_to_ask = chunk.index == 0 ? 1 : 0;
   }
-  const auto [kept_at, is_first] = one.chunks.try_emplace(what.index);
-  if (!is_first) {
-    return {};
+  const auto [kept_at, is_first] = transfer.chunks.try_emplace(chunk.index);
+  if (!is_first) return {};
+  transfer.due = now + options_.transfer_timeout;
+  transfer.retries = 0;
+  transfer.registrations += chunk.content.size();
+  for (const registration& registration : chunk.content) {
+    transfer.checksum += hash_of(registration.key.view(), registration.entry);
   }
-  one.due = now + how_.transfer_timeout;
-  one.retries = 0;
-  one.registrations += what.content.size();
-  for (const registration& each : what.content) {
-    one.checksum += hash_of(each.key.view(), each.what);
-  }
-  // One beyond the bound is kept, so that whoever installs the whole sees that there were more.
-  const std::size_t room = how_.registrations_per_origin_max + 1 - one.kept;
-  what.content.resize(std::min(what.content.size(), room));
-  one.kept += what.content.size();
-  kept_at->second = std::move(what.content);
+  // Keep one more than the bound, so that `origin_table::install` notices the excess.
+  const std::size_t room = options_.registrations_per_origin_max + 1 - transfer.kept;
+  chunk.content.resize(std::min(chunk.content.size(), room));
+  transfer.kept += chunk.content.size();
+  kept_at->second = std::move(chunk.content);
 
   taken out;
-  if (one.chunks.size() == one.count) {
-    out.completed = join(std::move(one));
+  if (transfer.chunks.size() == transfer.count) {
+    out.completed = join(std::move(transfer));
     assemblies_.erase(found);
     return out;
   }
   // The first chunk opens the window; each later one moves it on.
-  const std::size_t wanted = one.chunks.size() == 1 ? how_.transfer_window_chunks : 1;
-  want_chunks next{one.origin, one.at.at, {}};
-  while (next.indexes.size() < wanted && one.next_to_ask < one.count) {
-    next.indexes.push_back(one.next_to_ask++);
+  const std::size_t wanted = transfer.chunks.size() == 1 ? options_.transfer_window_chunks : 1;
+  want_chunks next{transfer.origin, transfer.at.at, {}};
+  while (next.indexes.size() < wanted && transfer.next_to_ask < transfer.count) {
+    next.indexes.push_back(transfer.next_to_ask++);
   }
-  if (!next.indexes.empty()) {
-    out.next = request{one.source, std::move(next)};
-  }
+  if (!next.indexes.empty()) out.next = request{transfer.source, std::move(next)};
   return out;
 }
 
@@ -81,31 +71,32 @@ assemblies::whole assemblies::join(assembly&& all) {
 }
 
 void assemblies::drop_from(const origin_id& source) {
-  std::erase_if(assemblies_, [&](const auto& one) { return one.second.source == source; });
+  std::erase_if(assemblies_, [&](const auto& entry) { return entry.second.source == source; });
 }
 
 std::vector<assemblies::request> assemblies::ask_again(instant now, std::vector<given_up>& lost) {
   std::vector<request> out;
   for (auto i = assemblies_.begin(); i != assemblies_.end();) {
-    assembly& one = i->second;
-    if (one.due > now) {
+    assembly& transfer = i->second;
+    if (transfer.due > now) {
       ++i;
       continue;
     }
-    if (++one.retries > retries_max) {
-      lost.push_back({one.origin, one.source});
+    if (++transfer.retries > retries_max) {
+      lost.push_back({transfer.origin, transfer.source});
       i = assemblies_.erase(i);
       continue;
     }
-    one.due = now + how_.transfer_timeout;
-    want_chunks missing{one.origin, one.at.at, {}};
-    for (std::uint32_t index = 0; index < one.count && missing.indexes.size() < how_.transfer_window_chunks; ++index) {
-      if (!one.chunks.contains(index)) {
+    transfer.due = now + options_.transfer_timeout;
+    want_chunks missing{transfer.origin, transfer.at.at, {}};
+    for (std::uint32_t index = 0; index < transfer.count && missing.indexes.size() < options_.transfer_window_chunks;
+         ++index) {
+      if (!transfer.chunks.contains(index)) {
         missing.indexes.push_back(index);
-        one.next_to_ask = std::max(one.next_to_ask, index + 1);
+        transfer.next_to_ask = std::max(transfer.next_to_ask, index + 1);
       }
     }
-    out.push_back({one.source, std::move(missing)});
+    out.push_back({transfer.source, std::move(missing)});
     ++i;
   }
   return out;
@@ -113,8 +104,8 @@ std::vector<assemblies::request> assemblies::ask_again(instant now, std::vector<
 
 instant assemblies::next_deadline() const {
   instant out = instant_never;
-  for (const auto& [node, one] : assemblies_) {
-    out = std::min(out, one.due);
+  for (const auto& [node, entry] : assemblies_) {
+    out = std::min(out, entry.due);
   }
   return out;
 }

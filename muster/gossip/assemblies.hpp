@@ -13,23 +13,23 @@
 
 namespace muster::gossip {
 
-/// The taking end of transfers: chunks that have come of origins at one version each. Nothing of them is visible before
-/// all of an origin are there. Chunks of one transfer come from one member; others cut in other places.
+/// The receiving end of chunked transfers. An origin becomes visible only when all its chunks have arrived. All chunks
+/// of a transfer come from one member, because another member may split the origin differently.
 class assemblies {
  public:
-  explicit assemblies(const options& how) noexcept : how_{how} {}
+  explicit assemblies(const options& options) noexcept : options_{options} {}
 
-  /// All of an origin, and whether it is what its mark says.
+  /// A completed transfer. `agrees` says whether the content matches the mark.
   struct whole {
     origin_id origin;
     mark at;
-    std::vector<registration> content;  ///< one more than this node takes of an origin, at most
+    std::vector<registration> content;  ///< at most registrations_per_origin_max + 1
     bool agrees{true};
   };
   /// Chunks to ask a member for.
   struct request {
     origin_id to;
-    want_chunks what;
+    want_chunks message;
   };
   struct taken {
     std::optional<whole> completed;
@@ -40,17 +40,17 @@ class assemblies {
     origin_id source;
   };
 
-  /// A chunk of a version that is wanted. One of another transfer is passed over, unless the same member has begun a
-  /// newer one or there is no transfer of the origin yet and room for it.
-  [[nodiscard]] taken add(const origin_id& from, chunk what, instant now);
+  /// Adds a chunk of a wanted version. Starts a transfer if the origin has none and there is room, or if the same
+  /// member sends a newer version. Ignores chunks of any other transfer.
+  [[nodiscard]] taken add(const origin_id& from, chunk chunk, instant now);
 
   [[nodiscard]] bool is_receiving(const node_id& node) const { return assemblies_.contains(node); }
   void drop(const node_id& node) { assemblies_.erase(node); }
-  /// What was going to come from this member will not.
+  /// Cancels the transfers from this member.
   void drop_from(const origin_id& source);
   [[nodiscard]] std::size_t size() const noexcept { return assemblies_.size(); }
 
-  /// Asks again where nothing has come for a while, and gives up (`lost`) what has been asked for too often.
+  /// Repeats the requests of stalled transfers. Transfers that are out of retries are appended to `lost`.
   [[nodiscard]] std::vector<request> ask_again(instant now, std::vector<given_up>& lost);
   [[nodiscard]] instant next_deadline() const;
 
@@ -64,8 +64,8 @@ class assemblies {
     std::uint32_t count{0};
     std::map<std::uint32_t, std::vector<registration>> chunks;
     std::uint32_t next_to_ask{0};
-    std::uint64_t registrations{0};  ///< that came, kept or not
-    std::uint64_t checksum{0};       ///< of those
+    std::uint64_t registrations{0};  ///< received, including those over the bound
+    std::uint64_t checksum{0};       ///< of all received registrations
     std::size_t kept{0};
     instant due;
     unsigned retries{0};
@@ -73,7 +73,7 @@ class assemblies {
 
   [[nodiscard]] static whole join(assembly&& all);
 
-  const options& how_;
+  const options& options_;
   std::map<node_id, assembly> assemblies_;
 };
 

@@ -5,14 +5,14 @@
 namespace muster::gossip {
 
 bool change_set::number_equal::operator()(const probe& left, std::uint32_t right) const noexcept {
-  const change& other = (*all)[right].what;
-  return (*all)[right].hash == left.hash && other.key == left.what.key && other.origin == left.what.origin &&
-         other.what == left.what.what;
+  const change& other = (*all)[right].change;
+  return (*all)[right].hash == left.hash && other.key == left.change.key && other.origin == left.change.origin &&
+         other.entry == left.change.entry;
 }
 
-void change_set::note(change what, std::uint64_t hash) {
-  // Only an opposite can cancel: what vanishes looks for anything, what appears looks for something that vanished.
-  const bool may_cancel = !noted_.empty() && (what.vanished || vanished_ > 0);
+void change_set::note(change change, std::uint64_t hash) {
+  // Only opposite changes cancel, so an addition needs a lookup only after a removal.
+  const bool may_cancel = !noted_.empty() && (change.vanished || vanished_ > 0);
   if (may_cancel && !is_indexed_) {
     index_.reserve(noted_.size());
     for (std::size_t i = 0; i < noted_.size(); ++i) {
@@ -21,33 +21,27 @@ void change_set::note(change what, std::uint64_t hash) {
     is_indexed_ = true;
   }
   if (may_cancel) {
-    if (const auto found = index_.find(probe{what, hash}); found != index_.end()) {
+    if (const auto found = index_.find(probe{change, hash}); found != index_.end()) {
       noted& other = noted_[*found];
-      vanished_ -= other.what.vanished ? 1 : 0;
+      vanished_ -= other.change.vanished ? 1 : 0;
       index_.erase(found);
       other.cancelled = true;
       return;
     }
   }
-  vanished_ += what.vanished ? 1 : 0;
-  noted_.push_back({std::move(what), hash});
-  if (is_indexed_) {
-    index_.insert(static_cast<std::uint32_t>(noted_.size() - 1));
-  }
+  vanished_ += change.vanished ? 1 : 0;
+  noted_.push_back({std::move(change), hash});
+  if (is_indexed_) index_.insert(static_cast<std::uint32_t>(noted_.size() - 1));
 }
 
 std::vector<change> change_set::take() {
   std::vector<change> out;
-  if (noted_.empty()) {
-    return out;
-  }
+  if (noted_.empty()) return out;
   out.reserve(noted_.size());
-  for (noted& one : noted_) {
-    if (!one.cancelled) {
-      out.push_back(std::move(one.what));
-    }
+  for (noted& entry : noted_) {
+    if (!entry.cancelled) out.push_back(std::move(entry.change));
   }
-  // New ones rather than cleared ones: one large turn must not cost memory for good.
+  // Replace the containers instead of clearing them, to free the memory of a large turn.
   index_ = decltype(index_){0, number_hash{&noted_}, number_equal{&noted_}};
   noted_ = std::vector<noted>{};
   vanished_ = 0;

@@ -11,8 +11,7 @@
 
 namespace muster::gossip {
 
-/// What has become of the visible state since the changes were last taken: only the difference. A registration that
-/// came and went, or went and came, in between is not in it.
+/// The net changes of the visible registrations since the last `take`. Opposite changes cancel out.
 class change_set {
  public:
   change_set() = default;
@@ -20,21 +19,21 @@ class change_set {
   change_set& operator=(const change_set&) = delete;
 
   /// `hash` is that of the registration, for the index.
-  void note(change what, std::uint64_t hash);
+  void note(change change, std::uint64_t hash);
 
   [[nodiscard]] bool empty() const noexcept { return noted_.empty(); }
-  /// In the order of their happening.
+  /// Returns the changes in the order in which they happened.
   [[nodiscard]] std::vector<change> take();
 
  private:
   struct noted {
-    change what;
+    gossip::change change;
     std::uint64_t hash;
     bool cancelled{false};
   };
-  /// The index holds numbers of `noted_`; it is asked by a change that is not in there.
+  /// A lookup key for the index, which itself stores only positions in `noted_`.
   struct probe {
-    const change& what;
+    const gossip::change& change;
     std::uint64_t hash;
   };
   struct number_hash {
@@ -53,7 +52,7 @@ class change_set {
 
   std::vector<noted> noted_;
   std::size_t vanished_{0};
-  /// Made when it is first needed: mostly things only appear.
+  /// The index is built on demand, because most turns only add registrations.
   bool is_indexed_{false};
   boost::unordered_flat_set<std::uint32_t, number_hash, number_equal> index_{0, number_hash{&noted_},
                                                                              number_equal{&noted_}};

@@ -1,5 +1,5 @@
-// Random changes, faults, crashes, restarts and removals; a checker after every turn; then the faults stop, and all
-// nodes must show the same, which is the truth.
+// Random changes, faults, crashes, restarts and removals, with a check after every turn. After the faults stop, all
+// nodes must converge to the truth.
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -14,98 +14,88 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-class storm {
+class random_faults {
  public:
-  explicit storm(std::uint64_t seed) : random_{seed}, g_{seed + 1} {
-    g_.how.message_bytes_max = 8192;
-    g_.how.log_operations_max = random_.chance(1, 2) ? 8 : 1000;
-    g_.how.push_peers_max = random_.chance(1, 2) ? 64 : 2;  // directly, or by infection
-    g_.how.push_fan_out = 2;
-    g_.how.relay_fan_out = 2;
-    g_.how.transfer_window_chunks = 1 + random_.below(4);
-    belief_ = random_.below(3);
-    g_.after_turn = [this](network::node& one) { check(one); };
+  explicit random_faults(std::uint64_t seed) : random_{seed}, net_{seed + 1} {
+    net_.settings.message_bytes_max = 8192;
+    net_.settings.log_operations_max = random_.chance(1, 2) ? 8 : 1000;
+    net_.settings.push_peers_max = random_.chance(1, 2) ? 64 : 2;  // direct or epidemic
+    net_.settings.push_fan_out = 2;
+    net_.settings.relay_fan_out = 2;
+    net_.settings.transfer_window_chunks = 1 + random_.below(4);
+    trust_mode_ = random_.below(3);
+    net_.after_turn = [this](network::node& node) { check(node); };
     const std::size_t nodes = 3 + random_.below(8);
     for (std::size_t i = 0; i < nodes; ++i) {
       names_.push_back(network::name_of(i));
       start(names_.back());
     }
-    g_.join_all();
+    net_.join_all();
   }
 
-  void rage(int steps) {
-    g_.weather = {.lost_percent = random_.below(40),
-                  .doubled_percent = random_.below(30),
-                  .delay_max = milliseconds{1 + static_cast<int>(random_.below(300))},
-                  .in_order = random_.chance(1, 2)};
+  void run_faults(int steps) {
+    net_.link_faults = {.lost_percent = random_.below(40),
+                        .doubled_percent = random_.below(30),
+                        .delay_max = milliseconds{1 + static_cast<int>(random_.below(300))},
+                        .in_order = random_.chance(1, 2)};
     for (int i = 0; i < steps && failure_.empty(); ++i) {
       step();
-      obey();
-      if (random_.chance(1, 3)) {
-        g_.run(milliseconds{random_.below(1500)});
-      }
+      reincarnate_refused();
+      if (random_.chance(1, 3)) net_.run(milliseconds{random_.below(1500)});
     }
   }
 
-  /// The faults stop. Empty if all became equal to the truth, else what is wrong.
-  std::string calm() {
-    g_.weather = {};
-    g_.mend_all();
+  /// Stops the faults. Returns the failure, or an empty string if all nodes converged.
+  std::string converge() {
+    net_.link_faults = {};
+    net_.heal_all();
     for (const std::string& name : names_) {
-      g_.resume(name);
-      obey();
+      net_.resume(name);
+      reincarnate_refused();
     }
-    for (const std::string& one : names_) {
+    for (const std::string& name : names_) {
       for (const std::string& other : names_) {
-        if (one != other) {
-          g_.introduce(one, other);
-        }
+        if (name != other) net_.introduce(name, other);
       }
     }
-    const bool settled = g_.run_until(
+    const bool settled = net_.run_until(
         [&] {
-          obey();
-          return g_.all_equal() && g_.view(names_.front()) == truth();
+          reincarnate_refused();
+          return net_.all_equal() && net_.view(names_.front()) == truth();
         },
         seconds{90});
-    if (failure_.empty() && !settled) {
-      return "the nodes did not become equal to the truth";
-    }
-    // What has settled stays, and is silent but for the comparisons.
-    g_.run(seconds{5});
-    return failure_.empty() && g_.view(names_.front()) != truth() ? "what had settled changed" : failure_;
+    if (failure_.empty() && !settled) return "the nodes did not become equal to the truth";
+    // The converged state must be stable.
+    net_.run(seconds{5});
+    return failure_.empty() && net_.view(names_.front()) != truth() ? "what had settled changed" : failure_;
   }
 
  private:
-  /// Of one belief or the other, or of mixed ones.
+  /// The nodes use `any_member`, `origin_only`, or a mix of both.
   void start(const std::string& name) {
-    const bool is_strict = belief_ == 2 ? random_.chance(1, 2) : belief_ == 1;
-    g_.how.taken_from = is_strict ? news_source::origin_only : news_source::any_member;
-    g_.start(name, ++lives_);
+    const bool is_strict = trust_mode_ == 2 ? random_.chance(1, 2) : trust_mode_ == 1;
+    net_.settings.taken_from = is_strict ? news_source::origin_only : news_source::any_member;
+    net_.start(name, ++last_incarnation_);
   }
 
   void step() {
     const std::string& name = names_[random_.below(names_.size())];
     const std::string& other = names_[random_.below(names_.size())];
     switch (random_.below(20)) {
-      case 0: g_.pause(name); break;
-      case 1: g_.resume(name); break;
+      case 0: net_.pause(name); break;
+      case 1: net_.resume(name); break;
       case 2:
-        if (name != other) {
-          g_.cut(name, other);
-        }
+        if (name != other) net_.cut(name, other);
         break;
-      case 3: g_.mend_all(); break;
+      case 3: net_.heal_all(); break;
       case 4: restart(name); break;
       case 5: remove_somewhere(name); break;
       case 6:
-        g_.gossip(other).handle_member_unreachable(g_.at(name).id);
-        g_.pump(g_.at(other));
+        net_.gossip(other).handle_member_unreachable(net_.at(name).id);
+        net_.pump(net_.at(other));
         break;
       case 7:
-        if (name != other) {
-          g_.introduce(other, name);
-        }
+        if (name != other) net_.introduce(other, name);
         break;
       case 8: many(name); break;
       default: change(name); break;
@@ -116,112 +106,96 @@ class storm {
     const std::string key = fmt::format("k{}", random_.below(6));
     const std::uint64_t life = 1 + random_.below(3);
     if (random_.chance(3, 5)) {
-      registered_[g_.at(name).id].insert({key, life});
-      if (truth_[name].insert({key, life}).second) {
-        g_.add(name, key, life);
-      }
+      registered_[net_.at(name).id].insert({key, life});
+      if (truth_[name].insert({key, life}).second) net_.add(name, key, life);
     } else {
       truth_[name].erase({key, life});
-      g_.remove(name, key, life);
+      net_.remove(name, key, life);
     }
   }
 
-  /// So many in one turn that they fill several messages, and the whole several chunks.
+  /// Adds enough registrations in one turn to fill several messages and chunks.
   void many(const std::string& name) {
     const std::uint64_t life = 100 + random_.below(1000);
     for (int i = 0; i < 300; ++i) {
       const std::string key = fmt::format("many-{}", i);
-      registered_[g_.at(name).id].insert({key, life});
+      registered_[net_.at(name).id].insert({key, life});
       truth_[name].insert({key, life});
-      (void)*g_.gossip(name).add(key, network::entry_for(key, life));
+      (void)*net_.gossip(name).add(key, network::entry_for(key, life));
     }
-    g_.pump(g_.at(name));
+    net_.pump(net_.at(name));
   }
 
   void restart(const std::string& name) {
-    g_.crash(name);
+    net_.crash(name);
     start(name);
     truth_[name].clear();
     seen_versions_.erase(name);
     refused_.erase(name);
     for (const std::string& other : names_) {
-      if (other != name && random_.chance(1, 2)) {
-        g_.introduce(other, name);
-      }
-      if (other != name && random_.chance(2, 3)) {
-        g_.introduce(name, other);
-      }
+      if (other != name && random_.chance(1, 2)) net_.introduce(other, name);
+      if (other != name && random_.chance(2, 3)) net_.introduce(name, other);
     }
   }
 
-  /// Some believe that it is gone while it lives.
+  /// Some nodes remove this node although it is alive.
   void remove_somewhere(const std::string& name) {
-    const origin_id who = g_.at(name).id;
+    const origin_id origin = net_.at(name).id;
     for (const std::string& other : names_) {
       if (other != name && random_.chance(1, 2)) {
-        refused_[other].insert(who);
-        g_.gossip(other).forget(who, g_.now());
-        g_.pump(g_.at(other));
+        refused_[other].insert(origin);
+        net_.gossip(other).forget(origin, net_.now());
+        net_.pump(net_.at(other));
       }
     }
   }
 
-  /// The layer above: who is told to takes a new incarnation, and it is announced.
-  void obey() {
+  /// Plays the driver: gives each refused node a new incarnation and announces it.
+  void reincarnate_refused() {
     for (const std::string& name : names_) {
-      network::node& one = g_.at(name);
-      if (!one.forgotten_self || one.paused) {
-        continue;
-      }
-      lives_ = std::max(lives_, one.forgotten_self->above.value()) + 1;
-      one.forgotten_self.reset();
-      const bool is_taken = one.gossip->reincarnate(incarnation{lives_}).has_value();
+      network::node& node = net_.at(name);
+      if (!node.forgotten_self || node.paused) continue;
+      last_incarnation_ = std::max(last_incarnation_, node.forgotten_self->above.value()) + 1;
+      node.forgotten_self.reset();
+      const bool is_taken = node.gossip->reincarnate(incarnation{last_incarnation_}).has_value();
       RC_ASSERT(is_taken);
-      refused_.erase(name);  // a new life refuses nobody
-      registered_[make_origin(name, lives_)] = truth_[name];
-      one.id = make_origin(name, lives_);
+      refused_.erase(name);  // a new incarnation clears its refusals
+      registered_[make_origin(name, last_incarnation_)] = truth_[name];
+      node.id = make_origin(name, last_incarnation_);
       for (const std::string& other : names_) {
-        if (other != name) {
-          g_.introduce(other, name);
-        }
+        if (other != name) net_.introduce(other, name);
       }
-      g_.pump(one);
+      net_.pump(node);
     }
   }
 
-  void check(network::node& one) {
-    const std::string me{one.id.node.view()};
-    const auto fails = [&](std::string what) { failure_ = failure_.empty() ? what + " on " + me : failure_; };
-    if (g_.inconsistent || g_.undecodable) {
-      fails(g_.inconsistent ? "a change that cannot be" : "a message that cannot be read");
+  void check(network::node& node) {
+    const std::string me{node.id.node.view()};
+    const auto fails = [&](std::string text) { failure_ = failure_.empty() ? text + " on " + me : failure_; };
+    if (net_.inconsistent || net_.undecodable) {
+      fails(net_.inconsistent ? "an impossible change" : "a message that cannot be read");
     }
     std::size_t visible = 0;
-    one.gossip->for_each_key([&](const shared_text& key, std::size_t count) {
+    node.gossip->for_each_key([&](const shared_text& key, std::size_t count) {
       visible += count;
-      one.gossip->for_each_entry(key.view(), [&](const origin_id& origin, const entry& what) {
-        if (!registered_[origin].contains({std::string{key.view()}, what.incarnation})) {
+      node.gossip->for_each_entry(key.view(), [&](const origin_id& origin, const entry& entry) {
+        if (!registered_[origin].contains({std::string{key.view()}, entry.incarnation})) {
           fails(fmt::format("{} of {}, which it never registered,", key, origin));
         }
-        if (refused_[me].contains(origin)) {
-          fails(fmt::format("{} of the forgotten {}", key, origin));
-        }
-        if (!one.shown.contains({std::string{key.view()}, origin, what})) {
+        if (refused_[me].contains(origin)) fails(fmt::format("{} of the forgotten {}", key, origin));
+        if (!node.shown.contains({std::string{key.view()}, origin, entry})) {
           fails(fmt::format("{} of {}, which no change told of,", key, origin));
         }
       });
     });
-    if (visible != one.shown.size() || visible != one.gossip->registration_count()) {
+    if (visible != node.shown.size() || visible != node.gossip->registration_count()) {
       fails("changes that do not add up to what is visible");
     }
-    one.gossip->for_each_origin([&](const origin_status& status) {
+    node.gossip->for_each_origin([&](const origin_status& status) {
       auto& last = seen_versions_[me][status.origin];
-      if (status.at < last) {
-        fails(fmt::format("a version of {} that fell", status.origin));
-      }
+      if (status.at < last) fails(fmt::format("a version of {} that fell", status.origin));
       last = status.at;
-      if (!status.complete) {
-        fails(fmt::format("{} at {}, incomplete,", status.origin, status.at));
-      }
+      if (!status.complete) fails(fmt::format("{} at {}, incomplete,", status.origin, status.at));
     });
   }
 
@@ -229,17 +203,17 @@ class storm {
     std::multiset<seen> out;
     for (const std::string& name : names_) {
       for (const auto& [key, life] : truth_[name]) {
-        out.emplace(key, fmt::format("{}", g_.at(name).id), life);
+        out.emplace(key, fmt::format("{}", net_.at(name).id), life);
       }
     }
     return out;
   }
 
   prng random_;
-  network g_;
+  network net_;
   std::vector<std::string> names_;
-  std::uint64_t lives_{0};
-  std::uint64_t belief_{0};
+  std::uint64_t last_incarnation_{0};
+  std::uint64_t trust_mode_{0};
   std::map<std::string, std::set<std::pair<std::string, std::uint64_t>>> truth_;
   std::map<origin_id, std::set<std::pair<std::string, std::uint64_t>>> registered_;  ///< ever
   std::map<std::string, std::set<origin_id>> refused_;
@@ -247,11 +221,11 @@ class storm {
   std::string failure_;
 };
 
-RC_GTEST_PROP(gossip_chaos, ends_in_the_truth_and_never_shows_what_cannot_be, ()) {
+RC_GTEST_PROP(gossip_chaos, converges_and_never_shows_an_impossible_state, ()) {
   const auto seed = *rc::gen::resize(1000, rc::gen::arbitrary<std::uint64_t>());
-  storm one{seed};
-  one.rage(*rc::gen::inRange(10, tests::sanitized ? 40 : 120));
-  const std::string wrong = one.calm();
+  random_faults run{seed};
+  run.run_faults(*rc::gen::inRange(10, tests::sanitized ? 40 : 120));
+  const std::string wrong = run.converge();
   RC_LOG() << "seed " << seed << ": " << wrong;
   RC_ASSERT(wrong.empty());
 }

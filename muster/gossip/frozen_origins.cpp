@@ -11,7 +11,7 @@ std::size_t bytes_of_whole(const origin_table& table, const origin_record& origi
   std::size_t out = frame_bytes + encoded_bytes_max(origin.id);
   const registration_table& all = table.registrations();
   for (auto i = origin.held.first; i != registration_table::none && out <= enough; i = all.at(i).next_of_owner) {
-    out += encoded_bytes_max({all.at(i).key, all.at(i).what});
+    out += encoded_bytes_max({all.at(i).key, all.at(i).entry});
   }
   return out;
 }
@@ -25,9 +25,7 @@ chunk frozen_origins::first_chunk(const origin_table& table, const origin_record
     return cut(*found, 0);
   }
   if (found == frozen_.end()) {
-    if (frozen_.size() >= how_.transfers_max) {
-      frozen_.erase(std::ranges::min_element(frozen_, {}, &frozen::used));
-    }
+    if (frozen_.size() >= options_.transfers_max) frozen_.erase(std::ranges::min_element(frozen_, {}, &frozen::used));
     frozen_.emplace_back();
     found = std::prev(frozen_.end());
   }
@@ -36,23 +34,21 @@ chunk frozen_origins::first_chunk(const origin_table& table, const origin_record
   const std::size_t frame = frame_bytes + encoded_bytes_max(origin.id);
   std::size_t filled = frame;
   table.registrations().for_each_of(origin.held, [&](const registration_table::slot& slot) {
-    registration one{slot.key, slot.what};
-    const std::size_t size = encoded_bytes_max(one);
-    if (filled + size > how_.message_bytes_max && filled > frame) {
+    registration registration{slot.key, slot.entry};
+    const std::size_t size = encoded_bytes_max(registration);
+    if (filled + size > options_.message_bytes_max && filled > frame) {
       found->starts.push_back(found->all.size());
       filled = frame;
     }
     filled += size;
-    found->all.push_back(std::move(one));
+    found->all.push_back(std::move(registration));
   });
   return cut(*found, 0);
 }
 
 std::optional<chunk> frozen_origins::chunk_of(const origin_id& origin, version at, std::uint32_t index, instant now) {
   const auto found = std::ranges::find(frozen_, origin, &frozen::origin);
-  if (found == frozen_.end() || found->at.at != at || index >= found->starts.size()) {
-    return std::nullopt;
-  }
+  if (found == frozen_.end() || found->at.at != at || index >= found->starts.size()) return std::nullopt;
   found->used = now;
   return cut(*found, index);
 }
@@ -66,11 +62,11 @@ chunk frozen_origins::cut(const frozen& from, std::uint32_t index) {
 }
 
 void frozen_origins::drop(const node_id& node) {
-  std::erase_if(frozen_, [&](const frozen& one) { return one.origin.node == node; });
+  std::erase_if(frozen_, [&](const frozen& snapshot) { return snapshot.origin.node == node; });
 }
 
 void frozen_origins::expire(instant now) {
-  std::erase_if(frozen_, [&](const frozen& one) { return one.used + how_.frozen_timeout <= now; });
+  std::erase_if(frozen_, [&](const frozen& snapshot) { return snapshot.used + options_.frozen_timeout <= now; });
 }
 
 }  // namespace muster::gossip

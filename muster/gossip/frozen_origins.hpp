@@ -13,23 +13,23 @@
 
 namespace muster::gossip {
 
-/// The giving end of transfers: origins as they were at one version, so that all chunks of a transfer belong together
-/// however the origin goes on. One frozen origin serves all who ask for it. Texts are shared with the table, so that a
+/// The sending end of chunked transfers. Keeps snapshots of origins, so that all chunks of a transfer have the same
+/// version while the origin changes. One snapshot serves all receivers. Texts are shared with the table, so a
 /// registration costs 32 bytes here.
 class frozen_origins {
  public:
-  explicit frozen_origins(const options& how) noexcept : how_{how} {}
+  explicit frozen_origins(const options& options) noexcept : options_{options} {}
 
-  /// Freezes the origin, or gives what is frozen of it if that is of version `at_least` and the log still leads from
-  /// there to the present one: whoever knows a later version would drop it. The one unused for the longest time makes
-  /// room.
+  /// Returns the first chunk of a snapshot. Reuses an existing snapshot if it has version `at_least` or later and the
+  /// log covers the operations since; the receiver would drop an older one. When full, evicts the least recently used
+  /// snapshot.
   [[nodiscard]] chunk first_chunk(const origin_table& table, const origin_record& origin, version at_least,
                                   instant now);
-  /// Nothing when that version is not frozen here, or has no such chunk.
+  /// Empty if that version is not frozen or has no such chunk.
   [[nodiscard]] std::optional<chunk> chunk_of(const origin_id& origin, version at, std::uint32_t index, instant now);
 
   void drop(const node_id& node);
-  /// Lets go of those that nobody has asked for lately.
+  /// Drops the snapshots that have been unused for `frozen_timeout`.
   void expire(instant now);
   [[nodiscard]] std::size_t size() const noexcept { return frozen_.size(); }
 
@@ -44,12 +44,11 @@ class frozen_origins {
 
   [[nodiscard]] static chunk cut(const frozen& from, std::uint32_t index);
 
-  const options& how_;
+  const options& options_;
   std::vector<frozen> frozen_;
 };
 
-/// About how many bytes all registrations of the origin take in a message, or anything above `enough` once it is that
-/// many.
+/// Estimates the encoded size of the whole origin. Stops counting once it exceeds `enough`.
 [[nodiscard]] std::size_t bytes_of_whole(const origin_table& table, const origin_record& origin, std::size_t enough);
 
 }  // namespace muster::gossip

@@ -10,7 +10,7 @@
 #include "muster/base/strong.hpp"
 #include "muster/gossip/shared_text.hpp"
 
-/// Who writes, and what is written.
+/// The identities of nodes and registrations.
 namespace muster::gossip {
 
 /// The name of a node, unique in its cluster.
@@ -30,12 +30,12 @@ class node_id {
   shared_text name_;
 };
 
-/// Tells the lives of a node apart: a later life has a greater number. Zero is none.
+/// Distinguishes the runs of a node: a later run has a higher number. Zero means none.
 using incarnation = strong<struct origin_incarnation_tag, std::uint64_t>;
 /// How many operations an origin has made; operation n leads from version n-1 to version n.
 using version = strong<struct version_tag, std::uint64_t>;
 
-/// One life of one node: the only writer of its registrations, and whom a message is sent to.
+/// One incarnation of a node. It is the only writer of its registrations, and the address of messages.
 struct origin_id {
   node_id node;
   incarnation life;
@@ -48,7 +48,7 @@ struct origin_id {
   return {node_id{node}, incarnation{life}};
 }
 
-/// Whom a registration leads to. Opaque here: two entries are the same when all three parts are.
+/// The registered actor. Opaque here; entries are equal if all three fields are.
 struct entry {
   shared_text path;              ///< the actor's path within its node
   std::uint64_t incarnation{0};  ///< the actor's: a respawned path is another actor
@@ -61,7 +61,7 @@ struct entry {
 /// An entry under a key. An origin has each registration at most once.
 struct registration {
   shared_text key;
-  entry what;
+  gossip::entry entry;
 
   friend bool operator==(const registration&, const registration&) = default;
   friend auto operator<=>(const registration&, const registration&) = default;
@@ -77,7 +77,7 @@ struct fmt::formatter<muster::gossip::node_id> : fmt::formatter<std::string_view
   }
 };
 
-/// As `node#life`.
+/// Formats as `node#incarnation`.
 template <>
 struct fmt::formatter<muster::gossip::origin_id> : fmt::formatter<std::string_view> {
   template <typename Context>

@@ -18,42 +18,41 @@
 
 namespace muster::gossip {
 
-/// Who belongs to the cluster, who of them is up, and which incarnations are refused: what the layer above has said.
-/// One incarnation of each node at most is a member. Made for many of them: 16 bytes each, and five in an index.
+/// The members, their reachability and the forgotten incarnations, as reported by the driver. At most one incarnation
+/// of a node is a member. Takes 16 bytes per member, plus five in an index.
 class members {
  public:
   members() = default;
   members(const members&) = delete;
   members& operator=(const members&) = delete;
 
-  /// Up, or unreachable: it belongs to the cluster.
-  [[nodiscard]] bool contains(const origin_id& who) const;
-  /// The incarnation of the node that is a member.
-  [[nodiscard]] std::optional<incarnation> life_of(const node_id& node) const;
-  [[nodiscard]] bool is_up(const origin_id& who) const;
+  /// True for members that are up or unreachable.
+  [[nodiscard]] bool contains(const origin_id& origin) const;
+  /// The node's current incarnation, if it is a member.
+  [[nodiscard]] std::optional<incarnation> incarnation_of(const node_id& node) const;
+  [[nodiscard]] bool is_up(const origin_id& origin) const;
   [[nodiscard]] std::size_t up_count() const noexcept { return up_count_; }
-  /// All that are up, in no particular order.
+  /// The members that are up, in no particular order.
   [[nodiscard]] std::span<const origin_id> up() const noexcept { return {all_.data(), up_count_}; }
-  /// So many distinct ones of those that are up and not named, at random; all of them if there are no more.
+  /// Picks up to `count` distinct random members that are up, excluding the two given ones.
   [[nodiscard]] std::vector<origin_id> pick(std::size_t count, prng& random, const origin_id& not_this,
                                             const origin_id& nor_this) const;
 
-  /// In place of another incarnation of the node, if there was one.
-  void set_up(const origin_id& who);
-  void set_unreachable(const origin_id& who);
+  /// Replaces any other incarnation of the node.
+  void set_up(const origin_id& origin);
+  void set_unreachable(const origin_id& origin);
   void remove(const node_id& node);
 
-  /// This incarnation and those before are refused until then. Beyond `most` forgotten nodes the oldest is let go.
-  void forget(const origin_id& who, instant now, instant until, std::size_t most);
-  [[nodiscard]] bool is_forgotten(const origin_id& who) const;
-  /// The highest incarnation of the node that is refused; one that is refused has to exceed it.
+  /// Refuses this and earlier incarnations until `until`. Keeps at most `most` nodes, dropping the oldest.
+  void forget(const origin_id& origin, instant now, instant until, std::size_t most);
+  [[nodiscard]] bool is_forgotten(const origin_id& origin) const;
+  /// The highest refused incarnation of the node, which it must exceed to return.
   [[nodiscard]] origin_id forgotten_of(const node_id& node) const;
-  /// Nobody is refused any more.
-  void refuse_nobody();
-  /// Lets go of those whose time has come.
+  void clear_forgotten();
+  /// Drops the refusals that have expired.
   void expire(instant now);
   [[nodiscard]] std::size_t forgotten_count() const noexcept { return forgotten_.size(); }
-  /// Those forgotten after `since` and still refused.
+  /// Visits the incarnations that were forgotten after `since` and are still refused.
   void for_each_forgotten(instant since, const std::function<void(const origin_id&)>& visit) const;
 
  private:
@@ -79,23 +78,23 @@ class members {
     incarnation life;
     instant until;
   };
-  struct forgetting {
-    origin_id who;
+  struct forgotten_entry {
+    origin_id origin;
     instant at;
     instant until;
   };
 
   [[nodiscard]] place place_of(const node_id& node) const;
   void swap_places(place left, place right);
-  /// Gives its new place.
-  place take_from_up(place which);
-  void let_go_of_oldest();
+  /// Returns the member's new position.
+  place take_from_up(place index);
+  void drop_oldest_forgotten();
 
   std::vector<origin_id> all_;  ///< those that are up come first
   std::size_t up_count_{0};
   boost::unordered_flat_set<place, place_hash, place_equal> by_node_{0, place_hash{this}, place_equal{this}};
   boost::unordered_flat_map<node_id, refused, text_hash> forgotten_;
-  std::deque<forgetting> by_age_;  ///< may name one whose time has been extended
+  std::deque<forgotten_entry> by_age_;  ///< has stale entries for nodes that were forgotten again
 };
 
 }  // namespace muster::gossip

@@ -1,7 +1,7 @@
-// What a registration costs in memory: a target of the library, so it is bounded here.
+// Bounds the memory used per registration.
 //
 // The test program counts what is allocated by replacing the global operators: unlike the figures of malloc this works
-// under AddressSanitizer, too. ThreadSanitizer of clang lets nobody replace them.
+// under AddressSanitizer, too. Clang's ThreadSanitizer does not allow replacing them.
 
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -19,16 +19,14 @@ namespace {
 
 std::atomic<std::size_t> held_bytes{0};
 
-/// Each block of malloc has a word of its own beside what can be used.
+/// malloc adds one word of overhead to each block.
 std::size_t cost_of(void* block) { return malloc_usable_size(block) + sizeof(std::size_t); }
 
 }  // namespace
 
 void* operator new(std::size_t size) {
   void* const out = std::malloc(size);
-  if (out == nullptr) {
-    throw std::bad_alloc{};
-  }
+  if (out == nullptr) throw std::bad_alloc{};
   held_bytes += cost_of(out);
   return out;
 }
@@ -46,44 +44,44 @@ void operator delete[](void* block, std::size_t) noexcept { ::operator delete(bl
 namespace muster::gossip::testing {
 namespace {
 
-constexpr std::size_t many = 100'000;  // under a sanitizer, too: of fewer the log is a larger part
+constexpr std::size_t many = 100'000;  // also under sanitizers: with fewer, the log distorts the result
 
 class memory : public ::testing::Test {
  protected:
-  memory() { g_.start_all(2); }
+  memory() { net_.start_all(2); }
 
   void register_all(bool own_path_each) {
     for (std::size_t i = 0; i < many; ++i) {
       const std::string key = fmt::format("service-{:08}", i);  // 16 characters
       const std::string path = own_path_each ? fmt::format("/user/worker-{:06}", i) : "/user/worker";
-      ASSERT_TRUE(g_.gossip("A").add(key, some_entry(path, 1, "::Demo::Api")));
+      ASSERT_TRUE(net_.gossip("A").add(key, some_entry(path, 1, "::Demo::Api")));
     }
   }
-  /// What A has to say, in bytes.
-  [[nodiscard]] std::vector<bytes> said() {
+  /// A's outgoing messages, encoded.
+  [[nodiscard]] std::vector<bytes> encoded_output() {
     std::vector<bytes> out;
-    for (const outgoing& one : g_.gossip("A").poll_ready().messages) {
-      out.push_back(encode(one.what));
+    for (const outgoing& effect : net_.gossip("A").poll_ready().messages) {
+      out.push_back(encode(effect.message));
     }
     return out;
   }
-  void hear(const std::vector<bytes>& all) {
-    for (const bytes& one : all) {
-      g_.gossip("B").handle_message(g_.at("A").id, *decode(one), g_.now());
-      (void)g_.gossip("B").poll_ready();
+  void deliver(const std::vector<bytes>& all) {
+    for (const bytes& encoded : all) {
+      net_.gossip("B").handle_message(net_.at("A").id, *decode(encoded), net_.now());
+      (void)net_.gossip("B").poll_ready();
     }
-    ASSERT_EQ(g_.gossip("B").registration_count(), many);
+    ASSERT_EQ(net_.gossip("B").registration_count(), many);
   }
   void expect_below(std::size_t bytes_each_max, bool own_path_each) {
     const std::size_t before = held_bytes;
     register_all(own_path_each);
-    std::vector<bytes> sent = said();
+    std::vector<bytes> sent = encoded_output();
     std::size_t sent_bytes = 0;
-    for (const bytes& one : sent) {
-      sent_bytes += one.size();
+    for (const bytes& encoded : sent) {
+      sent_bytes += encoded.size();
     }
     const std::size_t full = held_bytes;
-    hear(sent);
+    deliver(sent);
     const std::size_t remote = held_bytes - full;
     sent = std::vector<bytes>{};
     const std::size_t local = held_bytes - before - remote;
@@ -93,7 +91,7 @@ class memory : public ::testing::Test {
     EXPECT_LT(local / many, bytes_each_max);
     EXPECT_LT(remote / many, bytes_each_max);
   }
-  network g_;
+  network net_;
 };
 
 TEST_F(memory, of_a_registration_is_small_where_each_has_its_own_path) { expect_below(200, true); }
@@ -102,13 +100,13 @@ TEST_F(memory, of_a_registration_is_smaller_where_actors_have_many_keys) { expec
 
 TEST_F(memory, is_given_back_when_an_origin_goes) {
   register_all(true);
-  const std::vector<bytes> sent = said();
+  const std::vector<bytes> sent = encoded_output();
   const std::size_t before = held_bytes;
-  hear(sent);
+  deliver(sent);
   const std::size_t full = held_bytes - before;
-  g_.gossip("B").forget(g_.at("A").id, g_.now());
-  EXPECT_EQ(g_.gossip("B").poll_ready().changes.size(), many);
-  // What stays is the log.
+  net_.gossip("B").forget(net_.at("A").id, net_.now());
+  EXPECT_EQ(net_.gossip("B").poll_ready().changes.size(), many);
+  // Only the log remains.
   EXPECT_LT(held_bytes - before, full / 4);
 }
 
@@ -116,9 +114,9 @@ TEST_F(memory, does_not_grow_with_changes_that_take_each_other_back) {
   constexpr int until_full = 20'000;
   std::size_t after_some = 0;
   for (int i = 0; i < (tests::sanitized ? 2 : 3) * until_full; ++i) {
-    g_.add("A", "flips");
-    g_.remove("A", "flips");
-    g_.settle();
+    net_.add("A", "flips");
+    net_.remove("A", "flips");
+    net_.settle();
     if (i == until_full) {
       after_some = held_bytes;  // the logs are full now
     }

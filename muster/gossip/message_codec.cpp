@@ -13,14 +13,14 @@ namespace {
 
 // --- parts ---
 
-/// One flag byte precedes each operation: what it does, and which parts are those of the operation before.
+/// A flag byte precedes each operation: whether it removes, and which fields repeat the previous operation's.
 constexpr std::uint8_t flag_removes = 1U << 0U;
 constexpr std::uint8_t flag_same_path = 1U << 1U;
 constexpr std::uint8_t flag_same_incarnation = 1U << 2U;
 constexpr std::uint8_t flag_same_type = 1U << 3U;
 constexpr std::uint8_t flags_all = 0x0fU;
 
-// The least that one of each takes: what a count is checked against before anything is allocated.
+// Minimum encoded sizes, for checking a count before allocating.
 constexpr std::size_t operation_bytes_min = 2;
 constexpr std::size_t origin_bytes_min = 2;
 
@@ -33,9 +33,9 @@ shared_text get_text(byte_reader& in) {
   return shared_text{text};
 }
 
-void put(byte_writer& out, const origin_id& what) {
-  out.string(what.node.view());
-  out.size(what.life.value());
+void put(byte_writer& out, const origin_id& origin) {
+  out.string(origin.node.view());
+  out.size(origin.life.value());
 }
 
 origin_id get_origin(byte_reader& in) {
@@ -43,10 +43,10 @@ origin_id get_origin(byte_reader& in) {
   return {node_id{std::move(node)}, incarnation{in.size()}};
 }
 
-void put(byte_writer& out, const mark& what) {
-  out.size(what.at.value());
-  out.size(what.count);
-  out.u64(what.checksum);
+void put(byte_writer& out, const mark& mark) {
+  out.size(mark.at.value());
+  out.size(mark.count);
+  out.u64(mark.checksum);
 }
 
 mark get_mark(byte_reader& in) {
@@ -57,29 +57,23 @@ mark get_mark(byte_reader& in) {
   return out;
 }
 
-/// Writes registrations one after the other, each by what differs from the one before.
+/// Writes a sequence of registrations, omitting fields that repeat the previous one.
 class registration_writer {
  public:
   explicit registration_writer(byte_writer& out) noexcept : out_{out} {}
 
-  void put(const registration& what, bool removes) {
-    const entry& now = what.what;
+  void put(const registration& registration, bool removes) {
+    const entry& now = registration.entry;
     const bool same_path = now.path == before_.path;
     const bool same_incarnation = now.incarnation == before_.incarnation;
     const bool same_type = now.type == before_.type;
     out_.u8(static_cast<std::uint8_t>((removes ? flag_removes : 0U) | (same_path ? flag_same_path : 0U) |
                                       (same_incarnation ? flag_same_incarnation : 0U) |
                                       (same_type ? flag_same_type : 0U)));
-    out_.string(what.key.view());
-    if (!same_path) {
-      out_.string(now.path.view());
-    }
-    if (!same_incarnation) {
-      out_.size(now.incarnation);
-    }
-    if (!same_type) {
-      out_.string(now.type.view());
-    }
+    out_.string(registration.key.view());
+    if (!same_path) out_.string(now.path.view());
+    if (!same_incarnation) out_.size(now.incarnation);
+    if (!same_type) out_.string(now.type.view());
     before_ = now;
   }
 
@@ -94,22 +88,14 @@ class registration_reader {
 
   operation get() {
     const std::uint8_t flags = in_.u8();
-    if ((flags & ~flags_all) != 0) {
-      in_.set_failed();
-    }
+    if ((flags & ~flags_all) != 0) in_.set_failed();
     operation out;
     out.removes = (flags & flag_removes) != 0;
-    out.what.key = get_text(in_);
-    if ((flags & flag_same_path) == 0) {
-      before_.path = get_text(in_);
-    }
-    if ((flags & flag_same_incarnation) == 0) {
-      before_.incarnation = in_.size();
-    }
-    if ((flags & flag_same_type) == 0) {
-      before_.type = get_text(in_);
-    }
-    out.what.what = before_;
+    out.registration.key = get_text(in_);
+    if ((flags & flag_same_path) == 0) before_.path = get_text(in_);
+    if ((flags & flag_same_incarnation) == 0) before_.incarnation = in_.size();
+    if ((flags & flag_same_type) == 0) before_.type = get_text(in_);
+    out.registration.entry = before_;
     return out;
   }
 
@@ -118,18 +104,18 @@ class registration_reader {
   entry before_;
 };
 
-void put(byte_writer& out, const origin_update& what) {
-  put(out, what.origin);
-  out.u8(what.is_whole ? 1 : 0);
+void put(byte_writer& out, const origin_update& part) {
+  put(out, part.origin);
+  out.u8(part.is_whole ? 1 : 0);
   // Operations are numbered without a gap, so the version after the last needs no bytes.
-  out.size(what.is_whole ? what.after.at.value() : what.base.value());
-  out.size(what.after.count);
-  out.u64(what.after.checksum);
-  out.size(what.more);
-  out.size(what.operations.size());
-  registration_writer each{out};
-  for (const operation& one : what.operations) {
-    each.put(one.what, one.removes);
+  out.size(part.is_whole ? part.after.at.value() : part.base.value());
+  out.size(part.after.count);
+  out.u64(part.after.checksum);
+  out.size(part.more);
+  out.size(part.operations.size());
+  registration_writer writer{out};
+  for (const operation& operation : part.operations) {
+    writer.put(operation.registration, operation.removes);
   }
 }
 
@@ -144,28 +130,24 @@ origin_update get_origin_update(byte_reader& in) {
   const std::size_t count = in.count(operation_bytes_min);
   if (!out.is_whole) {
     out.base = version{number};
-    if (number > std::numeric_limits<std::uint64_t>::max() - count) {
-      in.set_failed();
-    }
+    if (number > std::numeric_limits<std::uint64_t>::max() - count) in.set_failed();
   }
   out.after.at = version{out.is_whole ? number : number + count};
-  registration_reader each{in};
+  registration_reader reader{in};
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
-    out.operations.push_back(each.get());
-    if (out.is_whole && out.operations.back().removes) {
-      in.set_failed();
-    }
+    out.operations.push_back(reader.get());
+    if (out.is_whole && out.operations.back().removes) in.set_failed();
   }
   return out;
 }
 
 // --- messages: `put` and `get` of one kind stand together ---
 
-void put(byte_writer& out, const update& what) {
-  out.u8(what.hops);
-  out.size(what.parts.size());
-  for (const origin_update& one : what.parts) {
-    put(out, one);
+void put(byte_writer& out, const update& update) {
+  out.u8(update.hops);
+  out.size(update.parts.size());
+  for (const origin_update& part : update.parts) {
+    put(out, part);
   }
 }
 
@@ -177,12 +159,12 @@ void get(byte_reader& in, update& out) {
   }
 }
 
-void put(byte_writer& out, const root& what) { out.u64(what.hash); }
+void put(byte_writer& out, const root& message) { out.u64(message.hash); }
 
 void get(byte_reader& in, root& out) { out.hash = in.u64(); }
 
-void put(byte_writer& out, const buckets& what) {
-  for (const std::uint64_t hash : what.hashes) {
+void put(byte_writer& out, const buckets& message) {
+  for (const std::uint64_t hash : message.hashes) {
     out.u64(hash);
   }
 }
@@ -193,14 +175,14 @@ void get(byte_reader& in, buckets& out) {
   }
 }
 
-void put(byte_writer& out, const digest& what) {
-  out.u64(what.first.value());
-  out.u64(what.last.value());
-  out.size(what.lines.size());
-  for (const digest_line& one : what.lines) {
-    put(out, one.origin);
-    // 0 says forgotten: an origin that has made no operation has no line.
-    out.size(one.is_forgotten ? 0 : one.at.value());
+void put(byte_writer& out, const digest& digest) {
+  out.u64(digest.first.value());
+  out.u64(digest.last.value());
+  out.size(digest.lines.size());
+  for (const digest_line& line : digest.lines) {
+    put(out, line.origin);
+    // 0 means forgotten. An origin at version 0 has no line, so this is unambiguous.
+    out.size(line.is_forgotten ? 0 : line.at.value());
   }
 }
 
@@ -217,9 +199,9 @@ void get(byte_reader& in, digest& out) {
   }
 }
 
-void put(byte_writer& out, const greeting& what) {
-  put(out, what.own);
-  out.u8(what.asks ? 1 : 0);
+void put(byte_writer& out, const greeting& message) {
+  put(out, message.own);
+  out.u8(message.asks ? 1 : 0);
 }
 
 void get(byte_reader& in, greeting& out) {
@@ -227,11 +209,11 @@ void get(byte_reader& in, greeting& out) {
   out.asks = get_bool(in);
 }
 
-void put(byte_writer& out, const want& what) {
-  out.size(what.lines.size());
-  for (const wanted& one : what.lines) {
-    put(out, one.origin);
-    out.size(one.have.value());
+void put(byte_writer& out, const want& message) {
+  out.size(message.lines.size());
+  for (const wanted& line : message.lines) {
+    put(out, line.origin);
+    out.size(line.have.value());
   }
 }
 
@@ -245,15 +227,15 @@ void get(byte_reader& in, want& out) {
   }
 }
 
-void put(byte_writer& out, const chunk& what) {
-  put(out, what.origin);
-  put(out, what.at);
-  out.size(what.index);
-  out.size(what.count);
-  out.size(what.content.size());
-  registration_writer each{out};
-  for (const registration& one : what.content) {
-    each.put(one, false);
+void put(byte_writer& out, const chunk& chunk) {
+  put(out, chunk.origin);
+  put(out, chunk.at);
+  out.size(chunk.index);
+  out.size(chunk.count);
+  out.size(chunk.content.size());
+  registration_writer writer{out};
+  for (const registration& registration : chunk.content) {
+    writer.put(registration, false);
   }
 }
 
@@ -261,29 +243,27 @@ void get(byte_reader& in, chunk& out) {
   out.origin = get_origin(in);
   out.at = get_mark(in);
   const std::uint64_t index = in.size();
-  const std::uint64_t of = in.size();
-  if (index >= of || of > wire_chunks_max) {
+  const std::uint64_t total = in.size();
+  if (index >= total || total > wire_chunks_max) {
     in.set_failed();
     return;
   }
   out.index = static_cast<std::uint32_t>(index);
-  out.count = static_cast<std::uint32_t>(of);
+  out.count = static_cast<std::uint32_t>(total);
   const std::size_t count = in.count(operation_bytes_min);
-  registration_reader each{in};
+  registration_reader reader{in};
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
-    operation one = each.get();
-    if (one.removes) {
-      in.set_failed();
-    }
-    out.content.push_back(std::move(one.what));
+    operation operation = reader.get();
+    if (operation.removes) in.set_failed();
+    out.content.push_back(std::move(operation.registration));
   }
 }
 
-void put(byte_writer& out, const want_chunks& what) {
-  put(out, what.origin);
-  out.size(what.at.value());
-  out.size(what.indexes.size());
-  for (const std::uint32_t index : what.indexes) {
+void put(byte_writer& out, const want_chunks& message) {
+  put(out, message.origin);
+  out.size(message.at.value());
+  out.size(message.indexes.size());
+  for (const std::uint32_t index : message.indexes) {
     out.size(index);
   }
 }
@@ -294,24 +274,22 @@ void get(byte_reader& in, want_chunks& out) {
   const std::size_t count = in.count();
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     const std::uint64_t index = in.size();
-    if (index >= wire_chunks_max) {
-      in.set_failed();
-    }
+    if (index >= wire_chunks_max) in.set_failed();
     out.indexes.push_back(static_cast<std::uint32_t>(index));
   }
 }
 
-void put(byte_writer& out, const forgotten& what) { put(out, what.origin); }
+void put(byte_writer& out, const forgotten& message) { put(out, message.origin); }
 
 void get(byte_reader& in, forgotten& out) { out.origin = get_origin(in); }
 
 }  // namespace
 
-bytes encode(const message& what) {
+bytes encode(const message& content) {
   byte_writer out;
   out.u8(wire_version);
-  out.u8(static_cast<std::uint8_t>(what.index()));
-  std::visit([&](const auto& one) { put(out, one); }, what);
+  out.u8(static_cast<std::uint8_t>(content.index()));
+  std::visit([&](const auto& item) { put(out, item); }, content);
   return std::move(out).take();
 }
 
@@ -319,14 +297,12 @@ result<message> decode(byte_view input) {
   byte_reader in{input};
   const std::uint8_t spoken = in.u8();
   const std::uint8_t kind = in.u8();
-  if (in.failed()) {
-    return fail(errc::corrupt, "a gossip message of {} bytes is shorter than any", input.size());
-  }
+  if (in.failed()) return fail(errc::corrupt, "a gossip message of {} bytes is too short", input.size());
   if (spoken != wire_version) {
     return fail(errc::incompatible, "a gossip message of version {}; this program speaks {}", spoken, wire_version);
   }
   message out;
-  if (!get_alternative(in, kind, out, [](byte_reader& from, auto& what) { get(from, what); })) {
+  if (!get_alternative(in, kind, out, [](byte_reader& from, auto& alternative) { get(from, alternative); })) {
     return fail(errc::incompatible, "a gossip message of kind {} is not known here", kind);
   }
   if (in.failed() || !in.at_end()) {
@@ -335,11 +311,11 @@ result<message> decode(byte_view input) {
   return out;
 }
 
-std::size_t encoded_bytes_max(const registration& what) noexcept {
+std::size_t encoded_bytes_max(const registration& registration) noexcept {
   // The flags, three sizes of at most three bytes each, a number of at most ten.
-  return what.key.size() + what.what.path.size() + what.what.type.size() + 1 + 9 + 10;
+  return registration.key.size() + registration.entry.path.size() + registration.entry.type.size() + 1 + 9 + 10;
 }
 
-std::size_t encoded_bytes_max(const origin_id& what) noexcept { return what.node.value().size() + 3 + 10; }
+std::size_t encoded_bytes_max(const origin_id& origin) noexcept { return origin.node.value().size() + 3 + 10; }
 
 }  // namespace muster::gossip

@@ -9,18 +9,18 @@
 #include "muster/base/strong.hpp"
 #include "muster/gossip/identity.hpp"
 
-/// What nodes tell each other. Messages are datagrams to the core: they may be lost, doubled and overtaken.
-/// Bytes: message_codec.hpp; the rules: docs/protocols/gossip.md.
+/// The gossip messages. They may be lost, duplicated or reordered. message_codec.hpp encodes them, and
+/// docs/protocols/gossip.md has the rules.
 namespace muster::gossip {
 
-/// A node's fixed place in the order in which digests list nodes: the stable hash of its name.
+/// A node's position in digests: the stable hash of its name.
 using place = strong<struct place_tag, std::uint64_t>;
 
-/// Nodes are divided by the top bits of their place into so many buckets.
+/// The top bits of a node's place select one of these buckets.
 inline constexpr std::size_t bucket_count = 256;
 
-/// What an origin's registrations are after an operation. The one who applied all operations up to `at` has `count`
-/// registrations, and their hashes add up to `checksum`; who does not has lost something.
+/// A summary of an origin at version `at`: it has `count` registrations, whose hashes add up to `checksum`. A copy that
+/// does not match has lost something.
 struct mark {
   version at;
   std::uint64_t count{0};
@@ -30,7 +30,7 @@ struct mark {
 };
 
 struct operation {
-  registration what;
+  gossip::registration registration;
   bool removes{false};
 
   friend bool operator==(const operation&, const operation&) = default;
@@ -39,29 +39,29 @@ struct operation {
 /// News of one origin: operations `base`+1 to `after.at`, or all its registrations at `after.at`.
 struct origin_update {
   origin_id origin;
-  bool is_whole{false};  ///< the operations are all additions, and replace whatever there was; `base` is 0
+  bool is_whole{false};  ///< the operations are additions that replace the origin's content; `base` is 0
   version base;
   std::vector<operation> operations;
   mark after;
-  std::uint64_t more{0};  ///< operations after these that the sender has and does not send: ask again
+  std::uint64_t more{0};  ///< later operations that the sender has; the receiver requests them
 
   friend bool operator==(const origin_update&, const origin_update&) = default;
 };
 
-/// A change that was just made (eager push), a change passed on, or what somebody lacked.
+/// Carries a new change (eager push), a relayed change, or the answer to a request.
 struct update {
-  std::uint8_t hops{0};  ///< who learns something from it passes that on, with one hop less; at 0 it does not
+  std::uint8_t hops{0};  ///< if above 0, the receiver relays the parts that are new to it, with one hop less
   std::vector<origin_update> parts;
   friend bool operator==(const update&, const update&) = default;
 };
 
-/// The periodic comparison: one hash of everything. Whose hash is equal stays silent.
+/// Starts the periodic comparison with one hash of all origins. A receiver with the same hash does not answer.
 struct root {
   std::uint64_t hash{0};
   friend bool operator==(const root&, const root&) = default;
 };
 
-/// The answer to another `root`, where digests of all origins would be large.
+/// The answer to a differing `root` when a digest of all origins would be large.
 struct buckets {
   std::array<std::uint64_t, bucket_count> hashes{};
   friend bool operator==(const buckets&, const buckets&) = default;
@@ -75,7 +75,7 @@ struct digest_line {
   friend bool operator==(const digest_line&, const digest_line&) = default;
 };
 
-/// All origins that the sender knows something of, among the nodes from place `first` to place `last`, both included.
+/// All origins known to the sender whose place is between `first` and `last`, inclusive.
 struct digest {
   place first;
   place last;
@@ -83,10 +83,10 @@ struct digest {
   friend bool operator==(const digest&, const digest&) = default;
 };
 
-/// Sent to a peer that has just come up: what the sender itself has made.
+/// Tells a new peer the sender's own mark.
 struct greeting {
   mark own;
-  bool asks{false};  ///< greet back
+  bool asks{false};  ///< requests a greeting in return
   friend bool operator==(const greeting&, const greeting&) = default;
 };
 
@@ -97,18 +97,18 @@ struct wanted {
   friend bool operator==(const wanted&, const wanted&) = default;
 };
 
-/// Asks for what the receiver has beyond.
+/// Requests the operations after the given versions.
 struct want {
   std::vector<wanted> lines;
   friend bool operator==(const want&, const want&) = default;
 };
 
-/// A piece of all registrations of one origin at one version.
+/// One piece of a snapshot of an origin.
 struct chunk {
   origin_id origin;
   mark at;
   std::uint32_t index{0};
-  std::uint32_t count{0};  ///< chunks of the whole
+  std::uint32_t count{0};  ///< the total number of chunks
   std::vector<registration> content;
   friend bool operator==(const chunk&, const chunk&) = default;
 };

@@ -5,17 +5,18 @@
 
 namespace muster::gossip {
 
-std::size_t operation_log::bytes_of(const operation& what) noexcept {
-  // As if no text were shared: a bound that holds in the worst case.
-  return sizeof(logged) + what.what.key.size() + what.what.what.path.size() + what.what.what.type.size();
+std::size_t operation_log::bytes_of(const operation& operation) noexcept {
+  // The worst case, in which no text is shared.
+  return sizeof(logged) + operation.registration.key.size() + operation.registration.entry.path.size() +
+         operation.registration.entry.type.size();
 }
 
-operation_log::position operation_log::append(operation what, const mark& after, position previous) {
-  bytes_ += bytes_of(what);
-  kept_.push_back({std::move(what), after, previous});
+operation_log::position operation_log::append(operation operation, const mark& after, position previous) {
+  bytes_ += bytes_of(operation);
+  kept_.push_back({std::move(operation), after, previous});
   const position at = first_ + kept_.size() - 1;
   while (!kept_.empty() && (kept_.size() > operations_max_ || bytes_ > bytes_max_)) {
-    bytes_ -= bytes_of(kept_.front().what);
+    bytes_ -= bytes_of(kept_.front().operation);
     kept_.pop_front();
     ++first_;
   }
@@ -25,16 +26,14 @@ operation_log::position operation_log::append(operation what, const mark& after,
 std::optional<std::vector<const operation_log::logged*>> operation_log::since(position last, version base) const {
   std::vector<const logged*> out;
   while (last >= first_ && last < first_ + kept_.size()) {
-    const logged& one = kept_[last - first_];
-    if (one.after.at <= base) {
-      break;
-    }
-    out.push_back(&one);
-    if (one.after.at.value() == base.value() + 1) {
+    const logged& entry = kept_[last - first_];
+    if (entry.after.at <= base) break;
+    out.push_back(&entry);
+    if (entry.after.at.value() == base.value() + 1) {
       std::ranges::reverse(out);
       return out;
     }
-    last = one.previous;
+    last = entry.previous;
   }
   return std::nullopt;
 }

@@ -10,23 +10,23 @@
 
 namespace muster::gossip {
 
-/// Recent operations of all origins, in the order in which they came to be known here; the oldest go first when a bound
-/// is reached. The operations of one origin form a chain, so that a quiet origin's are found among those of a busy one.
+/// The recent operations of all origins, in arrival order. The oldest are dropped at a bound. Each origin's operations
+/// are linked, so a lookup does not scan those of other origins.
 class operation_log {
  public:
   struct logged {
-    operation what;
+    gossip::operation operation;
     mark after;
-    std::uint64_t previous;  ///< the position of the same origin's operation before; 0: not here
+    std::uint64_t previous;  ///< position of the origin's previous operation, or 0
   };
-  /// Where an operation stands; 0 is nowhere.
+  /// A position in the log; 0 means none.
   using position = std::uint64_t;
 
   operation_log(std::size_t operations_max, std::size_t bytes_max) noexcept
       : operations_max_{operations_max}, bytes_max_{bytes_max} {}
 
-  /// `previous` is where the origin's operation before stands, or 0. Gives where this one stands.
-  position append(operation what, const mark& after, position previous);
+  /// Returns the new operation's position. `previous` is that of the origin's previous operation, or 0.
+  position append(operation operation, const mark& after, position previous);
 
   /// The operations after `base` of the chain that ends at `last`, oldest first; nothing if the log does not reach back
   /// so far. They are valid until the next `append`.
@@ -36,7 +36,7 @@ class operation_log {
   [[nodiscard]] std::size_t size_bytes() const noexcept { return bytes_; }
 
  private:
-  [[nodiscard]] static std::size_t bytes_of(const operation& what) noexcept;
+  [[nodiscard]] static std::size_t bytes_of(const operation& operation) noexcept;
 
   std::size_t operations_max_;
   std::size_t bytes_max_;

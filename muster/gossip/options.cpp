@@ -15,7 +15,7 @@ struct bound {
   std::size_t most;
 };
 
-struct span_of_time {
+struct duration_bound {
   std::string_view name;
   duration value;
   duration least;
@@ -46,23 +46,24 @@ result<void> options::check() const {
       {"transfers_max", transfers_max, 1, 1024},
       {"forgotten_max", forgotten_max, 1, many},
   };
-  for (const bound& one : bounds) {
-    if (one.value < one.least || one.value > one.most) {
-      return fail(errc::invalid_argument, "{} is {}; allowed is {} to {}", one.name, one.value, one.least, one.most);
+  for (const bound& bound : bounds) {
+    if (bound.value < bound.least || bound.value > bound.most) {
+      return fail(errc::invalid_argument, "{} is {}; allowed is {} to {}", bound.name, bound.value, bound.least,
+                  bound.most);
     }
   }
-  const span_of_time spans[] = {
+  const duration_bound spans[] = {
       {"gossip_interval", gossip_interval, milliseconds{1}},
       {"forgotten_horizon", forgotten_horizon, 10 * gossip_interval},
       {"want_timeout", want_timeout, milliseconds{1}},
       {"transfer_timeout", transfer_timeout, milliseconds{1}},
       {"frozen_timeout", frozen_timeout, milliseconds{1}},
   };
-  for (const span_of_time& one : spans) {
-    if (one.value < one.least || one.value > std::chrono::hours{24 * 365}) {
+  for (const duration_bound& bound : spans) {
+    if (bound.value < bound.least || bound.value > std::chrono::hours{24 * 365}) {
       const auto shown = [](duration value) { return std::chrono::duration_cast<milliseconds>(value).count(); };
-      return fail(errc::invalid_argument, "{} is {} ms; allowed is {} ms to a year", one.name, shown(one.value),
-                  shown(one.least));
+      return fail(errc::invalid_argument, "{} is {} ms; allowed is {} ms to a year", bound.name, shown(bound.value),
+                  shown(bound.least));
     }
   }
   return {};

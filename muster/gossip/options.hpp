@@ -9,34 +9,34 @@
 
 namespace muster::gossip {
 
-/// Whom news of a node's registrations are taken from.
+/// The sources from which a node's registrations are accepted.
 enum class news_source : std::uint8_t {
-  any_member,   ///< members pass on what others have registered, so that a repair needs nobody in particular
-  origin_only,  ///< the node itself; what another says of it is no more than a reason to ask it
+  any_member,   ///< members relay each other's registrations, so any peer can repair a loss
+  origin_only,  ///< only the node itself; news from other members just triggers a request to it
 };
 
-/// The bounds of the gossip of one node. Bounds in space should be equal on all nodes: see docs/protocols/gossip.md for
-/// what happens where they are not.
+/// The timing and limits of gossip on one node. Size limits should be equal on all nodes; docs/protocols/gossip.md
+/// describes the effect if they differ.
 struct options {
-  // Bounds in time.
+  // Timing.
   duration gossip_interval{std::chrono::seconds{1}};  ///< between two comparisons with a random peer
-  /// A forgotten incarnation is refused for so long. Must exceed the longest time that a message or a peer's state can
-  /// lie about (a stopped process that goes on, a partition that heals).
+  /// How long a forgotten incarnation is refused. Must exceed the lifetime of stale messages and state, which includes
+  /// process pauses and partitions.
   duration forgotten_horizon{std::chrono::hours{24}};
-  duration want_timeout{std::chrono::milliseconds{500}};  ///< a question that got no answer may be asked again
-  duration transfer_timeout{std::chrono::seconds{1}};     ///< a transfer without progress asks again, thrice
-  duration frozen_timeout{std::chrono::seconds{10}};      ///< an origin frozen for a transfer is let go when unused
+  duration want_timeout{std::chrono::milliseconds{500}};  ///< before an unanswered request may be repeated
+  duration transfer_timeout{std::chrono::seconds{1}};     ///< before a stalled transfer retries, up to three times
+  duration frozen_timeout{std::chrono::seconds{10}};      ///< before an unused transfer snapshot is dropped
 
-  /// Need not be equal on all nodes. The layer above chooses `origin_only` where it authenticates nodes: there one node
-  /// can then say nothing for another.
+  /// May differ between nodes. With authenticated nodes the cluster chooses `origin_only`, so that no node can forge
+  /// another's registrations.
   news_source taken_from{news_source::any_member};
 
-  // How far and how fast.
-  std::size_t push_peers_max{64};  ///< with more Up peers a change travels by infection
-  std::size_t push_fan_out{8};     ///< by infection: peers that an origin tells
-  std::size_t relay_fan_out{4};    ///< by infection: peers that one who learns something tells, once
+  // Dissemination.
+  std::size_t push_peers_max{64};  ///< with more peers up, changes spread epidemically
+  std::size_t push_fan_out{8};     ///< epidemic: peers to which the origin sends a change
+  std::size_t relay_fan_out{4};    ///< epidemic: peers to which a receiver relays it, once
 
-  // Bounds in space.
+  // Size limits.
   std::size_t registrations_per_origin_max{1'000'000};
   std::size_t registrations_max{4'000'000};  ///< of all origins together
   std::size_t keys_max{2'000'000};           ///< of all origins together
@@ -48,9 +48,9 @@ struct options {
   std::size_t reply_bytes_max{std::size_t{4} * 1024 * 1024};  ///< of all messages that answer one message
   std::size_t log_operations_max{16'384};                     ///< kept for peers that missed some
   std::size_t log_bytes_max{std::size_t{4} * 1024 * 1024};
-  std::size_t transfer_window_chunks{4};  ///< chunks of one transfer on their way
-  std::size_t transfers_max{8};           ///< origins that are received in chunks, and frozen for others, at a time
-  std::size_t forgotten_max{100'000};     ///< beyond, the oldest is let go before its horizon
+  std::size_t transfer_window_chunks{4};  ///< chunks in flight per transfer
+  std::size_t transfers_max{8};           ///< concurrent chunked transfers, in each direction
+  std::size_t forgotten_max{100'000};     ///< when exceeded, the oldest refusal ends early
 
   /// `invalid_argument`, naming the option, its value and what is allowed.
   [[nodiscard]] result<void> check() const;

@@ -18,61 +18,59 @@
 
 namespace muster::gossip {
 
-/// What is known of one origin.
+/// The local copy of one origin.
 struct origin_record {
   origin_id id;
   place at_place;
-  /// What the origin says of itself at this version; what is held agrees with it if `complete`.
+  /// The origin's own mark for this version. The stored registrations match it if `complete`.
   mark now;
-  std::uint64_t checksum{0};  ///< of what is held
+  std::uint64_t checksum{0};  ///< of the stored registrations
   registration_table::chain held;
   operation_log::position last_logged{0};
   registration_table::owner number{0};
-  /// False: something was left out over a bound, or does not agree with the mark. Then nothing of it is given to those
-  /// who ask.
+  /// False if registrations were left out over a bound or do not match the mark. Such a copy is never sent to peers.
   bool complete{true};
-  /// To fetch the whole anew may make it complete: what was left out was not too long, but too many.
+  /// Fetching the origin again may complete it. False if a registration was too long.
   bool may_heal{false};
 };
 
-/// What all origins have registered, as far as this node knows: the state that gossip makes equal everywhere. It knows
-/// nothing of peers and time. The digests follow each change at once, so equal states cost nothing to compare.
+/// The registrations of all origins as known to this node: the state that gossip replicates. It has no notion of peers
+/// or time. Hashes are updated with each change, so comparing equal states is cheap.
 ///
-/// An origin is there once something of it is known; one that has made no operation is the same as one that is not
-/// there.
+/// An origin at version 0 is equivalent to an absent one.
 class origin_table {
  public:
-  explicit origin_table(const options& how);
+  explicit origin_table(const options& options);
   origin_table(const origin_table&) = delete;
   origin_table& operator=(const origin_table&) = delete;
 
-  /// Nothing when nothing of any incarnation of this node is known.
+  /// Null if no incarnation of the node has a record.
   [[nodiscard]] origin_record* find(const node_id& node);
   [[nodiscard]] const origin_record* find(const node_id& node) const;
-  /// Makes a record at version 0. There must be none of the node.
-  origin_record& open(const origin_id& who);
-  /// All it registered vanishes.
+  /// Creates a record at version 0. The node must not have one yet.
+  origin_record& open(const origin_id& origin);
+  /// Removes the record and all its registrations.
   void drop(const node_id& node);
 
   enum class outcome : std::uint8_t {
     done,
-    left_out,        ///< something exceeds a bound of this node: it is not here, all else is
-    diverged,        ///< what is held now is not what the mark says
+    left_out,        ///< registrations over a local bound were skipped; the rest was applied
+    diverged,        ///< the stored registrations do not match the mark
     complete_again,  ///< nothing is left out any more
   };
 
   /// Why this registration would be left out; empty if it would not.
-  [[nodiscard]] std::string objection_to(const origin_record& origin, std::string_view key, const entry& what) const;
+  [[nodiscard]] std::string objection_to(const origin_record& origin, std::string_view key, const entry& entry) const;
 
-  /// The origin's next operations, after its present version; `after` holds after the last.
+  /// Applies the operations that follow the origin's current version. `after` is the mark after the last one.
   [[nodiscard]] outcome apply(origin_record& origin, std::span<const operation> operations, const mark& after);
-  /// An operation of this node itself, which was judged before. Gives the new mark.
-  const mark& make(origin_record& own, operation what);
-  /// All of the origin at `at`, in place of what there was.
+  /// Applies a local operation that has passed the bounds check. Returns the new mark.
+  const mark& make(origin_record& own, operation operation);
+  /// Replaces the origin's registrations with its full content at `at`.
   [[nodiscard]] outcome install(origin_record& origin, std::span<const registration> content, const mark& at);
 
-  [[nodiscard]] bool holds(const origin_record& origin, std::string_view key, const entry& what) const;
-  /// The sentence of the last `left_out`.
+  [[nodiscard]] bool holds(const origin_record& origin, std::string_view key, const entry& entry) const;
+  /// The reason for the last `left_out`.
   [[nodiscard]] const std::string& last_objection() const noexcept { return last_objection_; }
   [[nodiscard]] std::uint64_t left_out_total() const noexcept { return left_out_total_; }
 
@@ -85,7 +83,7 @@ class origin_table {
   [[nodiscard]] const registration_table& registrations() const noexcept { return registrations_; }
   [[nodiscard]] const operation_log& log() const noexcept { return log_; }
   [[nodiscard]] const origin_record& owner_of(const registration_table::slot& slot) const noexcept {
-    return *records_[slot.of];
+    return *records_[slot.owner_number];
   }
   [[nodiscard]] change_set& changes() noexcept { return changes_; }
 
@@ -97,13 +95,13 @@ class origin_table {
 
   [[nodiscard]] std::vector<placed>::const_iterator position_of(place at, const node_id& node) const;
   /// True if it was added; false if it was left out.
-  bool admit(origin_record& origin, const registration& what, std::uint64_t hash);
-  void take_out(origin_record& origin, registration_table::slot_number which, std::uint64_t hash);
+  bool admit(origin_record& origin, const registration& registration, std::uint64_t hash);
+  void take_out(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
   void take_all_out(origin_record& origin);
   void move_to(origin_record& origin, const mark& at);
-  void digest_changes(const origin_record& origin);
+  void toggle_digest(const origin_record& origin);
 
-  const options& how_;
+  const options& options_;
   registration_table registrations_;
   operation_log log_;
   change_set changes_;

@@ -9,10 +9,10 @@
 
 namespace muster::gossip {
 
-/// Judges one more registration of a node by the bounds that hold for that node alone; `count` is how many it has. For
-/// those who keep account of a node's own registrations outside of its core. `invalid_argument` for one without a key
-/// or path, `limit_exceeded` naming the bound.
-[[nodiscard]] result<void> judge_own(const options& bounds, const shared_text& key, const entry& what,
-                                     std::int64_t count);
+/// Checks a new local registration against the per-node bounds, for callers that track registrations outside the
+/// replicator. `count` is the node's current number. Fails with `invalid_argument` for an empty key or path, or with
+/// `limit_exceeded` naming the bound.
+[[nodiscard]] result<void> check_own_bounds(const options& bounds, const shared_text& key, const entry& entry,
+                                            std::int64_t count);
 
 }  // namespace muster::gossip

@@ -11,17 +11,17 @@
 
 namespace muster::gossip {
 
-/// A message to send to each of these members, in this order after what was handed out for them before. Encode it once.
+/// A message for each of these members. Encode it once, and keep the order of messages per member.
 struct outgoing {
   std::vector<origin_id> to;
-  message what;
+  gossip::message message;
 };
 
-/// A registration became visible here, or ceased to be.
+/// A registration has appeared or vanished on this node.
 struct change {
   shared_text key;
   origin_id origin;
-  entry what;
+  gossip::entry entry;
   bool vanished{false};
 
   friend bool operator==(const change&, const change&) = default;
@@ -35,7 +35,7 @@ enum class forgotten_reason : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(forgotten_reason value) noexcept;
 
-/// This node's incarnation is of no use any more: choose one greater than `above` and call `core::reincarnate`.
+/// This node's incarnation can no longer be used: choose one greater than `above` and call `replicator::reincarnate`.
 struct forgotten_self {
   forgotten_reason reason{};
   origin_id told_by;
@@ -43,30 +43,30 @@ struct forgotten_self {
 };
 
 enum class event_kind : std::uint8_t {
-  forgotten_self,       ///< see the effect
-  origin_superseded,    ///< a later incarnation took the place of this one, whose entries went
-  origin_forgotten,     ///< a removed member's entries went
-  forgotten_came_back,  ///< a forgotten incarnation was announced as a member or tells something; it was told so
-  over_bound,           ///< an origin has more, or longer, registrations than this node takes; the excess is left out
+  forgotten_self,       ///< see `ready::forgotten_self`
+  origin_superseded,    ///< a later incarnation replaced this one, whose entries were dropped
+  origin_forgotten,     ///< a removed member's entries were dropped
+  forgotten_came_back,  ///< a forgotten incarnation reappeared and was refused
+  over_bound,           ///< an origin's registrations exceed a local bound; the excess is left out
   within_bounds_again,  ///< all registrations of such an origin are here now
-  diverged,             ///< an origin's registrations are not what its mark says; they are fetched again
-  malformed,            ///< a member sent something that cannot be; it was dropped
-  transfer_failed,      ///< an origin could not be received in chunks; the next comparison begins anew
+  diverged,             ///< an origin's registrations do not match its mark; they are fetched again
+  malformed,            ///< a member sent an invalid message, which was dropped
+  transfer_failed,      ///< a chunked transfer stalled; the next comparison restarts it
 };
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;
 
-/// Something that an operator acts on or must be able to reconstruct. Each is told once for a while, not with each
-/// message.
+/// An event for the operator's log. Repeats are suppressed for a while.
 struct event {
   event_kind kind{};
   origin_id about;       ///< the offender, where there is one
-  std::string sentence;  ///< complete in itself
+  std::string sentence;  ///< readable without the other fields
 };
 
-/// What the driver has to do. Any order is safe; changes first makes a consumer see them before others hear of them.
+/// The effects for the driver to carry out. Any order is safe. Publish the changes first if local consumers should see
+/// them before peers do.
 struct ready {
-  /// What differs from the state at the last `poll_ready`: a registration that came and went in between is not in it.
+  /// The net changes since the last `poll_ready`. Opposite changes cancel out.
   std::vector<change> changes;
   std::vector<outgoing> messages;
   std::optional<gossip::forgotten_self> forgotten_self;

@@ -7,20 +7,21 @@ namespace muster::gossip {
 namespace {
 
 /// The index knows registrations of all origins, so the origin is part of the hash.
-std::uint32_t index_hash(std::uint64_t hash, registration_table::owner of) noexcept {
-  return static_cast<std::uint32_t>(mixed(hash + of));
+std::uint32_t index_hash(std::uint64_t hash, registration_table::owner owner_number) noexcept {
+  return static_cast<std::uint32_t>(mixed(hash + owner_number));
 }
 
 }  // namespace
 
 bool registration_table::slot_equal::operator()(const probe& left, slot_number right) const noexcept {
-  const slot& one = table->at(right);
-  return one.hash == left.hash && one.of == left.of && one.key.view() == left.key && one.what == left.what;
+  const slot& slot = table->at(right);
+  return slot.hash == left.hash && slot.owner_number == left.owner_number && slot.key.view() == left.key &&
+         slot.entry == left.entry;
 }
 
-registration_table::slot_number registration_table::find(owner of, std::string_view key, const entry& what,
+registration_table::slot_number registration_table::find(owner owner_number, std::string_view key, const entry& entry,
                                                          std::uint64_t hash) const {
-  const auto found = index_.find(probe{of, key, what, index_hash(hash, of)});
+  const auto found = index_.find(probe{owner_number, key, entry, index_hash(hash, owner_number)});
   return found == index_.end() ? none : *found;
 }
 
@@ -40,32 +41,28 @@ registration_table::slot_number registration_table::take_slot() {
 
 const shared_text& registration_table::recent(const shared_text& text) {
   shared_text& kept = recent_[hash_text(text.view()) % recent_.size()];
-  if (kept != text) {
-    kept = text;
-  }
+  if (kept != text) kept = text;
   return kept;
 }
 
-registration_table::slot_number registration_table::add(owner of, chain& owned, const registration& what,
-                                                        std::uint64_t hash) {
+registration_table::slot_number registration_table::add(owner owner_number, chain& owned,
+                                                        const registration& registration, std::uint64_t hash) {
   const slot_number out = take_slot();
-  const auto list = keys_.try_emplace(what.key).first;
-  slot& one = slot_at(out);
-  one.key = list->first;
-  one.what = {recent(what.what.path), what.what.incarnation, recent(what.what.type)};
-  one.of = of;
-  one.hash = index_hash(hash, of);
+  const auto list = keys_.try_emplace(registration.key).first;
+  slot& slot = slot_at(out);
+  slot.key = list->first;
+  slot.entry = {recent(registration.entry.path), registration.entry.incarnation, recent(registration.entry.type)};
+  slot.owner_number = owner_number;
+  slot.hash = index_hash(hash, owner_number);
 
-  one.previous_of_key = none;
-  one.next_of_key = list->second.first;
-  if (one.next_of_key != none) {
-    slot_at(one.next_of_key).previous_of_key = out;
-  }
+  slot.previous_of_key = none;
+  slot.next_of_key = list->second.first;
+  if (slot.next_of_key != none) slot_at(slot.next_of_key).previous_of_key = out;
   list->second.first = out;
   ++list->second.count;
 
-  one.next_of_owner = none;
-  one.previous_of_owner = owned.last;
+  slot.next_of_owner = none;
+  slot.previous_of_owner = owned.last;
   (owned.last == none ? owned.first : slot_at(owned.last).next_of_owner) = out;
   owned.last = out;
   ++owned.count;
@@ -75,37 +72,32 @@ registration_table::slot_number registration_table::add(owner of, chain& owned, 
   return out;
 }
 
-void registration_table::remove(slot_number which, chain& owned) {
-  slot& one = slot_at(which);
-  index_.erase(which);
+void registration_table::remove(slot_number index, chain& owned) {
+  slot& removed = slot_at(index);
+  index_.erase(index);
 
-  if (one.next_of_key != none) {
-    slot_at(one.next_of_key).previous_of_key = one.previous_of_key;
-  }
-  const auto list = keys_.find(one.key);
-  MUSTER_INVARIANT(list != keys_.end(), "each registration stands in the list of its key");
-  (one.previous_of_key == none ? list->second.first : slot_at(one.previous_of_key).next_of_key) = one.next_of_key;
-  if (--list->second.count == 0) {
-    keys_.erase(list);
-  }
+  if (removed.next_of_key != none) slot_at(removed.next_of_key).previous_of_key = removed.previous_of_key;
+  const auto list = keys_.find(removed.key);
+  MUSTER_INVARIANT(list != keys_.end(), "each registration is in the list of its key");
+  (removed.previous_of_key == none ? list->second.first : slot_at(removed.previous_of_key).next_of_key) =
+      removed.next_of_key;
+  if (--list->second.count == 0) keys_.erase(list);
 
-  (one.previous_of_owner == none ? owned.first : slot_at(one.previous_of_owner).next_of_owner) = one.next_of_owner;
-  (one.next_of_owner == none ? owned.last : slot_at(one.next_of_owner).previous_of_owner) = one.previous_of_owner;
+  (removed.previous_of_owner == none ? owned.first : slot_at(removed.previous_of_owner).next_of_owner) =
+      removed.next_of_owner;
+  (removed.next_of_owner == none ? owned.last : slot_at(removed.next_of_owner).previous_of_owner) =
+      removed.previous_of_owner;
   --owned.count;
 
-  one = slot{};
-  one.next_of_key = free_;
-  free_ = which;
+  removed = slot{};
+  removed.next_of_key = free_;
+  free_ = index;
 }
 
 void registration_table::shrink() {
   constexpr std::size_t small = 1024;
-  if (index_.bucket_count() > small && index_.size() < index_.bucket_count() / 8) {
-    index_.rehash(0);
-  }
-  if (keys_.bucket_count() > small && keys_.size() < keys_.bucket_count() / 8) {
-    keys_.rehash(0);
-  }
+  if (index_.bucket_count() > small && index_.size() < index_.bucket_count() / 8) index_.rehash(0);
+  if (keys_.bucket_count() > small && keys_.size() < keys_.bucket_count() / 8) keys_.rehash(0);
   if (index_.empty()) {
     pages_.clear();
     pages_.shrink_to_fit();

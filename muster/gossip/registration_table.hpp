@@ -15,13 +15,13 @@
 
 namespace muster::gossip {
 
-/// All registrations of all origins: found by what they are, by key, and by origin. Made for many: a registration is a
-/// slot of 56 bytes in a list of its key and a list of its origin, and texts are shared.
+/// The registrations of all origins, indexed by value, by key and by origin. Each is a 56-byte slot, linked into one
+/// list for its key and one for its origin. Texts are shared.
 class registration_table {
  public:
   using slot_number = std::uint32_t;
   static constexpr slot_number none = 0xffff'ffffU;
-  /// An origin as the caller numbers it.
+  /// The caller's number for an origin.
   using owner = std::uint32_t;
 
   /// The registrations of one origin, oldest first. The caller keeps it.
@@ -33,8 +33,8 @@ class registration_table {
 
   struct slot {
     shared_text key;
-    entry what;
-    owner of{0};
+    gossip::entry entry;
+    owner owner_number{0};
     std::uint32_t hash{0};  ///< of the index
     slot_number next_of_key{none};
     slot_number previous_of_key{none};
@@ -47,15 +47,16 @@ class registration_table {
   registration_table& operator=(const registration_table&) = delete;
 
   /// `hash` is `hash_of` the registration, here and below.
-  [[nodiscard]] slot_number find(owner of, std::string_view key, const entry& what, std::uint64_t hash) const;
-  /// It must not be there yet.
-  slot_number add(owner of, chain& owned, const registration& what, std::uint64_t hash);
-  void remove(slot_number which, chain& owned);
-  /// Gives back what tables have too much after many were removed.
+  [[nodiscard]] slot_number find(owner owner_number, std::string_view key, const entry& entry,
+                                 std::uint64_t hash) const;
+  /// The registration must not exist yet.
+  slot_number add(owner owner_number, chain& owned, const registration& registration, std::uint64_t hash);
+  void remove(slot_number index, chain& owned);
+  /// Frees excess memory after many removals.
   void shrink();
 
-  [[nodiscard]] const slot& at(slot_number which) const noexcept {
-    return (*pages_[which / page_slots])[which % page_slots];
+  [[nodiscard]] const slot& at(slot_number index) const noexcept {
+    return (*pages_[index / page_slots])[index % page_slots];
   }
   [[nodiscard]] bool knows_key(std::string_view key) const { return keys_.contains(key); }
   [[nodiscard]] std::size_t count_of(std::string_view key) const;
@@ -91,16 +92,16 @@ class registration_table {
     std::uint32_t count{0};
   };
   struct probe {
-    owner of;
+    owner owner_number;
     std::string_view key;
-    const entry& what;
+    const gossip::entry& entry;
     std::uint32_t hash;
   };
   struct slot_hash {
     using is_transparent = void;
     using is_avalanching = void;
     const registration_table* table;
-    std::size_t operator()(slot_number which) const noexcept { return mixed(table->at(which).hash); }
+    std::size_t operator()(slot_number index) const noexcept { return mixed(table->at(index).hash); }
     std::size_t operator()(const probe& asked) const noexcept { return mixed(asked.hash); }
   };
   struct slot_equal {
@@ -111,13 +112,13 @@ class registration_table {
     bool operator()(slot_number left, const probe& right) const noexcept { return (*this)(right, left); }
   };
 
-  [[nodiscard]] slot& slot_at(slot_number which) noexcept { return (*pages_[which / page_slots])[which % page_slots]; }
+  [[nodiscard]] slot& slot_at(slot_number index) noexcept { return (*pages_[index / page_slots])[index % page_slots]; }
   [[nodiscard]] slot_number take_slot();
-  /// A recent equal text, so that a path or type that comes again and again is kept once.
+  /// Returns an equal text from a small cache, so that repeated paths and types share memory.
   [[nodiscard]] const shared_text& recent(const shared_text& text);
 
   std::vector<std::unique_ptr<page>> pages_;
-  slot_number free_{none};  ///< a list by `next_of_key`
+  slot_number free_{none};  ///< the free list, linked by `next_of_key`
   boost::unordered_flat_map<shared_text, key_list, text_hash, text_equal> keys_;
   boost::unordered_flat_set<slot_number, slot_hash, slot_equal> index_{0, slot_hash{this}, slot_equal{this}};
   std::array<shared_text, 64> recent_;

@@ -1,4 +1,4 @@
-// What got lost is found by comparison, and sent again.
+// Comparisons find lost changes and send them again.
 
 #include <gtest/gtest.h>
 
@@ -13,24 +13,24 @@ using std::chrono::seconds;
 
 class repair : public ::testing::Test {
  protected:
-  /// Registers without letting anybody know at once.
+  /// Registers locally and drops the push. Peers learn it at the next comparison.
   void add_silently(const std::string& name, int from, int to) {
     for (int i = from; i < to; ++i) {
-      ASSERT_TRUE(g_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
+      ASSERT_TRUE(net_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
     }
-    const auto percent = std::exchange(g_.weather.lost_percent, 100);
-    g_.pump(g_.at(name));
-    g_.weather.lost_percent = percent;
+    const auto percent = std::exchange(net_.link_faults.lost_percent, 100);
+    net_.pump(net_.at(name));
+    net_.link_faults.lost_percent = percent;
   }
   template <typename Kind>
   void count(std::size_t& into) {
-    g_.on_send = [&into](const origin_id&, const origin_id&, const message& what) {
-      into += std::holds_alternative<Kind>(what) ? 1U : 0U;
+    net_.on_send = [&into](const origin_id&, const origin_id&, const message& content) {
+      into += std::holds_alternative<Kind>(content) ? 1U : 0U;
     };
   }
-  [[nodiscard]] std::size_t known(const std::string& name) { return g_.gossip(name).registration_count(); }
+  [[nodiscard]] std::size_t known(const std::string& name) { return net_.gossip(name).registration_count(); }
 
-  network g_;
+  network net_;
 };
 
 TEST_F(repair, equal_states_cost_the_same_few_bytes_however_much_there_is) {
@@ -54,378 +54,372 @@ TEST_F(repair, equal_states_cost_the_same_few_bytes_however_much_there_is) {
 }
 
 TEST_F(repair, a_lost_change_is_found_by_the_next_comparisons) {
-  g_.start_all(3);
+  net_.start_all(3);
   add_silently("A", 0, 1);
-  EXPECT_FALSE(g_.shows("B", "key-0"));
-  EXPECT_TRUE(g_.run_until([&] { return g_.shows("B", "key-0") && g_.shows("C", "key-0"); }, seconds{8}));
+  EXPECT_FALSE(net_.shows("B", "key-0"));
+  EXPECT_TRUE(net_.run_until([&] { return net_.shows("B", "key-0") && net_.shows("C", "key-0"); }, seconds{8}));
 }
 
-TEST_F(repair, a_gap_is_filled_at_once_by_who_shows_it) {
-  g_.start_all(2);
-  g_.add("A", "before");
-  g_.settle();
+TEST_F(repair, a_gap_is_filled_at_once_by_the_sender) {
+  net_.start_all(2);
+  net_.add("A", "before");
+  net_.settle();
   add_silently("A", 0, 1);
-  g_.add("A", "next");
-  g_.settle();
-  EXPECT_TRUE(g_.shows("B", "key-0"));
-  EXPECT_TRUE(g_.shows("B", "next"));
-  EXPECT_EQ(g_.gossip("B").counters().wholes_installed, 0U);
+  net_.add("A", "next");
+  net_.settle();
+  EXPECT_TRUE(net_.shows("B", "key-0"));
+  EXPECT_TRUE(net_.shows("B", "next"));
+  EXPECT_EQ(net_.gossip("B").counters().wholes_installed, 0U);
 }
 
 TEST_F(repair, operations_that_overlap_with_what_is_known_are_applied_once) {
-  g_.start_all(2);
+  net_.start_all(2);
   std::vector<operation> all;
-  g_.on_send = [&](const origin_id&, const origin_id&, const message& what) {
-    if (const auto* const one = std::get_if<update>(&what)) {
-      all.insert(all.end(), one->parts[0].operations.begin(), one->parts[0].operations.end());
+  net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
+    if (const auto* const item = std::get_if<update>(&content)) {
+      all.insert(all.end(), item->parts[0].operations.begin(), item->parts[0].operations.end());
     }
   };
-  g_.add("A", "a");
-  g_.remove("A", "a");
-  g_.add("A", "b");
-  g_.settle();
-  // A pushes its fourth to nobody; then all four come at once, from somebody who does not know what B has.
-  g_.weather.lost_percent = 100;
-  g_.add("A", "c");
-  g_.weather.lost_percent = 0;
+  net_.add("A", "a");
+  net_.remove("A", "a");
+  net_.add("A", "b");
+  net_.settle();
+  // A's fourth operation is lost. Then all four arrive in one update.
+  net_.link_faults.lost_percent = 100;
+  net_.add("A", "c");
+  net_.link_faults.lost_percent = 0;
   ASSERT_EQ(all.size(), 4U);
-  const std::size_t changes = g_.at("B").changes;
-  update late{0, {{g_.at("A").id, false, version{0}, all, {version{4}, 2, 0}, 0}}};
-  for (const operation& one : {all[2], all[3]}) {
-    late.parts[0].after.checksum += hash_of(one.what.key.view(), one.what.what);
+  const std::size_t changes = net_.at("B").changes;
+  update late{0, {{net_.at("A").id, false, version{0}, all, {version{4}, 2, 0}, 0}}};
+  for (const operation& operation : {all[2], all[3]}) {
+    late.parts[0].after.checksum += hash_of(operation.registration.key.view(), operation.registration.entry);
   }
-  g_.inject("B", g_.at("A").id, late);
-  EXPECT_EQ(g_.at("B").changes, changes + 1);
-  EXPECT_EQ(g_.told("B", event_kind::diverged), 0U);
-  EXPECT_TRUE(g_.all_equal());
+  net_.inject("B", net_.at("A").id, late);
+  EXPECT_EQ(net_.at("B").changes, changes + 1);
+  EXPECT_EQ(net_.event_count("B", event_kind::diverged), 0U);
+  EXPECT_TRUE(net_.all_equal());
 }
 
 TEST_F(repair, overtaking_changes_are_put_in_order) {
-  g_.start_all(2);
-  g_.weather.in_order = false;
-  g_.weather.delay_max = milliseconds{50};
+  net_.start_all(2);
+  net_.link_faults.in_order = false;
+  net_.link_faults.delay_max = milliseconds{50};
   for (int i = 0; i < 30; ++i) {
-    g_.add("A", "flips");
-    g_.remove("A", "flips");
+    net_.add("A", "flips");
+    net_.remove("A", "flips");
   }
-  g_.add("A", "flips");
-  g_.settle();
-  g_.run(seconds{3});
-  EXPECT_TRUE(g_.shows("B", "flips"));
-  EXPECT_EQ(g_.gossip("B").status_of(node_id{"A"})->at, version{61});
-  EXPECT_FALSE(g_.inconsistent);
+  net_.add("A", "flips");
+  net_.settle();
+  net_.run(seconds{3});
+  EXPECT_TRUE(net_.shows("B", "flips"));
+  EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->at, version{61});
+  EXPECT_FALSE(net_.inconsistent);
 }
 
-TEST_F(repair, more_than_the_log_holds_comes_as_the_whole) {
-  g_.how.log_operations_max = 10;
-  g_.start_all(2);
+TEST_F(repair, a_gap_longer_than_the_log_transfers_the_whole_origin) {
+  net_.settings.log_operations_max = 10;
+  net_.start_all(2);
   add_silently("A", 0, 50);
-  ASSERT_TRUE(g_.run_until([&] { return known("B") == 50; }, seconds{4}));
-  EXPECT_EQ(g_.gossip("B").counters().wholes_installed, 1U);
+  ASSERT_TRUE(net_.run_until([&] { return known("B") == 50; }, seconds{4}));
+  EXPECT_EQ(net_.gossip("B").counters().wholes_installed, 1U);
 }
 
-TEST_F(repair, a_few_missing_operations_come_as_such) {
-  g_.start_all(2);
+TEST_F(repair, a_short_gap_is_filled_from_the_log) {
+  net_.start_all(2);
   for (int i = 0; i < 500; ++i) {
-    g_.add("A", fmt::format("old-{}", i));
+    net_.add("A", fmt::format("old-{}", i));
   }
-  g_.settle();
+  net_.settle();
   add_silently("A", 0, 5);
-  std::size_t bytes = g_.at("A").bytes_sent;
-  ASSERT_TRUE(g_.run_until([&] { return known("B") == 505; }, seconds{4}));
-  bytes = g_.at("A").bytes_sent - bytes;
+  std::size_t bytes = net_.at("A").bytes_sent;
+  ASSERT_TRUE(net_.run_until([&] { return known("B") == 505; }, seconds{4}));
+  bytes = net_.at("A").bytes_sent - bytes;
   EXPECT_LT(bytes, 600U);
-  EXPECT_EQ(g_.gossip("B").counters().wholes_installed, 0U);
+  EXPECT_EQ(net_.gossip("B").counters().wholes_installed, 0U);
 }
 
-TEST_F(repair, a_removal_among_what_the_log_forgot_takes_effect_by_the_whole) {
-  g_.how.log_operations_max = 4;
-  g_.start_all(2);
+TEST_F(repair, a_whole_transfer_applies_removals_that_the_log_has_dropped) {
+  net_.settings.log_operations_max = 4;
+  net_.start_all(2);
   for (int i = 0; i < 20; ++i) {
-    g_.add("A", fmt::format("k{}", i));
+    net_.add("A", fmt::format("k{}", i));
   }
-  g_.settle();
-  g_.weather.lost_percent = 100;
+  net_.settle();
+  net_.link_faults.lost_percent = 100;
   for (int i = 0; i < 20; i += 2) {
-    g_.remove("A", fmt::format("k{}", i));
+    net_.remove("A", fmt::format("k{}", i));
   }
-  g_.weather.lost_percent = 0;
-  ASSERT_TRUE(g_.run_until([&] { return known("B") == 10; }, seconds{4}));
-  EXPECT_EQ(g_.at("B").changes, 30U) << "20 appeared, 10 vanished; the others were not told again";
+  net_.link_faults.lost_percent = 0;
+  ASSERT_TRUE(net_.run_until([&] { return known("B") == 10; }, seconds{4}));
+  EXPECT_EQ(net_.at("B").changes, 30U) << "20 appeared, 10 vanished; the others were not told again";
 }
 
 class in_chunks : public repair {
  protected:
   in_chunks() {
-    g_.how.message_bytes_max = 8192;
-    g_.how.log_operations_max = 50;
+    net_.settings.message_bytes_max = 8192;
+    net_.settings.log_operations_max = 50;
   }
 };
 
 TEST_F(in_chunks, a_large_origin_appears_at_once_and_in_bounded_messages) {
-  g_.start("A");
+  net_.start("A");
   for (int i = 0; i < 3000; ++i) {
-    ASSERT_TRUE(g_.gossip("A").add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
+    ASSERT_TRUE(net_.gossip("A").add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
   }
-  g_.pump(g_.at("A"));
-  g_.start("B");
+  net_.pump(net_.at("A"));
+  net_.start("B");
   std::set<std::size_t> seen;
-  g_.after_turn = [&](network::node& one) {
-    if (one.id.node.view() == "B") {
-      seen.insert(one.gossip->registration_count());
-    }
+  net_.after_turn = [&](network::node& node) {
+    if (node.id.node.view() == "B") seen.insert(node.gossip->registration_count());
   };
   std::size_t chunks = 0;
   count<chunk>(chunks);
-  g_.join_all();
-  g_.settle();
+  net_.join_all();
+  net_.settle();
   EXPECT_EQ(seen, (std::set<std::size_t>{0, 3000}));
   EXPECT_GT(chunks, 10U);
-  EXPECT_LE(g_.at("A").longest_message, 8192U);
-  EXPECT_TRUE(g_.all_equal());
+  EXPECT_LE(net_.at("A").longest_message, 8192U);
+  EXPECT_TRUE(net_.all_equal());
 }
 
 TEST_F(in_chunks, an_origin_that_goes_on_meanwhile_is_shown_at_one_version_and_then_caught_up_with) {
-  g_.start("A");
+  net_.start("A");
   for (int i = 0; i < 3000; ++i) {
-    ASSERT_TRUE(g_.gossip("A").add(fmt::format("key-{}", i), some_entry("/user/a")));
+    ASSERT_TRUE(net_.gossip("A").add(fmt::format("key-{}", i), some_entry("/user/a")));
   }
-  g_.pump(g_.at("A"));
-  g_.start("B");
-  g_.join_all();
+  net_.pump(net_.at("A"));
+  net_.start("B");
+  net_.join_all();
   for (int i = 0; i < 40; ++i) {
-    g_.run(std::chrono::microseconds{500});
-    // One goes, one comes: at each version there are 3000 in all.
-    ASSERT_TRUE(g_.gossip("A").remove(fmt::format("key-{}", i), some_entry("/user/a")));
-    ASSERT_TRUE(g_.gossip("A").add(fmt::format("late-{}", i), some_entry("/user/a")));
-    g_.pump(g_.at("A"));
+    net_.run(std::chrono::microseconds{500});
+    // Replace one registration, so that each turn ends with 3000.
+    ASSERT_TRUE(net_.gossip("A").remove(fmt::format("key-{}", i), some_entry("/user/a")));
+    ASSERT_TRUE(net_.gossip("A").add(fmt::format("late-{}", i), some_entry("/user/a")));
+    net_.pump(net_.at("A"));
     const std::size_t shown = known("B");
     EXPECT_TRUE(shown == 0 || shown == 3000) << shown;
   }
-  EXPECT_TRUE(g_.run_until([&] { return g_.all_equal(); }, seconds{5}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{5}));
 }
 
 TEST_F(in_chunks, a_transfer_survives_loss_doubling_and_overtaking) {
-  g_.start("A");
+  net_.start("A");
   add_silently("A", 0, 3000);
-  g_.start("B");
-  g_.weather = {.lost_percent = 20, .doubled_percent = 20, .delay_max = milliseconds{20}, .in_order = false};
-  g_.join_all();
-  EXPECT_TRUE(g_.run_until([&] { return g_.all_equal() && known("B") == 3000; }, seconds{60}));
+  net_.start("B");
+  net_.link_faults = {.lost_percent = 20, .doubled_percent = 20, .delay_max = milliseconds{20}, .in_order = false};
+  net_.join_all();
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal() && known("B") == 3000; }, seconds{60}));
 }
 
 TEST_F(in_chunks, another_peer_gives_what_the_first_one_could_not_finish) {
-  g_.start_all(3);
+  net_.start_all(3);
   add_silently("A", 0, 3000);
-  ASSERT_TRUE(g_.run_until([&] { return known("B") == 3000 && known("C") == 3000; }, seconds{10}));
-  g_.start("D");
-  g_.introduce("D", "A");
-  g_.introduce("A", "D");
-  g_.run(milliseconds{3});
-  g_.pause("A");
-  g_.introduce("D", "B");
-  g_.introduce("B", "D");
+  ASSERT_TRUE(net_.run_until([&] { return known("B") == 3000 && known("C") == 3000; }, seconds{10}));
+  net_.start("D");
+  net_.introduce("D", "A");
+  net_.introduce("A", "D");
+  net_.run(milliseconds{3});
+  net_.pause("A");
+  net_.introduce("D", "B");
+  net_.introduce("B", "D");
   EXPECT_EQ(known("D"), 0U);
-  EXPECT_TRUE(g_.run_until([&] { return known("D") == 3000; }, seconds{30}));
-  g_.resume("A");
-  g_.run(seconds{5});
-  EXPECT_TRUE(g_.all_equal());
+  EXPECT_TRUE(net_.run_until([&] { return known("D") == 3000; }, seconds{30}));
+  net_.resume("A");
+  net_.run(seconds{5});
+  EXPECT_TRUE(net_.all_equal());
 }
 
-TEST_F(in_chunks, a_giver_that_let_the_frozen_state_go_begins_anew) {
-  g_.how.frozen_timeout = seconds{2};
-  g_.how.transfer_timeout = seconds{30};
-  g_.start("A");
+TEST_F(in_chunks, a_transfer_restarts_after_its_snapshot_expired) {
+  net_.settings.frozen_timeout = seconds{2};
+  net_.settings.transfer_timeout = seconds{30};
+  net_.start("A");
   add_silently("A", 0, 3000);
-  g_.start("B");
-  g_.join_all();
-  g_.run(milliseconds{3});
-  g_.pause("B");
-  g_.run(seconds{10});
+  net_.start("B");
+  net_.join_all();
+  net_.run(milliseconds{3});
+  net_.pause("B");
+  net_.run(seconds{10});
   add_silently("A", 3000, 3100);
-  g_.resume("B");
-  EXPECT_TRUE(g_.run_until([&] { return known("B") == 3100; }, seconds{60}));
+  net_.resume("B");
+  EXPECT_TRUE(net_.run_until([&] { return known("B") == 3100; }, seconds{60}));
 }
 
 TEST_F(in_chunks, one_frozen_origin_serves_all_who_ask) {
-  g_.start("A");
+  net_.start("A");
   add_silently("A", 0, 3000);
   std::set<std::uint64_t> versions;
-  g_.on_send = [&](const origin_id&, const origin_id&, const message& what) {
-    if (const auto* const one = std::get_if<chunk>(&what)) {
-      versions.insert(one->at.at.value());
-    }
+  net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
+    if (const auto* const item = std::get_if<chunk>(&content)) versions.insert(item->at.at.value());
   };
   for (const char* const name : {"B", "C", "D"}) {
-    g_.start(name);
-    g_.introduce(name, "A");
-    g_.introduce("A", name);
-    g_.run(std::chrono::microseconds{700});
-    g_.add("A", fmt::format("with-{}", name));
+    net_.start(name);
+    net_.introduce(name, "A");
+    net_.introduce("A", name);
+    net_.run(std::chrono::microseconds{700});
+    net_.add("A", fmt::format("with-{}", name));
   }
-  g_.run(seconds{3});
+  net_.run(seconds{3});
   for (const char* const name : {"B", "C", "D"}) {
     EXPECT_EQ(known(name), 3003U);
   }
   EXPECT_EQ(versions.size(), 1U);
 }
 
-// Each round it was given the frozen state that others had been given, which it was beyond, and dropped it.
-TEST_F(in_chunks, an_asker_that_is_beyond_what_is_frozen_and_missed_more_than_there_is_gets_there) {
-  g_.how.log_operations_max = 10'000;  // from the frozen state to the end
-  g_.start("A");
+// Reusing the old snapshot would make the receiver drop it in every round.
+TEST_F(in_chunks, a_receiver_ahead_of_the_old_snapshot_gets_a_new_one) {
+  net_.settings.log_operations_max = 10'000;  // covers everything since the snapshot
+  net_.start("A");
   add_silently("A", 0, 3000);
-  g_.start("B");
-  g_.join_all();
-  ASSERT_TRUE(g_.run_until([&] { return known("B") == 3000; }, seconds{10}));
-  g_.add("A", "beyond");
-  g_.settle();
-  ASSERT_TRUE(g_.shows("B", "beyond"));
-  g_.weather.lost_percent = 100;
+  net_.start("B");
+  net_.join_all();
+  ASSERT_TRUE(net_.run_until([&] { return known("B") == 3000; }, seconds{10}));
+  net_.add("A", "beyond");
+  net_.settle();
+  ASSERT_TRUE(net_.shows("B", "beyond"));
+  net_.link_faults.lost_percent = 100;
   for (int i = 0; i < 3100; ++i) {
-    g_.remove("A", "beyond");
-    g_.add("A", "beyond");
+    net_.remove("A", "beyond");
+    net_.add("A", "beyond");
   }
-  g_.add("A", "last");
-  g_.weather.lost_percent = 0;
-  EXPECT_TRUE(g_.run_until([&] { return g_.all_equal(); }, seconds{30}));
+  net_.add("A", "last");
+  net_.link_faults.lost_percent = 0;
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{30}));
 }
 
-TEST_F(in_chunks, chunks_that_are_not_what_their_mark_says_are_dropped_and_fetched_anew) {
-  g_.start("A");
+TEST_F(in_chunks, chunks_that_do_not_match_their_mark_are_dropped_and_fetched_again) {
+  net_.start("A");
   add_silently("A", 0, 300);
-  g_.start("B");
-  g_.join_all();
-  g_.inject("B", g_.at("A").id,
-            chunk{g_.at("A").id, {version{900}, 5, 77}, 0, 1, {{shared_text{"forged"}, some_entry("/x")}}});
-  EXPECT_EQ(g_.told("B", event_kind::malformed), 1U);
-  g_.run(seconds{3});
-  EXPECT_FALSE(g_.shows("B", "forged"));
+  net_.start("B");
+  net_.join_all();
+  net_.inject("B", net_.at("A").id,
+              chunk{net_.at("A").id, {version{900}, 5, 77}, 0, 1, {{shared_text{"forged"}, some_entry("/x")}}});
+  EXPECT_EQ(net_.event_count("B", event_kind::malformed), 1U);
+  net_.run(seconds{3});
+  EXPECT_FALSE(net_.shows("B", "forged"));
   EXPECT_EQ(known("B"), 300U);
 }
 
 TEST_F(repair, a_large_answer_is_given_in_bounded_pieces) {
-  g_.how.message_bytes_max = 8192;
-  g_.how.reply_bytes_max = 16'384;
-  g_.start_all(2);
-  g_.add("A", "first");
-  g_.settle();
+  net_.settings.message_bytes_max = 8192;
+  net_.settings.reply_bytes_max = 16'384;
+  net_.start_all(2);
+  net_.add("A", "first");
+  net_.settle();
   add_silently("A", 0, 3000);
-  // Ask by a gap.
-  g_.add("A", "last");
+  // The gap triggers a request.
+  net_.add("A", "last");
   std::size_t in_a_turn = 0;
   std::size_t most = 0;
-  g_.on_send = [&](const origin_id& from, const origin_id&, const message& what) {
-    in_a_turn += from == g_.at("A").id ? encode(what).size() : 0;
+  net_.on_send = [&](const origin_id& from, const origin_id&, const message& content) {
+    in_a_turn += from == net_.at("A").id ? encode(content).size() : 0;
   };
-  g_.after_turn = [&](network::node&) { most = std::max(most, std::exchange(in_a_turn, 0)); };
-  g_.settle();
+  net_.after_turn = [&](network::node&) { most = std::max(most, std::exchange(in_a_turn, 0)); };
+  net_.settle();
   EXPECT_EQ(known("B"), 3002U);
   EXPECT_LE(most, 16'384U);
-  EXPECT_EQ(g_.gossip("B").counters().wholes_installed, 0U);
+  EXPECT_EQ(net_.gossip("B").counters().wholes_installed, 0U);
 }
 
-TEST_F(repair, what_one_origin_said_comes_from_others_when_it_cannot_be_reached) {
-  g_.start_all(3);
-  g_.cut("A", "C");
-  g_.add("A", "through-b");
-  EXPECT_TRUE(g_.run_until([&] { return g_.shows("C", "through-b"); }, seconds{8}));
+TEST_F(repair, peers_relay_the_changes_of_an_unreachable_origin) {
+  net_.start_all(3);
+  net_.cut("A", "C");
+  net_.add("A", "through-b");
+  EXPECT_TRUE(net_.run_until([&] { return net_.shows("C", "through-b"); }, seconds{8}));
 }
 
 TEST_F(repair, a_long_partition_heals) {
-  g_.start_all(4);
+  net_.start_all(4);
   for (const char* const left : {"A", "B"}) {
     for (const char* const right : {"C", "D"}) {
-      g_.cut(left, right);
+      net_.cut(left, right);
     }
   }
   for (int i = 0; i < 200; ++i) {
-    g_.add(i % 2 == 0 ? "A" : "C", fmt::format("k{}", i));
-    g_.run(seconds{10});
+    net_.add(i % 2 == 0 ? "A" : "C", fmt::format("k{}", i));
+    net_.run(seconds{10});
   }
-  EXPECT_FALSE(g_.all_equal());
-  g_.mend_all();
-  EXPECT_TRUE(g_.run_until([&] { return g_.all_equal(); }, seconds{20}));
+  EXPECT_FALSE(net_.all_equal());
+  net_.heal_all();
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{20}));
   EXPECT_EQ(known("B"), 200U);
 }
 
 TEST_F(repair, with_many_origins_only_the_buckets_that_differ_are_told) {
-  g_.how.push_peers_max = 200;
-  g_.start_all(100);
-  for (auto& [name, one] : g_.nodes()) {
-    g_.add(name, "everywhere");
+  net_.settings.push_peers_max = 200;
+  net_.start_all(100);
+  for (auto& [name, node_entry] : net_.nodes()) {
+    net_.add(name, "everywhere");
   }
-  g_.run(seconds{2});
-  ASSERT_TRUE(g_.all_equal());
+  net_.run(seconds{2});
+  ASSERT_TRUE(net_.all_equal());
   add_silently("A", 0, 1);
   std::size_t lines = 0;
   std::size_t bucket_messages = 0;
-  g_.on_send = [&](const origin_id&, const origin_id&, const message& what) {
-    if (const auto* const one = std::get_if<digest>(&what)) {
-      lines = std::max(lines, one->lines.size());
-    }
-    bucket_messages += std::holds_alternative<buckets>(what) ? 1U : 0U;
+  net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
+    if (const auto* const item = std::get_if<digest>(&content)) lines = std::max(lines, item->lines.size());
+    bucket_messages += std::holds_alternative<buckets>(content) ? 1U : 0U;
   };
-  EXPECT_TRUE(g_.run_until([&] { return g_.all_equal(); }, seconds{30}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{30}));
   EXPECT_GT(bucket_messages, 0U);
   EXPECT_LT(lines, 8U);
 }
 
 TEST_F(repair, digests_of_origins_with_long_names_are_cut_and_still_cover_all) {
-  g_.how.message_bytes_max = 8192;
-  g_.start("A");
+  net_.settings.message_bytes_max = 8192;
+  net_.start("A");
   std::vector<std::string> names;
   for (int i = 0; i < 60; ++i) {
     names.push_back(fmt::format("{:x<250}", i));
-    g_.start(names.back());
-    g_.introduce("A", names.back());
-    g_.introduce(names.back(), "A");
-    g_.add(names.back(), "everywhere");
+    net_.start(names.back());
+    net_.introduce("A", names.back());
+    net_.introduce(names.back(), "A");
+    net_.add(names.back(), "everywhere");
   }
-  g_.settle();
-  g_.start("B");
+  net_.settle();
+  net_.start("B");
   for (const std::string& name : names) {
-    g_.gossip("B").handle_member_up(g_.at(name).id, g_.now());
+    net_.gossip("B").handle_member_up(net_.at(name).id, net_.now());
   }
-  (void)g_.gossip("B").poll_ready();  // its greetings are lost
-  g_.introduce("A", "B");
-  g_.introduce("B", "A");
-  EXPECT_TRUE(g_.run_until([&] { return known("B") == 60; }, seconds{30}));
-  for (auto& [name, one] : g_.nodes()) {
-    EXPECT_LE(one.longest_message, 8192U) << name;
+  (void)net_.gossip("B").poll_ready();  // its greetings are lost
+  net_.introduce("A", "B");
+  net_.introduce("B", "A");
+  EXPECT_TRUE(net_.run_until([&] { return known("B") == 60; }, seconds{30}));
+  for (auto& [name, node_entry] : net_.nodes()) {
+    EXPECT_LE(node_entry.longest_message, 8192U) << name;
   }
 }
 
 TEST_F(repair, a_digest_is_answered_with_what_it_lacks_and_a_question_for_what_it_has) {
-  g_.start_all(3);
-  g_.weather.lost_percent = 100;
-  g_.add("A", "of-a");
-  g_.add("B", "of-b");
-  g_.weather.lost_percent = 0;
-  std::vector<std::pair<bool, origin_id>> answers;  // an update (or else a want), about whom
-  g_.on_send = [&](const origin_id&, const origin_id&, const message& what) {
-    if (const auto* const news = std::get_if<update>(&what)) {
+  net_.start_all(3);
+  net_.link_faults.lost_percent = 100;
+  net_.add("A", "of-a");
+  net_.add("B", "of-b");
+  net_.link_faults.lost_percent = 0;
+  std::vector<std::pair<bool, origin_id>> answers;  // (is an update rather than a want, origin)
+  net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
+    if (const auto* const news = std::get_if<update>(&content)) {
       answers.emplace_back(true, news->parts.at(0).origin);
-    } else if (const auto* const question = std::get_if<want>(&what)) {
+    } else if (const auto* const question = std::get_if<want>(&content)) {
       answers.emplace_back(false, question->lines.at(0).origin);
     }
   };
   const place last{~std::uint64_t{0}};
-  g_.inject("A", g_.at("B").id, digest{place{0}, last, {{g_.at("B").id, version{1}, false}}});
-  EXPECT_EQ(answers, (std::vector{std::pair{true, g_.at("A").id}, std::pair{false, g_.at("B").id}}));
+  net_.inject("A", net_.at("B").id, digest{place{0}, last, {{net_.at("B").id, version{1}, false}}});
+  EXPECT_EQ(answers, (std::vector{std::pair{true, net_.at("A").id}, std::pair{false, net_.at("B").id}}));
   answers.clear();
-  // Told as forgotten, it is not sent, though it is lacking; outside of the places of a digest nothing is lacking.
-  g_.inject("A", g_.at("B").id, digest{place{0}, last, {{g_.at("A").id, version{}, true}}});
-  g_.inject("A", g_.at("B").id, digest{place{0}, place{0}, {}});
+  // An origin is not sent if the digest lists it as forgotten or does not cover its place.
+  net_.inject("A", net_.at("B").id, digest{place{0}, last, {{net_.at("A").id, version{}, true}}});
+  net_.inject("A", net_.at("B").id, digest{place{0}, place{0}, {}});
   EXPECT_TRUE(answers.empty());
 }
 
-TEST_F(repair, a_digest_of_no_places_or_of_others_is_dropped_and_named) {
-  g_.start_all(2);
-  g_.inject("B", g_.at("A").id, digest{place{5}, place{4}, {}});
-  EXPECT_EQ(g_.told("B", event_kind::malformed), 1U);
-  EXPECT_NE(g_.at("B").events.back().sentence.find("A#1 sent a digest of no places"), std::string::npos);
-  EXPECT_EQ(g_.gossip("B").counters().messages_dropped, 1U);
+TEST_F(repair, a_digest_with_an_empty_range_is_dropped_and_reported) {
+  net_.start_all(2);
+  net_.inject("B", net_.at("A").id, digest{place{5}, place{4}, {}});
+  EXPECT_EQ(net_.event_count("B", event_kind::malformed), 1U);
+  EXPECT_NE(net_.at("B").events.back().sentence.find("A#1 sent a digest with an empty range"), std::string::npos);
+  EXPECT_EQ(net_.gossip("B").counters().messages_dropped, 1U);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Much of everything: nothing is quadratic.
+// Large inputs: no operation may take quadratic time.
 
 #include <gtest/gtest.h>
 
@@ -44,18 +44,18 @@ TEST(scale, very_many_changes_of_one_turn_that_cancel_each_other_are_no_change) 
   EXPECT_TRUE(g.gossip("A").poll_ready().changes.empty());
 }
 
-TEST(scale, a_node_that_joins_many_with_much_gets_all_within_a_few_rounds) {
+TEST(scale, a_node_that_joins_a_large_cluster_gets_all_registrations) {
   network g;
   g.start_all(40);
-  for (auto& [name, one] : g.nodes()) {
+  for (auto& [name, node_entry] : g.nodes()) {
     for (int i = 0; i < 200; ++i) {
-      ASSERT_TRUE(one.gossip->add(key_of(i), some_entry("/user/worker")));
+      ASSERT_TRUE(node_entry.gossip->add(key_of(i), some_entry("/user/worker")));
     }
-    g.pump(one);
+    g.pump(node_entry);
   }
   g.run(seconds{2});
   g.start("newcomer");
-  for (auto& [name, one] : g.nodes()) {
+  for (auto& [name, node_entry] : g.nodes()) {
     if (name != "newcomer") {
       g.introduce("newcomer", name);
       g.introduce(name, "newcomer");

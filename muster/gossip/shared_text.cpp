@@ -9,10 +9,8 @@
 namespace muster::gossip {
 
 shared_text::shared_text(std::string_view text) {
-  if (text.empty()) {
-    return;
-  }
-  MUSTER_INVARIANT(text.size() <= std::numeric_limits<std::uint32_t>::max(), "no text of gossip is that long");
+  if (text.empty()) return;
+  MUSTER_INVARIANT(text.size() <= std::numeric_limits<std::uint32_t>::max(), "a text's size fits in 32 bits");
   void* const memory = ::operator new(sizeof(block) + text.size());
   block_ = ::new (memory) block{1, static_cast<std::uint32_t>(text.size())};
   std::memcpy(static_cast<char*>(memory) + sizeof(block), text.data(), text.size());

@@ -12,8 +12,8 @@
 
 namespace muster::gossip {
 
-/// Characters that never change and may be held by many: one pointer, one allocation of 8 bytes more than the text,
-/// none for the empty text. A key that stands in a registration, in the log and in a message is there once.
+/// An immutable, reference-counted string. A handle is one pointer; the allocation is the text plus 8 bytes, and an
+/// empty text needs none. The table, the log and messages all share one copy of a key.
 ///
 /// Handles may be copied and dropped on any thread; one handle is used by one thread at a time.
 class shared_text {
@@ -36,7 +36,7 @@ class shared_text {
   [[nodiscard]] std::string_view view() const noexcept;
   [[nodiscard]] std::size_t size() const noexcept;
   [[nodiscard]] bool empty() const noexcept { return block_ == nullptr; }
-  /// Both are handles of one block (or both empty), which spares a comparison.
+  /// Whether both handles share one allocation, or are both empty.
   [[nodiscard]] bool is_same_block(const shared_text& other) const noexcept { return block_ == other.block_; }
 
   friend bool operator==(const shared_text& left, const shared_text& right) noexcept {
@@ -54,9 +54,7 @@ class shared_text {
   };
 
   void hold() const noexcept {
-    if (block_ != nullptr) {
-      block_->holders.fetch_add(1, std::memory_order_relaxed);
-    }
+    if (block_ != nullptr) block_->holders.fetch_add(1, std::memory_order_relaxed);
   }
   void drop() noexcept;
 

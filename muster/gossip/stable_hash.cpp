@@ -31,19 +31,17 @@ std::uint64_t hash_text(std::string_view text, std::uint64_t seed) noexcept {
   return text.empty() ? out : mixed(out ^ word_of(text));
 }
 
-std::uint64_t hash_of(std::string_view key, const entry& what) noexcept {
+std::uint64_t hash_of(std::string_view key, const entry& entry) noexcept {
   std::uint64_t out = hash_text(key);
-  out = hash_text(what.path.view(), out);
-  out = mixed(out + step * what.incarnation);
-  return hash_text(what.type.view(), out);
+  out = hash_text(entry.path.view(), out);
+  out = mixed(out + step * entry.incarnation);
+  return hash_text(entry.type.view(), out);
 }
 
 place place_of(const node_id& node) noexcept { return place{hash_text(node.view())}; }
 
 std::uint64_t digest_of(place where, incarnation life, version at) noexcept {
-  if (at == version{0}) {
-    return 0;
-  }
+  if (at == version{0}) return 0;
   return mixed(mixed(where.value() + step * life.value()) + step * at.value());
 }
 

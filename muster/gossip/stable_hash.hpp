@@ -23,11 +23,11 @@ namespace muster::gossip {
 
 [[nodiscard]] std::uint64_t hash_text(std::string_view text, std::uint64_t seed = 0) noexcept;
 
-[[nodiscard]] std::uint64_t hash_of(std::string_view key, const entry& what) noexcept;
+[[nodiscard]] std::uint64_t hash_of(std::string_view key, const entry& entry) noexcept;
 
 [[nodiscard]] place place_of(const node_id& node) noexcept;
 
-/// What an origin at a version adds to the hash of its bucket and to the root; nothing at version 0.
+/// An origin's contribution to its bucket hash and the root hash. Zero at version 0.
 [[nodiscard]] std::uint64_t digest_of(place where, incarnation life, version at) noexcept;
 
 [[nodiscard]] constexpr std::size_t bucket_of(place where) noexcept {
@@ -35,7 +35,7 @@ namespace muster::gossip {
   return static_cast<std::size_t>(where.value() >> 56U);
 }
 
-/// For hash tables that are asked by text.
+/// A transparent hash for tables with text keys.
 struct text_hash {
   using is_transparent = void;
   using is_avalanching = void;

@@ -1,4 +1,4 @@
-// The parts that keep what is known: texts, hashes, registrations, changes, the log, members.
+// The data structures: texts, hashes, registrations, changes, the log, members.
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -22,7 +22,7 @@ registration some(std::string_view key, std::string_view path = "/user/a", std::
   return {shared_text{key}, {shared_text{path}, life, shared_text{"t"}}};
 }
 
-std::uint64_t hash(const registration& what) { return hash_of(what.key.view(), what.what); }
+std::uint64_t hash(const registration& registration) { return hash_of(registration.key.view(), registration.entry); }
 
 TEST(shared_text, is_equal_by_its_characters_and_outlives_its_first_holder) {
   auto first = std::make_unique<shared_text>("some text");
@@ -37,8 +37,8 @@ TEST(shared_text, is_equal_by_its_characters_and_outlives_its_first_holder) {
   EXPECT_EQ(sizeof(shared_text), sizeof(void*));
 }
 
-TEST(stable_hash, gives_on_every_machine_what_it_gave_on_the_first) {
-  // Digests and marks are made of these: a change would make old and new programs differ for ever.
+TEST(stable_hash, is_the_same_on_every_machine) {
+  // Digests and marks use these hashes. If they changed, old and new builds would never agree.
   EXPECT_EQ(hash_text(""), 0xe220a8397b1dcdafU);
   EXPECT_EQ(hash_text("a"), hash_text("a"));
   EXPECT_NE(hash_text("a"), hash_text(std::string_view{"a\0", 2}));
@@ -53,22 +53,20 @@ RC_GTEST_PROP(registration_table, shows_what_a_plain_model_shows, ()) {
   std::map<registration_table::owner, registration_table::chain> chains;
   std::set<std::pair<registration_table::owner, registration>> model;
   for (int step = *rc::gen::inRange(0, 200); step > 0; --step) {
-    const auto of = static_cast<registration_table::owner>(*rc::gen::inRange(0, 3));
-    const registration what =
+    const auto owner_number = static_cast<registration_table::owner>(*rc::gen::inRange(0, 3));
+    const registration registration =
         some(*rc::gen::element<std::string>("a", "b", "c"), *rc::gen::element<std::string>("/user/x", "/user/y"),
              static_cast<std::uint64_t>(*rc::gen::inRange(1, 4)));
-    const auto found = table.find(of, what.key.view(), what.what, hash(what));
-    RC_ASSERT((found != registration_table::none) == model.contains({of, what}));
+    const auto found = table.find(owner_number, registration.key.view(), registration.entry, hash(registration));
+    RC_ASSERT((found != registration_table::none) == model.contains({owner_number, registration}));
     if (found == registration_table::none) {
-      table.add(of, chains[of], what, hash(what));
-      model.insert({of, what});
+      table.add(owner_number, chains[owner_number], registration, hash(registration));
+      model.insert({owner_number, registration});
     } else {
-      table.remove(found, chains[of]);
-      model.erase({of, what});
+      table.remove(found, chains[owner_number]);
+      model.erase({owner_number, registration});
     }
-    if (*rc::gen::inRange(0, 20) == 0) {
-      table.shrink();
-    }
+    if (*rc::gen::inRange(0, 20) == 0) table.shrink();
   }
   std::set<std::pair<registration_table::owner, registration>> by_key;
   std::set<std::string> keys;
@@ -76,7 +74,7 @@ RC_GTEST_PROP(registration_table, shows_what_a_plain_model_shows, ()) {
     keys.emplace(key.view());
     std::size_t seen = 0;
     table.for_each_of_key(key.view(), [&](const registration_table::slot& slot) {
-      by_key.insert({slot.of, {slot.key, slot.what}});
+      by_key.insert({slot.owner_number, {slot.key, slot.entry}});
       ++seen;
     });
     RC_ASSERT(seen == count);
@@ -85,10 +83,10 @@ RC_GTEST_PROP(registration_table, shows_what_a_plain_model_shows, ()) {
   RC_ASSERT(by_key == model);
   RC_ASSERT(keys.size() == table.key_count());
   std::set<std::pair<registration_table::owner, registration>> by_owner;
-  for (const auto& [of, chain] : chains) {
+  for (const auto& [owner_number, chain] : chains) {
     std::size_t seen = 0;
     table.for_each_of(chain, [&](const registration_table::slot& slot) {
-      by_owner.insert({slot.of, {slot.key, slot.what}});
+      by_owner.insert({slot.owner_number, {slot.key, slot.entry}});
       ++seen;
     });
     RC_ASSERT(seen == chain.count);
@@ -103,23 +101,25 @@ TEST(registration_table, keeps_an_origins_registrations_in_their_order) {
   for (const char* const key : {"c", "a", "b"}) {
     table.add(0, chain, some(key), hash(some(key)));
   }
-  table.remove(table.find(0, "a", some("a").what, hash(some("a"))), chain);
+  table.remove(table.find(0, "a", some("a").entry, hash(some("a"))), chain);
   table.add(0, chain, some("d"), hash(some("d")));
   std::string order;
   table.for_each_of(chain, [&](const registration_table::slot& slot) { order += slot.key.view(); });
   EXPECT_EQ(order, "cbd");
 }
 
-TEST(registration_table, keeps_a_path_and_a_type_once_that_come_again_and_again) {
+TEST(registration_table, shares_repeated_paths_and_types) {
   registration_table table;
   registration_table::chain chain;
   const auto first = table.add(0, chain, some("a"), hash(some("a")));
   const auto second = table.add(0, chain, some("b"), hash(some("b")));
-  EXPECT_TRUE(table.at(first).what.path.is_same_block(table.at(second).what.path));
-  EXPECT_TRUE(table.at(first).what.type.is_same_block(table.at(second).what.type));
+  EXPECT_TRUE(table.at(first).entry.path.is_same_block(table.at(second).entry.path));
+  EXPECT_TRUE(table.at(first).entry.type.is_same_block(table.at(second).entry.type));
 }
 
-change shown(const registration& what, bool vanished) { return {what.key, make_origin("A", 1), what.what, vanished}; }
+change shown(const registration& registration, bool vanished) {
+  return {registration.key, make_origin("A", 1), registration.entry, vanished};
+}
 
 RC_GTEST_PROP(change_set, tells_the_difference_and_nothing_else, ()) {
   change_set changes;
@@ -127,15 +127,15 @@ RC_GTEST_PROP(change_set, tells_the_difference_and_nothing_else, ()) {
   for (int turn = 0; turn < 4; ++turn) {
     std::set<registration> now = before;
     for (int step = *rc::gen::inRange(0, 30); step > 0; --step) {
-      const registration what = some(*rc::gen::element<std::string>("a", "b", "c", "d"));
-      const bool was_there = now.contains(what);
-      changes.note(shown(what, was_there), hash(what));
-      was_there ? static_cast<void>(now.erase(what)) : static_cast<void>(now.insert(what));
+      const registration registration = some(*rc::gen::element<std::string>("a", "b", "c", "d"));
+      const bool was_there = now.contains(registration);
+      changes.note(shown(registration, was_there), hash(registration));
+      was_there ? static_cast<void>(now.erase(registration)) : static_cast<void>(now.insert(registration));
     }
     std::set<registration> appeared;
     std::set<registration> vanished;
-    for (const change& one : changes.take()) {
-      RC_ASSERT((one.vanished ? vanished : appeared).insert({one.key, one.what}).second);
+    for (const change& change : changes.take()) {
+      RC_ASSERT((change.vanished ? vanished : appeared).insert({change.key, change.entry}).second);
     }
     std::set<registration> expected_new;
     std::set<registration> expected_gone;
@@ -160,7 +160,7 @@ TEST(operation_log, finds_one_origins_operations_among_those_of_others) {
   ASSERT_EQ(missing->size(), 3U);
   EXPECT_EQ(missing->front()->after.at, version{18});
   EXPECT_EQ(missing->back()->after.at, version{20});
-  EXPECT_EQ(missing->back()->what.what.key.view(), "a");
+  EXPECT_EQ(missing->back()->operation.registration.key.view(), "a");
   EXPECT_TRUE(log.since(mine, version{0}));
   EXPECT_FALSE(log.since(other, version{49})) << "operation 50 was never here";
   EXPECT_FALSE(log.since(0, version{0}));
@@ -201,7 +201,7 @@ TEST(members, picks_distinct_peers_and_never_those_that_were_named) {
   }
 }
 
-TEST(members, picks_everybody_in_the_long_run) {
+TEST(members, picks_every_member_in_the_long_run) {
   members all;
   prng random{5};
   for (int i = 0; i < 20; ++i) {
@@ -212,8 +212,8 @@ TEST(members, picks_everybody_in_the_long_run) {
     ++times[all.pick(1, random, make_origin("me", 1), make_origin("me", 1)).at(0)];
   }
   ASSERT_EQ(times.size(), 20U);
-  for (const auto& [who, often] : times) {
-    EXPECT_GT(often, 100) << fmt::format("{}", who);
+  for (const auto& [origin, often] : times) {
+    EXPECT_GT(often, 100) << fmt::format("{}", origin);
   }
 }
 
@@ -230,20 +230,16 @@ RC_GTEST_PROP(members, knows_who_is_up_whatever_came_before, ()) {
         break;
       case 1:
         all.set_unreachable(make_origin(name, life));
-        if (model.contains(name) && model[name].first == life) {
-          model[name].second = false;
-        }
+        if (model.contains(name) && model[name].first == life) model[name].second = false;
         break;
       default: all.remove(node_id{name}); model.erase(name);
     }
   }
   std::set<origin_id> up;
-  for (const auto& [name, one] : model) {
-    RC_ASSERT(all.contains(make_origin(name, one.first)));
-    RC_ASSERT(all.is_up(make_origin(name, one.first)) == one.second);
-    if (one.second) {
-      up.insert(make_origin(name, one.first));
-    }
+  for (const auto& [name, entry] : model) {
+    RC_ASSERT(all.contains(make_origin(name, entry.first)));
+    RC_ASSERT(all.is_up(make_origin(name, entry.first)) == entry.second);
+    if (entry.second) up.insert(make_origin(name, entry.first));
   }
   RC_ASSERT(std::set<origin_id>(all.up().begin(), all.up().end()) == up);
   RC_ASSERT(all.up_count() == up.size());
@@ -258,7 +254,7 @@ TEST(members, refuses_a_forgotten_incarnation_and_those_before_until_the_horizon
   EXPECT_FALSE(all.is_forgotten(make_origin("a", 6)));
   all.expire(now + std::chrono::minutes{59});
   EXPECT_TRUE(all.is_forgotten(make_origin("a", 5)));
-  // Forgotten again in the meantime: the horizon begins anew.
+  // Forgetting it again restarts the horizon.
   all.forget(make_origin("a", 5), now, now + std::chrono::hours{2}, 10);
   all.expire(now + std::chrono::hours{1});
   EXPECT_TRUE(all.is_forgotten(make_origin("a", 5)));
@@ -281,15 +277,15 @@ TEST(members, keeps_no_more_forgotten_nodes_than_it_may) {
 
 TEST(gossip_options, name_the_one_that_is_wrong_its_value_and_what_is_allowed) {
   EXPECT_TRUE(options{}.check());
-  options how;
-  how.message_bytes_max = 100;
-  EXPECT_EQ(how.check().error().message, "message_bytes_max is 100; allowed is 8192 to 67108864");
-  how = {};
-  how.gossip_interval = duration{0};
-  EXPECT_EQ(how.check().error().message, "gossip_interval is 0 ms; allowed is 1 ms to a year");
-  how = {};
-  how.forgotten_horizon = std::chrono::seconds{5};
-  EXPECT_NE(how.check().error().message.find("forgotten_horizon is 5000 ms"), std::string::npos);
+  options settings;
+  settings.message_bytes_max = 100;
+  EXPECT_EQ(settings.check().error().message, "message_bytes_max is 100; allowed is 8192 to 67108864");
+  settings = {};
+  settings.gossip_interval = duration{0};
+  EXPECT_EQ(settings.check().error().message, "gossip_interval is 0 ms; allowed is 1 ms to a year");
+  settings = {};
+  settings.forgotten_horizon = std::chrono::seconds{5};
+  EXPECT_NE(settings.check().error().message.find("forgotten_horizon is 5000 ms"), std::string::npos);
 }
 
 }  // namespace

@@ -17,8 +17,8 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/base/prng.hpp"
-#include "muster/gossip/core.hpp"
 #include "muster/gossip/message_codec.hpp"
+#include "muster/gossip/replicator.hpp"
 
 namespace muster::gossip::testing {
 
@@ -30,17 +30,17 @@ namespace muster::gossip::testing {
 using seen =
     std::tuple<std::string, std::string, std::uint64_t>;  // key, origin, actor incarnation (paths follow the key)
 
-/// Some cores under virtual time on a network that can be told to misbehave. Messages really are encoded and decoded.
-/// The layer above, which knows the members, is the test. The same seed and the same calls give the same run.
+/// Runs replicators in virtual time on a network with injectable faults. Messages are encoded and decoded. The test
+/// plays the membership layer. The same seed and calls give the same run.
 class network {
  public:
   struct node {
     origin_id id;
     std::unique_ptr<prng> random;
-    std::unique_ptr<core> gossip;
+    std::unique_ptr<replicator> gossip;
     bool paused{false};
-    std::vector<std::pair<origin_id, bytes>> missed;  // what came while it was paused
-    /// What the changes that were handed out add up to: must be what the core shows.
+    std::vector<std::pair<origin_id, bytes>> missed;  // messages received while paused
+    /// The sum of the reported changes. Must equal the replicator's state.
     std::set<std::tuple<std::string, origin_id, entry>> shown;
     std::vector<event> events;
     std::optional<gossip::forgotten_self> forgotten_self;
@@ -54,42 +54,40 @@ class network {
     std::uint64_t lost_percent{0};
     std::uint64_t doubled_percent{0};
     duration delay_max{std::chrono::milliseconds{1}};
-    bool in_order{true};  ///< as a connection is; else messages overtake each other
+    bool in_order{true};  ///< if false, messages may overtake each other
   };
 
-  faults weather;
-  options how;
+  faults link_faults;
+  options settings;
 
   explicit network(std::uint64_t seed = 1) : random_{seed} {}
 
   [[nodiscard]] instant now() const noexcept { return now_; }
   [[nodiscard]] node& at(const std::string& name) { return nodes_.at(name); }
-  [[nodiscard]] core& gossip(const std::string& name) { return *nodes_.at(name).gossip; }
+  [[nodiscard]] replicator& gossip(const std::string& name) { return *nodes_.at(name).gossip; }
   [[nodiscard]] std::map<std::string, node>& nodes() noexcept { return nodes_; }
 
-  /// A process; nobody knows it yet. In place of the process before under this name.
+  /// Starts a process that no peer knows yet, replacing any process with this name.
   node& start(const std::string& name, std::uint64_t life = 1) {
-    node& one = nodes_[name];
-    one = node{};
-    one.id = make_origin(name, life);
-    one.random = std::make_unique<prng>(random_());
-    one.gossip = *core::make(how, one.id, *one.random, now_);
-    return one;
+    node& peer = nodes_[name];
+    peer = node{};
+    peer.id = make_origin(name, life);
+    peer.random = std::make_unique<prng>(random_());
+    peer.gossip = *replicator::make(settings, peer.id, *peer.random, now_);
+    return peer;
   }
   void crash(const std::string& name) { nodes_.erase(name); }
 
-  /// Tells `whom` that `who` is up.
-  void introduce(const std::string& whom, const std::string& who) {
-    node& one = nodes_.at(whom);
-    one.gossip->handle_member_up(nodes_.at(who).id, now_);
-    pump(one);
+  /// Tells `observer` that `peer` is up.
+  void introduce(const std::string& observer, const std::string& peer) {
+    node& node = nodes_.at(observer);
+    node.gossip->handle_member_up(nodes_.at(peer).id, now_);
+    pump(node);
   }
   void join_all() {
-    for (auto& [name, one] : nodes_) {
+    for (auto& [name, node_entry] : nodes_) {
       for (auto& [other, ignored] : nodes_) {
-        if (name != other) {
-          introduce(name, other);
-        }
+        if (name != other) introduce(name, other);
       }
     }
   }
@@ -103,81 +101,73 @@ class network {
   [[nodiscard]] static std::string name_of(std::size_t i) {
     return i < 26 ? std::string(1, static_cast<char>('A' + i)) : fmt::format("N{}", i);
   }
-  /// Tells everybody that this incarnation is removed.
-  void forget_everywhere(const origin_id& who) {
-    for (auto& [name, one] : nodes_) {
-      if (one.id != who) {
-        one.gossip->forget(who, now_);
-        pump(one);
+  /// Tells all nodes that this incarnation is removed.
+  void forget_everywhere(const origin_id& peer) {
+    for (auto& [name, node_entry] : nodes_) {
+      if (node_entry.id != peer) {
+        node_entry.gossip->forget(peer, now_);
+        pump(node_entry);
       }
     }
   }
 
   void add(const std::string& name, std::string_view key, std::uint64_t life = 1) {
-    node& one = nodes_.at(name);
-    (void)*one.gossip->add(key, entry_for(key, life));
-    pump(one);
+    node& node = nodes_.at(name);
+    (void)*node.gossip->add(key, entry_for(key, life));
+    pump(node);
   }
   void remove(const std::string& name, std::string_view key, std::uint64_t life = 1) {
-    node& one = nodes_.at(name);
-    one.gossip->remove(key, entry_for(key, life));
-    pump(one);
+    node& node = nodes_.at(name);
+    node.gossip->remove(key, entry_for(key, life));
+    pump(node);
   }
   [[nodiscard]] static entry entry_for(std::string_view key, std::uint64_t life) {
     return some_entry(fmt::format("/user/{}", key), life);
   }
 
-  /// Hands out and delivers what the core has to say. Called after each input here; after own inputs call it yourself.
-  void pump(node& one) {
-    if (one.paused) {
-      return;
-    }
-    ready effects = one.gossip->poll_ready();
-    for (change& each : effects.changes) {
-      ++one.changes;
-      auto item = std::tuple{std::string{each.key.view()}, each.origin, each.what};
-      const bool fits = each.vanished ? one.shown.erase(item) == 1 : one.shown.insert(item).second;
+  /// Carries out the node's effects. This class calls it after each input; call it yourself after direct inputs.
+  void pump(node& node) {
+    if (node.paused) return;
+    ready effects = node.gossip->poll_ready();
+    for (change& change : effects.changes) {
+      ++node.changes;
+      auto item = std::tuple{std::string{change.key.view()}, change.origin, change.entry};
+      const bool fits = change.vanished ? node.shown.erase(item) == 1 : node.shown.insert(item).second;
       inconsistent = inconsistent || !fits;
     }
-    for (outgoing& each : effects.messages) {
-      const bytes content = encode(each.what);
-      one.longest_message = std::max(one.longest_message, content.size());
-      for (const origin_id& to : each.to) {
-        ++one.messages_sent;
-        one.bytes_sent += content.size();
-        if (on_send) {
-          on_send(one.id, to, each.what);
-        }
-        post(one.id, to, content);
+    for (outgoing& effect : effects.messages) {
+      const bytes content = encode(effect.message);
+      node.longest_message = std::max(node.longest_message, content.size());
+      for (const origin_id& to : effect.to) {
+        ++node.messages_sent;
+        node.bytes_sent += content.size();
+        if (on_send) on_send(node.id, to, effect.message);
+        post(node.id, to, content);
       }
     }
-    for (event& each : effects.events) {
-      one.events.push_back(std::move(each));
+    for (event& event : effects.events) {
+      node.events.push_back(std::move(event));
     }
-    if (effects.forgotten_self) {
-      one.forgotten_self = std::move(effects.forgotten_self);
-    }
-    if (after_turn) {
-      after_turn(one);
-    }
+    if (effects.forgotten_self) node.forgotten_self = std::move(effects.forgotten_self);
+    if (after_turn) after_turn(node);
   }
 
   void pause(const std::string& name) { nodes_.at(name).paused = true; }
   void resume(const std::string& name) {
-    node& one = nodes_.at(name);
-    one.paused = false;
-    for (auto& [from, content] : std::exchange(one.missed, {})) {
-      deliver(one, from, content);
+    node& node = nodes_.at(name);
+    node.paused = false;
+    for (auto& [from, content] : std::exchange(node.missed, {})) {
+      deliver(node, from, content);
     }
   }
 
   /// Messages between the two are lost, both ways.
   void cut(const std::string& a, const std::string& b) { cuts_.insert(std::minmax(a, b)); }
-  void mend_all() { cuts_.clear(); }
+  void heal_all() { cuts_.clear(); }
 
   /// Hands a message to a node as if it came from `from`.
-  void inject(const std::string& to, const origin_id& from, const message& what) {
-    deliver(nodes_.at(to), from, encode(what));
+  void inject(const std::string& to, const origin_id& from, const message& content) {
+    deliver(nodes_.at(to), from, encode(content));
   }
 
   void run(duration how_long) {
@@ -197,7 +187,7 @@ class network {
     }
     return true;
   }
-  /// Runs until nothing is on its way; no timer is fired, so nothing is repaired.
+  /// Runs until no message is in flight. Fires no timers, so nothing is repaired.
   void settle() {
     while (!in_flight_.empty()) {
       now_ = std::max(now_, in_flight_.begin()->first.first);
@@ -205,33 +195,33 @@ class network {
     }
   }
 
-  /// What the core shows.
+  /// The node's visible registrations.
   [[nodiscard]] std::multiset<seen> view(const std::string& name) {
     std::multiset<seen> out;
-    core& from = gossip(name);
+    replicator& from = gossip(name);
     from.for_each_key([&](const shared_text& key, std::size_t) {
-      from.for_each_entry(key.view(), [&](const origin_id& origin, const entry& what) {
-        out.emplace(key.view(), fmt::format("{}", origin), what.incarnation);
+      from.for_each_entry(key.view(), [&](const origin_id& origin, const entry& entry) {
+        out.emplace(key.view(), fmt::format("{}", origin), entry.incarnation);
       });
     });
     return out;
   }
   [[nodiscard]] bool shows(const std::string& name, std::string_view key) { return gossip(name).entry_count(key) > 0; }
   [[nodiscard]] bool all_equal() {
-    return std::ranges::all_of(nodes_, [&](const auto& one) {
-      return one.second.gossip->root_hash() == nodes_.begin()->second.gossip->root_hash() &&
-             view(one.first) == view(nodes_.begin()->first);
+    return std::ranges::all_of(nodes_, [&](const auto& entry) {
+      return entry.second.gossip->root_hash() == nodes_.begin()->second.gossip->root_hash() &&
+             view(entry.first) == view(nodes_.begin()->first);
     });
   }
-  [[nodiscard]] std::size_t told(const std::string& name, event_kind kind) {
+  [[nodiscard]] std::size_t event_count(const std::string& name, event_kind kind) {
     return static_cast<std::size_t>(
-        std::ranges::count(nodes_.at(name).events, kind, [](const event& one) { return one.kind; }));
+        std::ranges::count(nodes_.at(name).events, kind, [](const event& event) { return event.kind; }));
   }
 
   std::function<void(const origin_id& from, const origin_id& to, const message&)> on_send;
   std::function<void(node&)> after_turn;
-  bool inconsistent{false};  ///< a change was told that cannot be
-  bool undecodable{false};   ///< a core sent what cannot be read
+  bool inconsistent{false};  ///< a node reported an impossible change
+  bool undecodable{false};   ///< a node sent an undecodable message
 
  private:
   struct flight {
@@ -241,16 +231,14 @@ class network {
   };
 
   void post(const origin_id& from, const origin_id& to, const bytes& content) {
-    if (cuts_.contains(std::minmax(std::string{from.node.view()}, std::string{to.node.view()}))) {
-      return;
-    }
-    const std::uint64_t copies = random_.chance(weather.lost_percent, 100)      ? 0
-                                 : random_.chance(weather.doubled_percent, 100) ? 2
-                                                                                : 1;
+    if (cuts_.contains(std::minmax(std::string{from.node.view()}, std::string{to.node.view()}))) return;
+    const std::uint64_t copies = random_.chance(link_faults.lost_percent, 100)      ? 0
+                                 : random_.chance(link_faults.doubled_percent, 100) ? 2
+                                                                                    : 1;
     for (std::uint64_t i = 0; i < copies; ++i) {
       instant due = now_ + duration{static_cast<duration::rep>(
-                               1 + random_.below(static_cast<std::uint64_t>(weather.delay_max.count())))};
-      if (weather.in_order) {
+                               1 + random_.below(static_cast<std::uint64_t>(link_faults.delay_max.count())))};
+      if (link_faults.in_order) {
         instant& last = last_due_[{from, to}];
         last = due = std::max(due, last);
       }
@@ -260,8 +248,8 @@ class network {
 
   [[nodiscard]] instant next_due() {
     instant out = in_flight_.empty() ? instant_never : in_flight_.begin()->first.first;
-    for (auto& [name, one] : nodes_) {
-      out = one.paused ? out : std::min(out, one.gossip->next_deadline());
+    for (auto& [name, node_entry] : nodes_) {
+      out = node_entry.paused ? out : std::min(out, node_entry.gossip->next_deadline());
     }
     return out;
   }
@@ -271,21 +259,19 @@ class network {
       arrive();
       return;
     }
-    for (auto& [name, one] : nodes_) {
-      if (!one.paused && one.gossip->next_deadline() <= now_) {
-        one.gossip->handle_tick(now_);
-        pump(one);
+    for (auto& [name, node_entry] : nodes_) {
+      if (!node_entry.paused && node_entry.gossip->next_deadline() <= now_) {
+        node_entry.gossip->handle_tick(now_);
+        pump(node_entry);
       }
     }
   }
 
   void arrive() {
-    const flight what = std::move(in_flight_.extract(in_flight_.begin()).mapped());
-    const auto to = nodes_.find(std::string{what.to.node.view()});
-    // A message reaches the life of a process that it was sent to, or nobody.
-    if (to != nodes_.end() && to->second.id == what.to) {
-      deliver(to->second, what.from, what.content);
-    }
+    const flight flight = std::move(in_flight_.extract(in_flight_.begin()).mapped());
+    const auto to = nodes_.find(std::string{flight.to.node.view()});
+    // A message reaches only the incarnation that it was sent to.
+    if (to != nodes_.end() && to->second.id == flight.to) deliver(to->second, flight.from, flight.content);
   }
 
   void deliver(node& to, const origin_id& from, const bytes& content) {
@@ -293,12 +279,12 @@ class network {
       to.missed.emplace_back(from, content);
       return;
     }
-    const auto what = decode(content);
-    if (!what) {
+    const auto decoded = decode(content);
+    if (!decoded) {
       undecodable = true;
       return;
     }
-    to.gossip->handle_message(from, *what, now_);
+    to.gossip->handle_message(from, *decoded, now_);
     pump(to);
   }
 

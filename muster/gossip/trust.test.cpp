@@ -1,4 +1,4 @@
-// Where only its origin is believed, a member can say nothing for another, and everything still reaches everybody.
+// With `origin_only`, no member can forge another's registrations, and all changes still reach all nodes.
 
 #include <gtest/gtest.h>
 
@@ -14,164 +14,163 @@ using std::chrono::seconds;
 class trust : public ::testing::Test {
  protected:
   trust() {
-    g_.how.taken_from = news_source::origin_only;
-    g_.on_send = [this](const origin_id& from, const origin_id&, const message& what) { note(from, what); };
+    net_.settings.taken_from = news_source::origin_only;
+    net_.on_send = [this](const origin_id& from, const origin_id&, const message& content) { note(from, content); };
   }
 
-  void note(const origin_id& from, const message& what) {
-    if (const auto* const news = std::get_if<update>(&what)) {
+  void note(const origin_id& from, const message& content) {
+    if (const auto* const news = std::get_if<update>(&content)) {
       for (const origin_update& part : news->parts) {
         passed_on_ += part.origin != from && !part.operations.empty() ? 1U : 0U;
       }
-    } else if (const auto* const piece = std::get_if<chunk>(&what)) {
+    } else if (const auto* const piece = std::get_if<chunk>(&content)) {
       ++chunks_;
       passed_on_ += piece->origin != from ? 1U : 0U;
     }
   }
-  /// Registers without letting anybody know at once.
+  /// Registers locally and drops the push. Peers learn it at the next comparison.
   void add_silently(const std::string& name, int count) {
     for (int i = 0; i < count; ++i) {
-      ASSERT_TRUE(g_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
+      ASSERT_TRUE(net_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
     }
-    g_.weather.lost_percent = 100;
-    g_.pump(g_.at(name));
-    g_.weather.lost_percent = 0;
+    net_.link_faults.lost_percent = 100;
+    net_.pump(net_.at(name));
+    net_.link_faults.lost_percent = 0;
   }
-  [[nodiscard]] std::size_t known(const std::string& name) { return g_.gossip(name).registration_count(); }
+  [[nodiscard]] std::size_t known(const std::string& name) { return net_.gossip(name).registration_count(); }
 
-  network g_;
-  std::size_t passed_on_{0};  ///< registrations of another that somebody sent
+  network net_;
+  std::size_t passed_on_{0};  ///< messages that relayed another origin's registrations
   std::size_t chunks_{0};
 };
 
-TEST_F(trust, what_a_member_forges_for_another_is_shown_by_nobody) {
-  g_.start_all(3);
-  g_.add("A", "true");
-  g_.settle();
-  const auto before = g_.view("B");
-  const origin_id a = g_.at("A").id;
-  const origin_id c = g_.at("C").id;
+TEST_F(trust, forged_registrations_are_not_shown) {
+  net_.start_all(3);
+  net_.add("A", "true");
+  net_.settle();
+  const auto before = net_.view("B");
+  const origin_id a = net_.at("A").id;
+  const origin_id c = net_.at("C").id;
   const registration forged{shared_text{"forged"}, some_entry("/user/forged")};
   const registration truth{shared_text{"true"}, network::entry_for("true", 1)};
-  const std::uint64_t forged_hash = hash_of("forged", forged.what);
-  const std::uint64_t true_hash = hash_of("true", truth.what);
+  const std::uint64_t forged_hash = hash_of("forged", forged.entry);
+  const std::uint64_t true_hash = hash_of("true", truth.entry);
 
-  g_.inject("B", c,
-            update{3, {{a, false, version{1}, {{forged, false}}, {version{2}, 2, true_hash + forged_hash}, 0}}});
-  g_.inject("B", c, update{0, {{a, false, version{1}, {{truth, true}}, {version{2}, 0, 0}, 0}}});
-  g_.inject("B", c, update{0, {{a, true, version{0}, {{forged, false}}, {version{9}, 1, forged_hash}, 0}}});
-  g_.inject("B", c, chunk{a, {version{9}, 1, forged_hash}, 0, 1, {forged}});
-  g_.inject("B", c, digest{place{0}, place{~std::uint64_t{0}}, {{a, version{9}, false}}});
-  EXPECT_EQ(g_.view("B"), before);
-  g_.run(seconds{5});
-  EXPECT_EQ(g_.view("B"), before);
-  EXPECT_EQ(g_.gossip("B").status_of(a.node)->at, version{1});
-  // What the origin itself does is taken all the same.
-  g_.add("A", "next");
-  g_.settle();
-  EXPECT_TRUE(g_.shows("B", "next"));
-  EXPECT_TRUE(g_.all_equal());
+  net_.inject("B", c,
+              update{3, {{a, false, version{1}, {{forged, false}}, {version{2}, 2, true_hash + forged_hash}, 0}}});
+  net_.inject("B", c, update{0, {{a, false, version{1}, {{truth, true}}, {version{2}, 0, 0}, 0}}});
+  net_.inject("B", c, update{0, {{a, true, version{0}, {{forged, false}}, {version{9}, 1, forged_hash}, 0}}});
+  net_.inject("B", c, chunk{a, {version{9}, 1, forged_hash}, 0, 1, {forged}});
+  net_.inject("B", c, digest{place{0}, place{~std::uint64_t{0}}, {{a, version{9}, false}}});
+  EXPECT_EQ(net_.view("B"), before);
+  net_.run(seconds{5});
+  EXPECT_EQ(net_.view("B"), before);
+  EXPECT_EQ(net_.gossip("B").status_of(a.node)->at, version{1});
+  // The origin's own changes are still accepted.
+  net_.add("A", "next");
+  net_.settle();
+  EXPECT_TRUE(net_.shows("B", "next"));
+  EXPECT_TRUE(net_.all_equal());
 }
 
-TEST_F(trust, what_a_member_forges_is_taken_where_members_are_believed) {
-  g_.how.taken_from = news_source::any_member;
-  g_.start_all(3);
+TEST_F(trust, forged_registrations_are_accepted_with_any_member) {
+  net_.settings.taken_from = news_source::any_member;
+  net_.start_all(3);
   const registration forged{shared_text{"forged"}, some_entry("/user/forged")};
-  g_.inject(
-      "B", g_.at("C").id,
-      update{
-          0,
-          {{g_.at("A").id, false, version{0}, {{forged, false}}, {version{1}, 1, hash_of("forged", forged.what)}, 0}}});
-  EXPECT_TRUE(g_.shows("B", "forged"));
+  net_.inject("B", net_.at("C").id,
+              update{0,
+                     {{net_.at("A").id,
+                       false,
+                       version{0},
+                       {{forged, false}},
+                       {version{1}, 1, hash_of("forged", forged.entry)},
+                       0}}});
+  EXPECT_TRUE(net_.shows("B", "forged"));
 }
 
-TEST_F(trust, a_lost_change_is_fetched_from_its_origin_whoever_shows_that_there_is_one) {
-  g_.start_all(4);
-  g_.cut("A", "D");
-  g_.add("A", "api");
-  g_.settle();
-  ASSERT_FALSE(g_.shows("D", "api"));
-  // B and C have it and may not give it: D gets it as soon as it can ask.
-  g_.run(seconds{10});
-  EXPECT_FALSE(g_.shows("D", "api"));
-  g_.mend_all();
-  EXPECT_TRUE(g_.run_until([&] { return g_.shows("D", "api"); }, seconds{4}));
+TEST_F(trust, a_lost_change_is_fetched_only_from_its_origin) {
+  net_.start_all(4);
+  net_.cut("A", "D");
+  net_.add("A", "api");
+  net_.settle();
+  ASSERT_FALSE(net_.shows("D", "api"));
+  // B and C must not relay the change. D gets it once it can reach A.
+  net_.run(seconds{10});
+  EXPECT_FALSE(net_.shows("D", "api"));
+  net_.heal_all();
+  EXPECT_TRUE(net_.run_until([&] { return net_.shows("D", "api"); }, seconds{4}));
   EXPECT_EQ(passed_on_, 0U);
 }
 
 TEST_F(trust, a_large_origin_comes_in_chunks_from_itself) {
-  g_.how.message_bytes_max = 8192;
-  g_.how.log_operations_max = 10;
-  g_.start_all(3);
+  net_.settings.message_bytes_max = 8192;
+  net_.settings.log_operations_max = 10;
+  net_.start_all(3);
   add_silently("A", 3000);
-  ASSERT_TRUE(g_.run_until([&] { return known("B") == 3000 && known("C") == 3000; }, seconds{10}));
+  ASSERT_TRUE(net_.run_until([&] { return known("B") == 3000 && known("C") == 3000; }, seconds{10}));
   EXPECT_GT(chunks_, 10U);
   EXPECT_EQ(passed_on_, 0U);
-  EXPECT_TRUE(g_.all_equal());
+  EXPECT_TRUE(net_.all_equal());
 }
 
 TEST_F(trust, a_change_goes_to_every_peer_directly_however_many_there_are) {
-  g_.how.push_peers_max = 4;
-  g_.start_all(20);
-  const std::size_t before = g_.at("A").messages_sent;
-  g_.add("A", "api");
-  EXPECT_EQ(g_.at("A").messages_sent - before, 19U);
-  g_.settle();
-  for (const auto& [name, one] : g_.nodes()) {
-    EXPECT_TRUE(g_.shows(name, "api")) << name;
+  net_.settings.push_peers_max = 4;
+  net_.start_all(20);
+  const std::size_t before = net_.at("A").messages_sent;
+  net_.add("A", "api");
+  EXPECT_EQ(net_.at("A").messages_sent - before, 19U);
+  net_.settle();
+  for (const auto& [name, node_entry] : net_.nodes()) {
+    EXPECT_TRUE(net_.shows(name, "api")) << name;
   }
 }
 
 TEST_F(trust, a_newcomer_to_many_learns_from_the_first_comparison_whom_to_ask) {
-  g_.start_all(80);
-  for (auto& [name, one] : g_.nodes()) {
-    g_.add(name, "key-of-" + name);
+  net_.start_all(80);
+  for (auto& [name, node_entry] : net_.nodes()) {
+    net_.add(name, "key-of-" + name);
   }
-  g_.settle();
-  ASSERT_TRUE(g_.all_equal());
-  g_.start("late");
-  for (auto& [name, one] : g_.nodes()) {
-    if (name != "late") {
-      g_.introduce(name, "late");
-    }
+  net_.settle();
+  ASSERT_TRUE(net_.all_equal());
+  net_.start("late");
+  for (auto& [name, node_entry] : net_.nodes()) {
+    if (name != "late") net_.introduce(name, "late");
   }
-  for (auto& [name, one] : g_.nodes()) {
-    if (name != "late") {
-      g_.introduce("late", name);
-    }
+  for (auto& [name, node_entry] : net_.nodes()) {
+    if (name != "late") net_.introduce("late", name);
   }
-  EXPECT_TRUE(g_.run_until([&] { return known("late") == 80; }, seconds{3}));
+  EXPECT_TRUE(net_.run_until([&] { return known("late") == 80; }, seconds{3}));
   EXPECT_EQ(passed_on_, 0U);
 }
 
-TEST_F(trust, nodes_that_differ_in_whom_they_believe_become_equal) {
+TEST_F(trust, nodes_with_different_trust_settings_converge) {
   for (std::size_t i = 0; i < 8; ++i) {
-    g_.how.taken_from = i % 2 == 0 ? news_source::origin_only : news_source::any_member;
-    g_.how.push_peers_max = i < 4 ? 64 : 2;
-    g_.start(network::name_of(i));
+    net_.settings.taken_from = i % 2 == 0 ? news_source::origin_only : news_source::any_member;
+    net_.settings.push_peers_max = i < 4 ? 64 : 2;
+    net_.start(network::name_of(i));
   }
-  g_.join_all();
-  g_.weather = {.lost_percent = 40, .doubled_percent = 20, .delay_max = milliseconds{80}, .in_order = false};
+  net_.join_all();
+  net_.link_faults = {.lost_percent = 40, .doubled_percent = 20, .delay_max = milliseconds{80}, .in_order = false};
   for (int i = 0; i < 60; ++i) {
     const std::string name = network::name_of(static_cast<std::size_t>(i) % 8);
-    g_.add(name, fmt::format("key-{}", i % 7), static_cast<std::uint64_t>(1 + i % 3));
-    g_.run(milliseconds{50});
+    net_.add(name, fmt::format("key-{}", i % 7), static_cast<std::uint64_t>(1 + i % 3));
+    net_.run(milliseconds{50});
   }
-  EXPECT_TRUE(g_.run_until([&] { return g_.all_equal(); }, seconds{60}));
-  EXPECT_FALSE(g_.inconsistent);
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{60}));
+  EXPECT_FALSE(net_.inconsistent);
 }
 
-TEST_F(trust, a_version_that_nobody_has_costs_no_more_than_a_question_in_each_comparison) {
-  g_.start_all(3);
-  g_.add("A", "true");
-  g_.settle();
-  const std::size_t before = g_.at("B").messages_sent;
+TEST_F(trust, repeated_hints_of_a_false_version_cause_one_request) {
+  net_.start_all(3);
+  net_.add("A", "true");
+  net_.settle();
+  const std::size_t before = net_.at("B").messages_sent;
   for (int i = 0; i < 1000; ++i) {
-    g_.inject("B", g_.at("C").id, update{0, {{g_.at("A").id, false, version{7}, {}, {version{7}, 1, 1}, 0}}});
+    net_.inject("B", net_.at("C").id, update{0, {{net_.at("A").id, false, version{7}, {}, {version{7}, 1, 1}, 0}}});
   }
-  EXPECT_LE(g_.at("B").messages_sent - before, 1U);
-  g_.settle();
-  EXPECT_EQ(g_.gossip("B").status_of(node_id{"A"})->at, version{1});
+  EXPECT_LE(net_.at("B").messages_sent - before, 1U);
+  net_.settle();
+  EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->at, version{1});
 }
 
 }  // namespace

@@ -124,11 +124,11 @@ RC_GTEST_PROP(gossip_codec, writes_again_whatever_it_can_read, ()) {
 }
 
 RC_GTEST_PROP(gossip_codec, has_an_upper_bound_of_what_a_registration_takes, ()) {
-  update one{0, {{}}};
-  const std::size_t empty = encode(one).size();
-  const registration what = some_registration();
-  one.parts[0].operations.push_back({what, true});
-  RC_ASSERT(encode(one).size() - empty <= encoded_bytes_max(what));
+  update update{0, {{}}};
+  const std::size_t empty = encode(update).size();
+  const registration registration = some_registration();
+  update.parts[0].operations.push_back({registration, true});
+  RC_ASSERT(encode(update).size() - empty <= encoded_bytes_max(registration));
 }
 
 TEST(gossip_codec, refuses_versions_and_kinds_that_it_does_not_know) {
@@ -141,17 +141,17 @@ TEST(gossip_codec, refuses_versions_and_kinds_that_it_does_not_know) {
   EXPECT_EQ(decode(bytes{}).error().code, errc::corrupt);
 }
 
-TEST(gossip_codec, refuses_what_cannot_be) {
+TEST(gossip_codec, refuses_inconsistent_fields) {
   EXPECT_FALSE(decode(encode(chunk{make_origin("A", 1), {}, 3, 3, {}}))) << "a chunk beyond the last";
   EXPECT_FALSE(decode(encode(want_chunks{make_origin("A", 1), {}, {wire_chunks_max}})));
-  update one{0, {{make_origin("A", 1), true, version{}, {{{shared_text{"k"}, {}}, true}}, {}, 0}}};
-  EXPECT_FALSE(decode(encode(one))) << "a removal in a whole";
-  one.parts[0].is_whole = false;
-  one.parts[0].base = version{~std::uint64_t{0}};
-  EXPECT_FALSE(decode(encode(one))) << "versions beyond the last number";
+  update update{0, {{make_origin("A", 1), true, version{}, {{{shared_text{"k"}, {}}, true}}, {}, 0}}};
+  EXPECT_FALSE(decode(encode(update))) << "a removal in a whole";
+  update.parts[0].is_whole = false;
+  update.parts[0].base = version{~std::uint64_t{0}};
+  EXPECT_FALSE(decode(encode(update))) << "versions beyond the last number";
 }
 
-TEST(gossip_codec, is_not_led_by_a_count_to_allocate_more_than_came) {
+TEST(gossip_codec, does_not_allocate_for_a_count_that_exceeds_the_input) {
   // An update that says it has 2^40 parts, and one part that says it has 2^40 operations.
   EXPECT_FALSE(decode(bytes{1, 0, 0, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20}));
   EXPECT_FALSE(decode(bytes{1, 0, 0, 1, 0, 1, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20}));
@@ -165,8 +165,8 @@ TEST(gossip_codec, shares_the_text_of_equal_neighbours) {
   sent.parts[0].after.at = version{2};
   const auto read = decode(encode(sent));
   const auto& operations = std::get<update>(*read).parts.at(0).operations;
-  EXPECT_TRUE(operations[0].what.what.path.is_same_block(operations[1].what.what.path));
-  EXPECT_TRUE(operations[0].what.what.type.is_same_block(operations[1].what.what.type));
+  EXPECT_TRUE(operations[0].registration.entry.path.is_same_block(operations[1].registration.entry.path));
+  EXPECT_TRUE(operations[0].registration.entry.type.is_same_block(operations[1].registration.entry.type));
 }
 
 TEST(gossip_golden_file, holds_every_kind_of_message) {

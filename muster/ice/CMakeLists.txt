@@ -1,1 +1,1 @@
-muster_rooms(ice base cluster locate admin replicas)
+muster_subfolders(ice base cluster locate admin replicas nodes)

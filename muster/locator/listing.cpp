@@ -57,8 +57,9 @@ object_entry entry_of(const catalog::object& object) { return {object.proxy(), o
 template <typename Stored, typename Visit>
 void for_each_listed(const view& from, const Stored& stored, Visit&& visit) {
   for (const auto& own : from.own->objects()) {
-    if (own.is_listed)
+    if (own.is_listed) {
       visit(keyed{catalog::trusted_identity(own.proxy.content()), {own.proxy.content(), own.type, {}}});
+    }
   }
   for (const auto& object : stored) {
     const auto id = object.identity();
@@ -71,18 +72,17 @@ adapter_entry entry_of(const catalog::adapter& adapter) {
 }
 
 adapter_entry entry_of(const view& from, const catalog::deployed_adapter& adapter) {
-  const auto* active = from.active_adapters.find(adapter.id());
+  const auto* active = from.running.adapters.find(adapter.id());
   return {adapter.id(), active == nullptr ? byte_view{null_proxy} : active->proxy(), adapter.entry.replica_group};
 }
 
 }  // namespace
 
 result<object_entry> find_object_entry(const view& from, catalog::identity_view id) {
-  if (const own_object* own = from.own->find(id); own != nullptr)
+  if (const own_object* own = from.own->find(id); own != nullptr) {
     return object_entry{own->proxy.content(), own->type, {}};
-  if (const auto* object = from.state.find_object(id); object != nullptr) {
-    return entry_of(*object);
   }
+  if (const auto* object = from.state.find_object(id); object != nullptr) return entry_of(*object);
   return fail(errc::not_found, "no object '{}' is registered", catalog::to_text(id));
 }
 

@@ -1,6 +1,7 @@
 #include "muster/locator/query.hpp"
 
 #include <algorithm>
+#include <limits>
 
 #include "muster/locator/ice_encoding.hpp"
 #include "muster/locator/key_order.hpp"
@@ -18,13 +19,57 @@ void for_each_own(const view& from, std::string_view type, Visit&& visit) {
   }
 }
 
-// Whether clients reach the object only through an adapter that a node must start.
-bool depends_on_node(const view& from, byte_view proxy) {
+constexpr float unreachable_load = std::numeric_limits<float>::infinity();
+
+// For the proxy of an object that an application defines.
+bool has_disabled_server(const view& from, byte_view proxy) {
+  if (from.running.disabled_servers == 0) return false;
+  const auto* adapter = from.state.find_deployed_adapter(catalog::trusted_view(proxy).adapter_id);
+  const auto* server = adapter != nullptr ? from.running.servers.find(adapter->entry.server) : nullptr;
+  return server != nullptr && !server->is_enabled;
+}
+
+bool is_offered(const view& from, const catalog::object& object) {
+  return !object.is_deployed() || !has_disabled_server(from, object.proxy());
+}
+
+template <typename Visit>
+void for_each_offered(const view& from, std::string_view type, Visit&& visit) {
+  if (const auto* stored = from.state.find_objects_of_type(type); stored != nullptr) {
+    for (const auto& object : *stored) {
+      if (is_offered(from, object)) visit(object.proxy());
+    }
+  }
+  for_each_own(from, type, visit);
+}
+
+float load_of(const view& from, byte_view proxy, load_sample sample) {
+  const auto index = static_cast<std::size_t>(sample);
   const std::string_view id = catalog::trusted_view(proxy).adapter_id;
-  if (id.empty()) return false;
-  if (from.state.find_deployed_adapter(id) != nullptr) return true;
+  if (id.empty()) return assumed_load;
+  if (const auto* adapter = from.state.find_deployed_adapter(id)) return from.running.load_of(adapter->entry, index);
   const auto* group = from.state.find_replica_group(id);
-  return group != nullptr && (group->is_deployed() || !group->deployed_members.empty());
+  if (group == nullptr || (!group->is_deployed() && group->deployed_members.empty())) return assumed_load;
+  float least = unreachable_load;
+  for (const auto& member : group->deployed_members) least = std::min(least, from.running.load_of(member.entry, index));
+  return least;
+}
+
+// A random one of the offered objects with the lowest rank.
+template <typename Rank>
+byte_view pick_lowest(const view& from, std::string_view type, prng& random, const Rank& rank_of) {
+  byte_view picked = null_proxy;
+  float lowest = unreachable_load;
+  std::size_t seen = 0;
+  for_each_offered(from, type, [&](byte_view proxy) {
+    const float rank = rank_of(proxy);
+    if (rank > lowest) return;
+    if (rank < lowest) seen = 0;
+    lowest = rank;
+    // Reservoir sampling: the k-th object replaces the pick with probability 1/k, which makes it uniform.
+    if (random.below(++seen) == 0) picked = proxy;
+  });
+  return picked;
 }
 
 }  // namespace
@@ -36,7 +81,9 @@ byte_view find_object_of_type(const view& from, std::string_view type, prng& ran
   const std::size_t stored_count = stored == nullptr ? 0 : stored->size();
   if (stored_count + own.size() == 0) return null_proxy;
   const std::size_t pick = random.below(stored_count + own.size());
-  return pick < stored_count ? stored->nth(pick).proxy() : own[pick - stored_count];
+  if (pick >= stored_count) return own[pick - stored_count];
+  if (const auto& object = stored->nth(pick); is_offered(from, object)) return object.proxy();
+  return pick_lowest(from, type, random, [](byte_view) { return 0.0F; });
 }
 
 byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_and_sample& wanted, prng& random) {
@@ -44,17 +91,7 @@ byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_
   if (from.state.deployed_adapters().empty() && from.state.applications().empty()) {
     return find_object_of_type(from, wanted.type, random);
   }
-  byte_view picked;
-  std::size_t seen = 0;
-  // Reservoir sampling: the k-th eligible object replaces the pick with probability 1/k, which makes it uniform.
-  const auto consider = [&](byte_view proxy) {
-    if (!depends_on_node(from, proxy) && random.below(++seen) == 0) picked = proxy;
-  };
-  for_each_own(from, wanted.type, consider);
-  if (const auto* stored = from.state.find_objects_of_type(wanted.type); stored != nullptr) {
-    for (const auto& object : *stored) consider(object.proxy());
-  }
-  return seen != 0 ? picked : find_object_of_type(from, wanted.type, random);
+  return pick_lowest(from, wanted.type, random, [&](byte_view proxy) { return load_of(from, proxy, wanted.sample); });
 }
 
 std::vector<byte_view> find_all_objects_of_type(const view& from, std::string_view type) {
@@ -62,13 +99,14 @@ std::vector<byte_view> find_all_objects_of_type(const view& from, std::string_vi
   const auto* stored = from.state.find_objects_of_type(type);
   if (stored != nullptr && stored->size() > ordered_objects_max) {
     all.reserve(stored->size());
-    for (const auto& object : *stored) all.push_back(object.proxy());
-    for_each_own(from, type, [&](byte_view proxy) { all.push_back(proxy); });
+    for_each_offered(from, type, [&](byte_view proxy) { all.push_back(proxy); });
     return all;
   }
   const auto entries = list_objects_of_type(from, type);
   all.reserve(entries.size());
-  for (const auto& entry : entries) all.push_back(entry.proxy);
+  for (const auto& entry : entries) {
+    if (entry.application.empty() || !has_disabled_server(from, entry.proxy)) all.push_back(entry.proxy);
+  }
   return all;
 }
 

@@ -13,13 +13,14 @@
 namespace muster::locator {
 
 /// The operations of `IceGrid::Query`. `findObjectById` is missing: it is `resolver::find_object`, with a null proxy
-/// for an unknown object. Returned proxies point into the given `view`.
+/// for an unknown object. Returned proxies point into the given `view`. As in Ice 3.7, the queries by type leave out
+/// the objects of disabled servers.
 
 /// A random object of the type, each with the same probability; the null proxy if there is none.
 [[nodiscard]] byte_view find_object_of_type(const view& from, std::string_view type, prng& random);
 
-/// A random object of the type on the least loaded node. No node reports its load yet, and nodes count as unreachable.
-/// So this prefers objects that do not belong to a deployed adapter, and falls back to any object of the type.
+/// A random object of the type on the least loaded node. An object of a replica group has the load of its least loaded
+/// member, and one that belongs to no node has `assumed_load`. Unreachable nodes come last.
 [[nodiscard]] byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_and_sample& wanted,
                                                                  prng& random);
 

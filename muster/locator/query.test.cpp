@@ -100,6 +100,40 @@ TEST(query, on_the_least_loaded_node_prefers_objects_that_need_no_node_while_non
   EXPECT_NEAR(count["a"], 500, 100);
 }
 
+/// The objects "a" and "b" of type "::T", on the nodes "n" and "m".
+view_builder objects_on_two_nodes() {
+  view_builder from;
+  from.application(application("app", "", nullptr,
+                               {{.adapter = "A", .objects = {described("a", "", "::T")}},
+                                {.adapter = "B", .objects = {described("b", "", "::T")}, .node = "m"}}));
+  from.node("n", node_presence::responsive, {1, 0, 3}).reported("A", prospect::startable);
+  from.node("m", node_presence::responsive, {2, 0, 2}).reported("B", prospect::startable);
+  return from;
+}
+
+TEST(query, on_the_least_loaded_node_compares_the_requested_sample) {
+  const auto from = objects_on_two_nodes();
+  prng random{1};
+  const auto pick = [&](load_sample sample) {
+    return identity_of(find_object_of_type_on_least_loaded_node(from, {"::T", sample}, random));
+  };
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(pick(load_sample::one_minute), "a");
+    EXPECT_EQ(pick(load_sample::fifteen_minutes), "b");
+  }
+}
+
+TEST(query, by_type_leaves_out_the_objects_of_disabled_servers) {
+  auto from = objects_on_two_nodes();
+  from.disabled("A");
+  prng random{1};
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(identity_of(find_object_of_type(from, "::T", random)), "b");
+  EXPECT_EQ(identity_of(find_object_of_type_on_least_loaded_node(from, {"::T", {}}, random)), "b");
+  EXPECT_EQ(identities(find_all_objects_of_type(from, "::T")), std::vector<std::string>{"b"});
+  from.disabled("B");
+  EXPECT_EQ(copy(find_object_of_type(from, "::T", random)), (bytes{0, 0}));
+}
+
 TEST(query, all_of_a_type_come_in_the_order_of_ice_3_7) {
   view_builder from;
   from.application(application(

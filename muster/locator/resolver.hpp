@@ -22,11 +22,14 @@ struct located {
   };
 
   status answer{status::unknown};
-  /// The encoded proxy, which lies in the view or in the caller's buffer. The null proxy if unavailable; empty if
+  /// The encoded proxy, which is in the view or in the caller's buffer. The null proxy if unavailable; empty if
   /// unknown.
   byte_view proxy;
   bool is_group{false};  ///< the id is that of a replica group
+  /// The adapters to activate. If the answer is `unavailable`, the request should wait for them.
+  demand missing{};
 
+  [[nodiscard]] bool should_wait() const noexcept { return !is_found() && !missing.adapters.empty(); }
   [[nodiscard]] bool is_found() const noexcept { return answer == status::found; }
 };
 
@@ -43,18 +46,18 @@ class resolver {
   /// - A dynamic adapter: the proxy that its server registered.
   /// - A dynamic group: the endpoints of all its members, always in the same order (key_order.hpp).
   /// - A deployed group: the endpoints of as many active members as its n-replicas says (0 = all). Its load balancing
-  ///   selects them in random order, round-robin, or by ascending priority. The adaptive policy equals the random one,
-  ///   because no node reports its load yet.
+  ///   selects them in random order, round-robin, by ascending priority, or by load (balancing.hpp).
   ///
   /// A member is left out if its server does not support the encoding of the request (a 1.0 server and a 1.1 request).
   /// `merged` is a buffer for answers that combine endpoints; its content is overwritten.
   [[nodiscard]] located find_adapter(const view& from, std::string_view id, encoding requested, prng& random,
                                      bytes& merged);
 
- private:
-  [[nodiscard]] located find_group(const view& from, std::string_view id, const catalog::replica_group& group,
-                                   encoding requested, prng& random, bytes& merged);
+  /// The same for a request that has waited. It has had its round-robin turn, and takes no second one.
+  [[nodiscard]] static located find_adapter_again(const view& from, std::string_view id, encoding requested,
+                                                  prng& random, bytes& merged);
 
+ private:
   turn_counters turns_;
 };
 

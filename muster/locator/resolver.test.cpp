@@ -250,6 +250,62 @@ TEST(find_adapter, picks_all_in_random_order_where_n_replicas_is_zero) {
   EXPECT_EQ(seen.size(), 6U);
 }
 
+using ids = std::vector<std::string>;
+
+TEST(find_adapter, waits_only_for_an_adapter_that_may_become_active) {
+  auto from = three_members(policy<IceGrid::RandomLoadBalancingPolicy>("1"), {});
+  asking ask{from};
+  EXPECT_FALSE(ask.adapter("m1").should_wait());
+  from.node("n", node_presence::awaited);
+  EXPECT_TRUE(ask.adapter("m1").should_wait());
+  from.node("n", node_presence::responsive).reported("m1", prospect::startable).disabled("m2");
+  EXPECT_EQ(ask.adapter("m1").missing.adapters, ids{"m1"});
+  EXPECT_FALSE(ask.adapter("m2").should_wait());
+}
+
+TEST(find_adapter, answers_with_an_active_member_and_activates_the_one_whose_turn_it_was) {
+  auto from = three_members(policy<IceGrid::RoundRobinLoadBalancingPolicy>("1"), {1});
+  from.node("n", node_presence::responsive).reported("m2", prospect::startable).reported("m3", prospect::starting);
+  asking ask{from};
+  for (const auto& activated : {ids{}, ids{"m2"}, ids{}}) {
+    const auto answer = ask.adapter("G");
+    EXPECT_EQ(ports_of(answer.proxy), std::vector{1});
+    EXPECT_EQ(answer.missing.adapters, activated);
+  }
+}
+
+TEST(find_adapter, tries_a_failing_member_last_and_not_at_all_while_another_is_active) {
+  auto from = three_members(policy<IceGrid::OrderedLoadBalancingPolicy>("1"), {});
+  from.node("n", node_presence::responsive).reported("m3", prospect::doubtful);
+  from.reported("m1", prospect::startable).reported("m2", prospect::startable);
+  EXPECT_EQ(asking{from}.adapter("G").missing.adapters, (ids{"m2", "m1", "m3"}));
+  from.active("m2", dummy({2}));
+  EXPECT_EQ(asking{from}.adapter("G").missing.adapters, ids{});
+}
+
+TEST(find_adapter, orders_by_load_times_load_factor_and_avoids_silent_nodes) {
+  view_builder from;
+  from.application(application("app", "G", std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("0", "5"),
+                               {{.adapter = "m1", .group = "G"}, {.adapter = "m2", .group = "G", .node = "m"}}));
+  from.node("n", node_presence::responsive, {0, 4, 0}).reported("m1", prospect::none).active("m1", dummy({1}));
+  from.node("m", node_presence::responsive, {9, 2, 9}).reported("m2", prospect::none).active("m2", dummy({2}));
+  asking ask{from};
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(ask.ports("G"), (std::vector{2, 1}));
+  from.reported("m1", prospect::none, 0.25F);
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(ask.ports("G"), (std::vector{1, 2}));
+  from.node("n", node_presence::silent);
+  EXPECT_EQ(ask.ports("G"), std::vector{2});
+  from.node("m", node_presence::silent);
+  EXPECT_EQ(ask.ports("G").size(), 2U) << "their servers may well run";
+}
+
+TEST(find_adapter, gives_an_endpoint_that_members_share_once) {
+  auto from = three_members(policy<IceGrid::OrderedLoadBalancingPolicy>("0"));
+  from.active("m2", dummy({3, 2}));
+  asking ask{from};
+  EXPECT_EQ(copy(ask.adapter("G").proxy), copy(dummy({3, 2, 1}).content()));
+}
+
 // For any registrations, the answer is a well-formed proxy with endpoints of members only, and a known group never
 // becomes unknown.
 RC_GTEST_PROP(find_adapter, answers_with_a_proxy_made_of_members, ()) {

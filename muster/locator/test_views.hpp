@@ -33,7 +33,24 @@ class view_builder {
 
   /// A node reports that the adapter of a deployed server is active.
   view_builder& active(const std::string& id, const catalog::encoded_proxy& proxy) {
-    made_.active_adapters.set(catalog::adapter::make(id, "", proxy.content(), 0));
+    made_.running.adapters.set(catalog::adapter::make(id, "", proxy.content(), 0));
+    return *this;
+  }
+
+  view_builder& node(const std::string& name, node_presence presence, const std::array<float, 3>& load = {}) {
+    made_.running.nodes.set(new node_condition{name, presence, load});
+    return *this;
+  }
+
+  /// A node reports the enabled server of this adapter.
+  view_builder& reported(const std::string& adapter, prospect start, float load_factor = 1) {
+    made_.running.servers.set(new server_condition{"server of " + adapter, true, start, load_factor});
+    return *this;
+  }
+
+  view_builder& disabled(const std::string& adapter) {
+    made_.running.servers.set(new server_condition{"server of " + adapter, false, prospect::none, 1});
+    ++made_.running.disabled_servers;
     return *this;
   }
 
@@ -56,12 +73,13 @@ class view_builder {
   std::uint64_t serial_{0};
 };
 
-/// A server with one adapter, on node "n".
+/// A server with one adapter.
 struct server {
   std::string adapter;
   std::string group{};
   std::string priority{};
   std::vector<IceGrid::ObjectDescriptor> objects{};
+  std::string node{"n"};
 };
 
 /// An application with one replica group (unless its id is empty) and some servers.
@@ -92,15 +110,16 @@ inline IceGrid::ApplicationDescriptor application(std::string name, std::string 
     described->applicationDistrib = false;
     described->allocatable = false;
     described->adapters.push_back(adapter);
-    made.nodes["n"].servers.push_back(described);
+    described->propertySet.properties = {{"adapter.Endpoints", "tcp"}};
+    made.nodes[server.node].servers.push_back(described);
   }
   return made;
 }
 
 template <typename Policy>
-std::shared_ptr<IceGrid::LoadBalancingPolicy> policy(std::string n_replicas) {
+std::shared_ptr<IceGrid::LoadBalancingPolicy> policy(const std::string& n_replicas) {
   auto made = std::make_shared<Policy>();
-  made->nReplicas = std::move(n_replicas);
+  made->nReplicas = n_replicas;
   return made;
 }
 

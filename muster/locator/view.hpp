@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "muster/catalog/state.hpp"
+#include "muster/locator/activity.hpp"
 #include "muster/locator/well_known.hpp"
 
 namespace muster::locator {
@@ -16,9 +17,8 @@ struct view {
   /// The registry's own objects; never null.
   std::shared_ptr<const well_known> own{std::make_shared<const well_known>()};
 
-  /// The direct proxies of deployed adapters whose servers run now, as their nodes report them. A deployed adapter that
-  /// is missing here is known but unavailable.
-  catalog::adapter_map active_adapters;
+  /// The nodes and their servers. A deployed adapter that is not active is known but unavailable.
+  activity running;
 };
 
 }  // namespace muster::locator

@@ -7,9 +7,8 @@
 
 namespace muster::membership {
 
-/// How much a participant doubts its own health: 0 is well. Each sign that it, not others, is slow raises the score; it
-/// then waits longer before it blames others (Lifeguard, section IV-A: local health aware probing). Inside the folder
-/// only.
+/// A participant's local health score; 0 is healthy. The score rises with each sign that this process is slow, and the
+/// participant then waits longer before it suspects others (Lifeguard, section IV-A). Internal to this folder.
 class awareness {
  public:
   explicit awareness(std::size_t score_max) noexcept : max_{score_max} {}

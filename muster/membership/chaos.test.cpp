@@ -1,6 +1,5 @@
-// Random loss, delay, reordering, doubling, pauses, splits, crashes and restarts at the same address. What must hold at
-// every moment the network itself checks (test_network.hpp: each incarnation's story, the list, the bounds); when the
-// faults end, all views become equal and right.
+// Random loss, delay, reordering, duplication, pauses, splits, crashes and restarts at the same address.
+// test_network.hpp checks the invariants at every step. After the faults end, all views must converge to the truth.
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
@@ -17,17 +16,17 @@ class chaos {
     all_ = names(3 + net_.random().below(tests::sanitized ? 6 : 18));
     keeps_majority_ = net_.random().chance(1, 4);
     for (const auto& name : all_) {
-      net_.start(how(name));
+      net_.start(state(name));
     }
   }
 
   void run() {
     for (int round = 0; round < 30 && !::testing::Test::HasFailure(); ++round) {
       prng& random = net_.random();
-      net_.weather = {.lost_percent = random.chance(1, 2) ? random.below(40) : 0,
-                      .doubled_percent = random.below(10),
-                      .delay_min = std::chrono::microseconds{100},
-                      .delay_max = milliseconds{random.chance(1, 4) ? 1 + random.below(500) : 1 + random.below(5)}};
+      net_.link_faults = {.lost_percent = random.chance(1, 2) ? random.below(40) : 0,
+                          .doubled_percent = random.below(10),
+                          .delay_min = std::chrono::microseconds{100},
+                          .delay_max = milliseconds{random.chance(1, 4) ? 1 + random.below(500) : 1 + random.below(5)}};
       act();
       net_.run(milliseconds{random.below(random.chance(1, 5) ? 120'000 : 5'000)});
     }
@@ -35,7 +34,7 @@ class chaos {
   }
 
  private:
-  options how(const std::string& name) {
+  options state(const std::string& name) {
     options out = network::defaults(name, {"n00", "n01", any()});
     out.keep_majority = keeps_majority_;
     out.removal_timeout = seconds{20};
@@ -47,30 +46,28 @@ class chaos {
   }
 
   const std::string& any() { return all_[net_.random().below(all_.size())]; }
-  bool runs(const std::string& name) { return net_.at(name).core != nullptr; }
+  bool runs(const std::string& name) { return net_.at(name).participant != nullptr; }
 
   void act() {
     const std::string name = any();
     switch (net_.random().below(9)) {
       case 0: net_.crash(name, net_.random().chance(1, 2)); break;
       case 1:
-      case 2: net_.start(how(name)); break;
+      case 2: net_.start(state(name)); break;
       case 3: net_.cut(name, any()); break;
       case 4: {
         std::vector<std::string> side;
-        for (const auto& one : all_) {
-          if (net_.random().chance(1, 2)) {
-            side.push_back(one);
-          }
+        for (const auto& item : all_) {
+          if (net_.random().chance(1, 2)) side.push_back(item);
         }
         net_.split(side);
         break;
       }
-      case 5: net_.mend(); break;
+      case 5: net_.heal(); break;
       case 6: net_.pause(name); break;
       case 7:
-        for (const auto& one : all_) {
-          net_.resume(one);
+        for (const auto& item : all_) {
+          net_.resume(item);
         }
         break;
       case 8:
@@ -78,8 +75,8 @@ class chaos {
           if (net_.random().chance(1, 3)) {
             net_.leave(name);
           } else {
-            // The transport may be wrong: a broken connection is no death.
-            net_.at(name).core->handle_connection_lost(network::address_of(any()), net_.now());
+            // A connection may break although the peer is alive.
+            net_.at(name).participant->handle_connection_lost(network::address_of(any()), net_.now());
             net_.pump(net_.at(name));
           }
         }
@@ -88,18 +85,16 @@ class chaos {
   }
 
   void converge() {
-    net_.mend();
-    net_.weather = {};
+    net_.heal();
+    net_.link_faults = {};
     for (const auto& name : all_) {
       net_.resume(name);
     }
-    net_.run(seconds{5});  // who was about to leave has left
+    net_.run(seconds{5});  // lets pending leaves finish
     for (const auto& name : all_) {
-      if (!runs(name)) {
-        net_.start(how(name));
-      }
+      if (!runs(name)) net_.start(state(name));
     }
-    // Long enough for whoever is held for dead to be removed, and for each to be tried again.
+    // Long enough to remove the dead members and to retry every address.
     const bool equal = net_.run_until([&] { return net_.agree(all_); }, minutes{3});
     EXPECT_TRUE(equal) << "seed " << seed_ << report();
     net_.run(minutes{2});
@@ -121,37 +116,35 @@ class chaos {
   bool keeps_majority_{false};
 };
 
-TEST(chaos, ends_with_equal_and_right_views) {
+TEST(chaos, ends_with_equal_and_correct_views) {
   const char* const asked = std::getenv("MUSTER_SEED");
   const std::uint64_t first = asked != nullptr ? std::stoull(asked) : 1;
   constexpr std::uint64_t seeds = tests::threads_sanitized ? 1 : tests::sanitized ? 2 : 16;
   const std::uint64_t last = asked != nullptr ? first : seeds;
   for (std::uint64_t seed = first; seed <= last && !HasFailure(); ++seed) {
     chaos{seed}.run();
-    if (HasFailure()) {
-      std::cout << "replay with MUSTER_SEED=" << seed << "\n";
-    }
+    if (HasFailure()) std::cout << "replay with MUSTER_SEED=" << seed << "\n";
   }
 }
 
 RC_GTEST_PROP(chaos, of_random_bytes_and_inputs_breaks_nothing, ()) {
   prng random{*rc::gen::arbitrary<std::uint64_t>()};
-  options how = network::defaults("a", {"b"});
-  how.incarnation = incarnation{5};
+  options settings = network::defaults("a", {"b"});
+  settings.incarnation = incarnation{5};
   instant now{seconds{1}};
-  auto one = *participant::make(how, random, now);
+  auto participant = *participant::make(settings, random, now);
   for (int i = 0; i < 50; ++i) {
     bytes noise(random.below(80));
     for (auto& octet : noise) {
       octet = static_cast<std::uint8_t>(random.below(random.chance(1, 2) ? 12 : 256));
     }
-    one->handle_message(noise, {}, now);
-    one->handle_connection_lost("at-b", now);
-    one->handle_connection_refused("at-b", now);
+    participant->handle_message(noise, {}, now);
+    participant->handle_connection_lost("at-b", now);
+    participant->handle_connection_refused("at-b", now);
     now += milliseconds{random.below(1000)};
-    one->handle_tick(now);
-    (void)one->poll_ready(now);
-    RC_ASSERT(one->next_deadline() > now);
+    participant->handle_tick(now);
+    (void)participant->poll_ready(now);
+    RC_ASSERT(participant->next_deadline() > now);
   }
 }
 
@@ -159,15 +152,15 @@ TEST(simulation, of_the_same_seed_gives_the_same_run) {
   const auto trace = [](std::uint64_t seed) {
     network net{seed};
     std::uint64_t hash = 0;
-    net.on_send = [&](const network::process& from, const outgoing& what) {
-      hash = mixed(hash ^ text_key(from.name) ^ text_key(what.destination()) ^
+    net.on_send = [&](const network::process& from, const outgoing& message) {
+      hash = mixed(hash ^ text_key(from.name) ^ text_key(message.destination()) ^
                    static_cast<std::uint64_t>(net.now().time_since_epoch().count()));
-      for (const auto octet : what.content) {
+      for (const auto octet : message.content) {
         hash = mixed(hash ^ octet);
       }
     };
     net.start_all(names(8));
-    net.weather.lost_percent = 20;
+    net.link_faults.lost_percent = 20;
     net.run(seconds{20});
     net.crash("n03");
     net.split({"n01", "n02"});

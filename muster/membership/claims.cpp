@@ -2,136 +2,130 @@
 #include <limits>
 #include <utility>
 
-#include "muster/membership/core.hpp"
+#include "muster/membership/protocol.hpp"
 
 namespace muster::membership {
 
 namespace {
 
-/// Of two that want the same name or address the later one has it; every process decides the same.
+/// Decides which of two members with the same name or address wins. Every process gets the same result.
 bool is_later(incarnation left, std::string_view left_name, const member& right) {
   return left != right.incarnation ? left > right.incarnation : left_name > right.name;
 }
 
 }  // namespace
 
-void participant::core::hear(const claim& what, heard how) {
-  if (what.name == self_->name && what.incarnation == self_->incarnation) {
-    hear_of_self(what, how);
+void participant::protocol::merge_claim(const claim& claim, claim_source source) {
+  if (claim.name == self_->name && claim.incarnation == self_->incarnation) {
+    merge_about_self(claim, source);
     return;
   }
-  if (gone_.find(what.name, what.incarnation) != nullptr) {
-    return;
-  }
-  if (is_final(what.standing)) {
-    hear_final(what, how);
-  } else if (const slot which = table_.find(what.name, what.incarnation); which != none) {
-    hear_of_member(which, what, how);
+  if (departed_.find(claim.name, claim.incarnation) != nullptr) return;
+  if (is_final(claim.standing)) {
+    merge_final(claim, source);
+  } else if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
+    merge_about_member(index, claim, source);
   } else {
-    hear_of_unknown(what, how);
+    merge_about_unknown(claim, source);
   }
 }
 
-void participant::core::hear_of_self(const claim& what, heard how) {
+void participant::protocol::merge_about_self(const claim& claim, claim_source source) {
   const std::uint32_t counter = table_.at(member_table::self).counter;
-  if (is_final(what.standing)) {
+  if (is_final(claim.standing)) {
     if (phase_ != phase::leaving) {
-      come_back(self_->incarnation, {}, "others have removed this process although it was alive");
+      request_rejoin(self_->incarnation, {}, "others have removed this process although it was alive");
     }
     return;
   }
-  if (phase_ == phase::leaving) {
-    return;
-  }
-  if (what.standing == standing::alive) {
-    if (what.counter > counter) {
-      // Nobody else may raise it; whatever made this claim, ours must not stay below.
-      table_.set(member_table::self, standing::alive, what.counter);
+  if (phase_ == phase::leaving) return;
+  if (claim.standing == standing::alive) {
+    if (claim.counter > counter) {
+      // Only this participant should raise its counter. If a higher one circulates anyway, adopt it.
+      table_.set(member_table::self, standing::alive, claim.counter);
     }
     return;
   }
   accused_ = true;
-  called_unreachable_ = called_unreachable_ || (what.standing == standing::unreachable && how == heard::news);
-  if (what.counter >= counter) {
-    if (how == heard::news && what.accuser.value() != 0) {
-      awareness_.worse();  // whoever has to refute was too slow (Lifeguard, section IV-A)
+  called_unreachable_ =
+      called_unreachable_ || (claim.standing == standing::unreachable && source == claim_source::news);
+  if (claim.counter >= counter) {
+    if (source == claim_source::news && claim.accuser.value() != 0) {
+      awareness_.worse();  // being suspected is a sign of being slow (Lifeguard, section IV-A)
     }
-    refute(what.counter);
-    if (lease_ && what.standing == standing::unreachable) {
-      lease_->handle_accusation(seen_);
-    }
+    refute(claim.counter);
   }
 }
 
-void participant::core::refute(std::uint32_t counter) {
+void participant::protocol::refute(std::uint32_t counter) {
   if (counter == std::numeric_limits<std::uint32_t>::max()) {
-    come_back(self_->incarnation, {}, "the refutation counter of this process is used up");
+    request_rejoin(self_->incarnation, {}, "the refutation counter of this process is used up");
     return;
   }
   ++counters_.refutations;
   table_.set(member_table::self, standing::alive, counter + 1);
-  tell_of(member_table::self);
+  announce(member_table::self);
 }
 
-void participant::core::hear_final(const claim& what, heard how) {
-  if (const slot which = table_.find(what.name, what.incarnation); which != none) {
-    // A table may come from the other side of a long split, which has removed this one. Who answers here is not
-    // removed by that: if its removal holds, those who removed it will tell it so themselves.
-    if (how == heard::news || what.standing == standing::left || table_.at(which).standing == standing::unreachable) {
-      remove(which, what.standing);
+void participant::protocol::merge_final(const claim& claim, claim_source source) {
+  if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
+    // The table may come from the other side of a long split, which has removed this side. So a table cannot remove a
+    // member that is reachable here. If the removal stands, the other side tells that member directly.
+    if (source == claim_source::news || claim.standing == standing::left ||
+        table_.at(index).standing == standing::unreachable) {
+      remove(index, claim.standing);
     }
     return;
   }
-  // Of somebody unknown: remembered, so that older news does not bring it to life here. What comes by a table is
-  // remembered no longer than there, else two tables would keep each other's memory alive for ever.
-  const duration told = std::chrono::seconds{what.remembered_s};
-  const auto who = make_member(what.name, what.incarnation, {}, {});
-  const bool has_room = gone_.size() < how_.removed_max;
-  gone_.add(who, what.standing,
-            now_ + (how == heard::news ? how_.removed_horizon : std::min(how_.removed_horizon, told)));
-  if (how == heard::news && has_room) {  // without room it could be forgotten and told in turns, for ever
-    tell_departed(who, what.standing);
+  // Remember even an unknown member's removal, so that older news cannot add it. A removal from a table keeps the
+  // sender's expiry time; otherwise two tables would renew each other's record for ever.
+  const duration told = std::chrono::seconds{claim.remembered_s};
+  const auto member = make_member(claim.name, claim.incarnation, {}, {});
+  const bool has_room = departed_.size() < options_.removed_max;
+  departed_.add(
+      member, claim.standing,
+      now_ + (source == claim_source::news ? options_.removed_horizon : std::min(options_.removed_horizon, told)));
+  if (source == claim_source::news && has_room) {  // a full list could forget and respread it for ever
+    announce_departure(member, claim.standing);
   }
 }
 
-void participant::core::hear_of_member(slot which, const claim& what, heard how) {
-  const auto& known = table_.at(which);
-  if (what.counter < known.counter || (what.counter == known.counter && what.standing < known.standing)) {
-    if (lease_ && how == heard::news && what.standing == standing::unreachable) {
-      tell_of(which);  // who still has it unreachable may soon take over what it does
+void participant::protocol::merge_about_member(slot index, const claim& claim, claim_source source) {
+  const auto& known = table_.at(index);
+  if (claim.counter < known.counter || (claim.counter == known.counter && claim.standing < known.standing)) {
+    if (lease_ && source == claim_source::news && claim.standing == standing::unreachable) {
+      announce(index);  // correct the sender before it takes over this member's work
     }
     return;
   }
-  const bool newer = what.counter > known.counter;
-  switch (what.standing) {
+  const bool newer = claim.counter > known.counter;
+  switch (claim.standing) {
     case standing::alive:
-      if (newer) {
-        set_alive(which, what.counter);
-      }
+      if (newer) set_alive(index, claim.counter);
       break;
     case standing::suspect:
-      if (how == heard::table || how == heard::own_join) {
+      if (source == claim_source::table || source == claim_source::own_join) {
         if (!newer && known.standing == standing::alive) {
-          challenge(known.who);
+          challenge(known.member);
         } else if (newer) {
-          set_alive(which, what.counter);  // it has refuted; whether it is suspected again, fresh news will tell
+          set_alive(index, claim.counter);  // it has refuted; a new suspicion would arrive as gossip
         }
       } else if (!newer && known.standing == standing::suspect) {
-        if (auto& held = suspicions_.at(which); what.accuser.value() != 0 && held.confirm(what.accuser)) {
-          at(held.deadline(), timer_kind::suspicion_ends, which);
-          tell_of(which, what.accuser);
+        if (auto& held = suspicions_.at(index); claim.accuser.value() != 0 && held.confirm(claim.accuser)) {
+          at(held.deadline(), timer_kind::suspicion_ends, index);
+          announce(index, claim.accuser);
         }
       } else {
-        set_suspect(which, what.counter, what.accuser);
+        set_suspect(index, claim.counter, claim.accuser);
       }
       break;
     case standing::unreachable:
-      // When two sides meet after a split, each has the other's members unreachable, and by its table would have this
-      // side flicker. Whoever is alive here is asked to speak for itself instead.
-      if (how != heard::news && !newer && known.standing == standing::alive) {
-        challenge(known.who);
+      // After a split, the other side's table lists this side as unreachable. Accepting that would make members flap,
+      // so a member that is alive here is asked to refute it.
+      if (source != claim_source::news && !newer && known.standing == standing::alive) {
+        challenge(known.member);
       } else if (newer || known.standing != standing::unreachable) {
-        set_unreachable(which, what.counter);
+        set_unreachable(index, claim.counter);
       }
       break;
     case standing::left:
@@ -139,42 +133,36 @@ void participant::core::hear_of_member(slot which, const claim& what, heard how)
   }
 }
 
-void participant::core::hear_of_unknown(const claim& what, heard how) {
-  if (what.address.empty()) {
-    return;  // no use without an address; the comparison of tables will bring it
+void participant::protocol::merge_about_unknown(const claim& claim, claim_source source) {
+  if (claim.address.empty()) {
+    return;  // useless without an address; the next table comparison adds the member
   }
-  const slot namesake = table_.find_name(what.name);
-  const slot neighbour = table_.find_address(what.address);
+  const slot namesake = table_.find_name(claim.name);
+  const slot neighbour = table_.find_address(claim.address);
   for (const slot holder : {namesake, neighbour}) {
-    if (holder == none) {
-      continue;
-    }
-    const member& held = *table_.at(holder).who;
-    if (!is_later(what.incarnation, what.name, held)) {
-      // The predecessor of somebody who is there already: its news is old.
-      gone_.add(member_of(what), standing::removed, now_ + how_.removed_horizon);
+    if (holder == none) continue;
+    const member& held = *table_.at(holder).member;
+    if (!is_later(claim.incarnation, claim.name, held)) {
+      // Stale news about the predecessor of a current member.
+      departed_.add(member_of(claim), standing::removed, now_ + options_.removed_horizon);
       return;
     }
   }
-  // In this order, so that both give way or neither: this participant itself may be one of them, and then it ends.
+  // Check this participant first: if it is the one replaced, it ends, and the other holder must stay.
   for (const slot holder : {namesake, neighbour}) {
-    if (holder == member_table::self && give_way(holder, what)) {
-      return;
-    }
+    if (holder == member_table::self && replace_holder(holder, claim)) return;
   }
   for (const slot holder : {namesake, neighbour == namesake ? none : neighbour}) {
-    if (holder != none) {
-      (void)give_way(holder, what);
-    }
+    if (holder != none) (void)replace_holder(holder, claim);
   }
-  if (table_.size() >= how_.members_max) {
+  if (table_.size() >= options_.members_max) {
     ++counters_.over_bound;
     return;
   }
-  add_member(what, how);
+  add_member(claim, source);
 }
 
-bool participant::core::give_way(slot holder, const claim& to) {
+bool participant::protocol::replace_holder(slot holder, const claim& to) {
   if (holder != member_table::self) {
     remove(holder, standing::removed);
     return false;
@@ -183,177 +171,156 @@ bool participant::core::give_way(slot holder, const claim& to) {
     out_.replaced = fmt::format(
         "another process named '{}' has joined the cluster '{}' from {}, later than this one at {}: names must be "
         "unique; give one of the two another name",
-        self_->name, how_.cluster, to.address, self_->address);
+        self_->name, options_.cluster, to.address, self_->address);
     end();
     return true;
   }
-  // At our own address only we can be alive: an earlier process with a later incarnation, from a clock that was ahead.
-  come_back(to.incarnation, {}, "others remember a later incarnation at the address of this process");
+  // No other process can be alive at our address. The claim is about a predecessor whose clock was ahead.
+  request_rejoin(to.incarnation, {}, "others remember a later incarnation at the address of this process");
   return true;
 }
 
-member_ptr participant::core::member_of(const claim& what) {
-  return how_.pool != nullptr ? how_.pool->share(what.name, what.incarnation, what.address, what.meta)
-                              : make_member(what.name, what.incarnation, what.address, what.meta);
+member_ptr participant::protocol::member_of(const claim& claim) {
+  return options_.pool != nullptr ? options_.pool->share(claim.name, claim.incarnation, claim.address, claim.meta)
+                                  : make_member(claim.name, claim.incarnation, claim.address, claim.meta);
 }
 
-void participant::core::add_member(const claim& what, heard how) {
+void participant::protocol::add_member(const claim& claim, claim_source source) {
   const bool was_alone = table_.size() == 1;
-  const slot which = table_.add(member_of(what), standing::alive, what.counter, random_);
+  const slot index = table_.add(member_of(claim), standing::alive, claim.counter, random_);
   changed();
-  emit(event_kind::up, table_.at(which).who);
-  if (lease_) {
-    lease_->add(which, table_.at(which).who, seen_);
-  }
-  if (watched_ != none) {
-    consider_watching(which);
-  }
-  if (was_alone && phase_ != phase::leaving) {
-    next_probe_ = now_ + jittered(how_.probe_interval) / 2;
-  }
-  if (how != heard::own_join) {
-    tell_of(which);
-  }
+  emit(event_kind::up, table_.at(index).member);
+  if (lease_) lease_->add(index, table_.at(index).member, driver_now_);
+  if (watched_ != none) consider_watching(index);
+  if (was_alone && phase_ != phase::leaving) next_probe_ = now_ + jittered(options_.probe_interval) / 2;
+  if (source != claim_source::own_join) announce(index);
   note_joined();
-  if (what.standing == standing::unreachable) {
-    set_unreachable(which, what.counter, how != heard::own_join);
-  }
+  if (claim.standing == standing::unreachable) set_unreachable(index, claim.counter, source != claim_source::own_join);
 }
 
-void participant::core::set_alive(slot which, std::uint32_t counter) {
-  const bool was_unreachable = table_.at(which).standing == standing::unreachable;
-  suspicions_.erase(which);
-  removals_.erase(which);
-  table_.set(which, standing::alive, counter);
+void participant::protocol::set_alive(slot index, std::uint32_t counter) {
+  const bool was_unreachable = table_.at(index).standing == standing::unreachable;
+  suspicions_.erase(index);
+  removals_.erase(index);
+  table_.set(index, standing::alive, counter);
   if (was_unreachable) {
-    if (lease_) {
-      lease_->set_reachable(which, seen_);
-    }
+    if (lease_) lease_->set_reachable(index, driver_now_);
     changed();
-    std::erase(out_.silenced, table_.at(which).who);  // not told yet, and no longer so
-    emit(event_kind::reachable, table_.at(which).who);
-    if (watched_ != none) {
-      consider_watching(which);
-    }
+    std::erase(out_.silenced, table_.at(index).member);  // not reported yet, and no longer true
+    emit(event_kind::reachable, table_.at(index).member);
+    if (watched_ != none) consider_watching(index);
     reconsider_majority();
   }
-  tell_of(which);
+  announce(index);
 }
 
-void participant::core::set_suspect(slot which, std::uint32_t counter, incarnation accuser) {
-  if (table_.at(which).standing != standing::alive) {
-    set_alive(which, counter);
-  }
-  suspicions_.erase(which);
-  const auto held = suspicions_.emplace(which, suspicion{how_, table_.size(), accuser, now_}).first;
-  at(held->second.deadline(), timer_kind::suspicion_ends, which);
-  table_.set(which, standing::suspect, counter);
-  tell_of(which, accuser);
+void participant::protocol::set_suspect(slot index, std::uint32_t counter, incarnation accuser) {
+  if (table_.at(index).standing != standing::alive) set_alive(index, counter);
+  suspicions_.erase(index);
+  const auto held = suspicions_.emplace(index, suspicion{options_, table_.size(), accuser, now_}).first;
+  at(held->second.deadline(), timer_kind::suspicion_ends, index);
+  table_.set(index, standing::suspect, counter);
+  announce(index, accuser);
   if (accuser == self_->incarnation) {
     ++counters_.suspicions;
-    start_probe(which, false);  // tells it, so that it can refute at once
+    start_probe(index, false);  // the probe carries the suspicion, so it can refute at once
   } else {
-    // A few, whatever the size of the cluster, look for themselves: they confirm or, through them, it refutes.
-    if (random_.chance(std::min<std::uint64_t>(table_.size(), how_.suspicion_confirmations + 1), table_.size())) {
-      start_probe(which, false);
+    // A few members probe the suspect too, regardless of the cluster's size. They confirm the suspicion or get a
+    // refutation.
+    if (random_.chance(std::min<std::uint64_t>(table_.size(), options_.suspicion_confirmations + 1), table_.size())) {
+      start_probe(index, false);
     }
   }
 }
 
-void participant::core::set_unreachable(slot which, std::uint32_t counter, bool is_news) {
-  const bool was_reachable = table_.at(which).standing != standing::unreachable;
-  suspicions_.erase(which);
-  if (lease_ && (was_reachable || counter != table_.at(which).counter)) {
-    lease_->set_unreachable(which, seen_);
+void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool is_news) {
+  // A higher counter means that the member was reachable elsewhere meanwhile, which voids the votes that silenced it.
+  if (lease_ && counter != table_.at(index).counter && lease_->votes().has_silenced(*table_.at(index).member)) {
+    set_alive(index, counter);
   }
-  table_.set(which, standing::unreachable, counter);
+  const bool was_reachable = table_.at(index).standing != standing::unreachable;
+  suspicions_.erase(index);
+  if (lease_ && (was_reachable || counter != table_.at(index).counter)) lease_->set_unreachable(index, driver_now_);
+  table_.set(index, standing::unreachable, counter);
   if (was_reachable) {
-    removals_[which] = now_ + how_.removal_timeout;
-    at(removals_[which], timer_kind::removal, which);
+    removals_[index] = now_ + options_.removal_timeout;
+    at(removals_[index], timer_kind::removal, index);
     changed();
-    emit(event_kind::unreachable, table_.at(which).who);
-    if (which == watched_) {
-      watched_ = none;
-    }
+    emit(event_kind::unreachable, table_.at(index).member);
+    if (index == watched_) watched_ = none;
     reconsider_majority();
   }
-  if (is_news) {
-    tell_of(which);
-  }
-  if (was_reachable && lease_ && !lease_->is_stopped(which)) {
-    start_probe(which, true);  // if its host refuses the connection, nobody has to wait until it is silenced
+  if (is_news) announce(index);
+  if (was_reachable && lease_ && !lease_->is_stopped(index)) {
+    start_probe(index, true);  // a refused connection silences it without the usual wait
   } else if (was_reachable && !lease_) {
-    out_.silenced.push_back(table_.at(which).who);
+    out_.silenced.push_back(table_.at(index).member);
   }
 }
 
-void participant::core::remove(slot which, standing how) {
-  const member_ptr who = table_.at(which).who;
-  if (lease_) {
-    lease_->remove(which, how == standing::left, seen_);
-  }
-  table_.remove(which);
-  suspicions_.erase(which);
-  removals_.erase(which);
-  if (which == watched_) {
-    watched_ = none;
-  }
-  if (const auto probing = probe_of_.find(who.get()); probing != probe_of_.end()) {
+void participant::protocol::remove(slot index, standing state) {
+  const member_ptr member = table_.at(index).member;
+  if (lease_) lease_->remove(index, state == standing::left, driver_now_);
+  table_.remove(index);
+  suspicions_.erase(index);
+  removals_.erase(index);
+  if (index == watched_) watched_ = none;
+  if (const auto probing = probe_of_.find(member.get()); probing != probe_of_.end()) {
     end_probe(std::uint64_t{probing->second});
   }
-  gone_.add(who, how, now_ + how_.removed_horizon);
+  departed_.add(member, state, now_ + options_.removed_horizon);
   changed();
-  emit(how == standing::left ? event_kind::left : event_kind::removed, who);
-  if (how == standing::removed) {
-    if (former_.size() < how_.former_addresses_max) {
-      former_.push_back(who);
+  emit(state == standing::left ? event_kind::left : event_kind::removed, member);
+  if (state == standing::removed) {
+    if (former_.size() < options_.former_addresses_max) {
+      former_.push_back(member);
     } else {
-      former_[random_.below(former_.size())] = who;
+      former_[random_.below(former_.size())] = member;
     }
   }
-  tell_departed(who, how);
-  if (table_.size() == 1) {
-    next_probe_ = instant_never;
-  }
+  announce_departure(member, state);
+  if (table_.size() == 1) next_probe_ = instant_never;
   reconsider_majority();
 }
 
-void participant::core::tell_of(slot which, incarnation accuser) {
-  const auto& one = table_.at(which);
-  tell({.who = one.who, .standing = one.standing, .counter = one.counter, .accuser = accuser, .remembered_s = 0});
+void participant::protocol::announce(slot index, incarnation accuser) {
+  const auto& entry = table_.at(index);
+  queue_news({.member = entry.member,
+              .standing = entry.standing,
+              .counter = entry.counter,
+              .accuser = accuser,
+              .remembered_s = 0});
 }
 
-void participant::core::tell_departed(const member_ptr& who, standing how) {
-  const auto horizon = std::chrono::duration_cast<std::chrono::seconds>(how_.removed_horizon);
-  tell({.who = who,
-        .standing = how,
-        .counter = 0,
-        .accuser = {},
-        .remembered_s = static_cast<std::uint32_t>(horizon.count())});
+void participant::protocol::announce_departure(const member_ptr& member, standing state) {
+  const auto horizon = std::chrono::duration_cast<std::chrono::seconds>(options_.removed_horizon);
+  queue_news({.member = member,
+              .standing = state,
+              .counter = 0,
+              .accuser = {},
+              .remembered_s = static_cast<std::uint32_t>(horizon.count())});
 }
 
-void participant::core::challenge(const member_ptr& who) {
-  constexpr std::size_t challenged_max = 4096;  // the next comparison brings those for whom there is no room
+void participant::protocol::challenge(const member_ptr& member) {
+  constexpr std::size_t challenged_max = 4096;  // the next comparison finds the rest again
   if (challenged_.size() < challenged_max) {
-    challenged_.push_back(who);
+    challenged_.push_back(member);
     next_challenge_ = std::min(next_challenge_, now_);
   }
 }
 
-void participant::core::emit(event_kind kind, const member_ptr& who) {
-  out_.events.push_back({.kind = kind, .who = who});
+void participant::protocol::emit(event_kind kind, const member_ptr& member) {
+  out_.events.push_back({.kind = kind, .member = member});
 }
 
-std::optional<claim> participant::core::held_against(slot which) const {
-  const auto& one = table_.at(which);
-  if (one.standing == standing::alive) {
-    return std::nullopt;
-  }
-  return claim{.standing = one.standing,
-               .name = one.who->name,
-               .incarnation = one.who->incarnation,
-               .counter = one.counter,
-               .accuser = one.standing == standing::suspect ? self_->incarnation : incarnation{}};
+std::optional<claim> participant::protocol::accusation_of(slot index) const {
+  const auto& entry = table_.at(index);
+  if (entry.standing == standing::alive) return std::nullopt;
+  return claim{.standing = entry.standing,
+               .name = entry.member->name,
+               .incarnation = entry.member->incarnation,
+               .counter = entry.counter,
+               .accuser = entry.standing == standing::suspect ? self_->incarnation : incarnation{}};
 }
 
 }  // namespace muster::membership

@@ -2,34 +2,30 @@
 
 namespace muster::membership {
 
-void departed::add(member_ptr who, standing how, instant forget_at) {
-  if (find(who->name, who->incarnation) != nullptr) {
-    return;
-  }
+void departed::add(member_ptr member, standing state, instant forget_at) {
+  if (find(member->name, member->incarnation) != nullptr) return;
   if (records_.size() >= count_max_) {
     forget_first();
   }
-  const std::uint64_t key = who->key;
+  const std::uint64_t key = member->key;
   const auto at =
-      records_.emplace(key, record{.who = std::move(who), .how = how, .forget_at = forget_at, .told_at = {}});
+      records_.emplace(key, record{.member = std::move(member), .state = state, .forget_at = forget_at, .told_at = {}});
   by_time_.emplace(std::pair{forget_at, ++arrivals_}, at);
 }
 
-departed::record* departed::find(std::string_view name, incarnation of) {
+departed::record* departed::find(std::string_view name, incarnation number) {
   if (records_.empty()) {
-    return nullptr;  // most of the time, and asked for every claim that comes
+    return nullptr;  // the common case, checked for every incoming claim
   }
-  const auto [first, last] = records_.equal_range(identity_key(name, of));
+  const auto [first, last] = records_.equal_range(identity_key(name, number));
   for (auto at = first; at != last; ++at) {
-    if (at->second.who->incarnation == of && at->second.who->name == name) {
-      return &at->second;
-    }
+    if (at->second.member->incarnation == number && at->second.member->name == name) return &at->second;
   }
   return nullptr;
 }
 
-const departed::record* departed::find(std::string_view name, incarnation of) const {
-  return const_cast<departed*>(this)->find(name, of);
+const departed::record* departed::find(std::string_view name, incarnation number) const {
+  return const_cast<departed*>(this)->find(name, number);
 }
 
 void departed::forget_until(instant now) {

@@ -14,23 +14,23 @@
 
 namespace muster::membership {
 
-/// The incarnations that have left or were removed, each for a horizon, so that no news from before brings one back.
-/// Bounded: the one to be forgotten soonest goes first. Inside the folder only.
+/// Remembers incarnations that have left or were removed, so that stale news cannot bring them back. Each record
+/// expires; when the list is full, the one closest to expiry is dropped. Internal to this folder.
 class departed {
  public:
   struct record {
-    member_ptr who;
-    standing how{standing::removed};
+    member_ptr member;
+    standing state{standing::removed};
     instant forget_at{};
-    std::optional<instant> told_at;  ///< when it was last told that it is removed
+    std::optional<instant> told_at;  ///< when it was last sent a `removed_notice`
   };
 
   explicit departed(std::size_t count_max) : count_max_{count_max} {}
 
-  /// Nothing if it is remembered already.
-  void add(member_ptr who, standing how, instant forget_at);
-  [[nodiscard]] record* find(std::string_view name, incarnation of);
-  [[nodiscard]] const record* find(std::string_view name, incarnation of) const;
+  /// Does nothing if the incarnation is already recorded.
+  void add(member_ptr member, standing state, instant forget_at);
+  [[nodiscard]] record* find(std::string_view name, incarnation number);
+  [[nodiscard]] const record* find(std::string_view name, incarnation number) const;
 
   void forget_until(instant now);
   [[nodiscard]] instant next_to_forget() const;
@@ -38,8 +38,8 @@ class departed {
 
   template <typename Visit>
   void each(const Visit& visit) const {
-    for (const auto& [key, one] : records_) {
-      visit(one);
+    for (const auto& [key, record] : records_) {
+      visit(record);
     }
   }
 
@@ -50,7 +50,7 @@ class departed {
 
   std::size_t count_max_;
   by_key records_;
-  // The number makes the order that of arrival where times are equal, in every run.
+  // The arrival number breaks ties between equal times deterministically.
   std::map<std::pair<instant, std::uint64_t>, by_key::iterator> by_time_;
   std::uint64_t arrivals_{0};
 };

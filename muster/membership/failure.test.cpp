@@ -6,10 +6,10 @@
 namespace muster::membership::testing {
 namespace {
 
-/// A cluster whose members all know each other, a while ago.
-class formed : public network {
+/// A cluster that has formed and settled.
+class formed_cluster : public network {
  public:
-  explicit formed(std::size_t count, std::uint64_t seed = 1) : network{seed}, all{names(count)} {
+  explicit formed_cluster(std::size_t count, std::uint64_t seed = 1) : network{seed}, all{names(count)} {
     start_all(all);
     run(seconds{10} + milliseconds{random().below(1000)});
     EXPECT_TRUE(agree());
@@ -33,29 +33,29 @@ class formed : public network {
 
 TEST(failure, a_killed_process_is_unreachable_everywhere_within_tens_of_milliseconds) {
   for (const std::size_t count : {2U, 3U, 5U, 20U}) {
-    formed net{count, count};
+    formed_cluster net{count, count};
     net.crash("n01");
     EXPECT_LE(net.time_until_unreachable("n01", seconds{1}), milliseconds{50}) << count;
     EXPECT_EQ(net.count("n00", event_kind::unreachable, "n01"), 1U);
   }
 }
 
-TEST(failure, a_killed_process_that_takes_one_more_connection_is_unreachable_as_soon) {
+TEST(failure, a_killed_process_that_accepts_one_more_connection_is_detected_as_fast) {
   for (const std::size_t count : {2U, 3U, 5U, 20U}) {
-    formed net{count, count};
+    formed_cluster net{count, count};
     net.crash_slowly("n01");
     EXPECT_LE(net.time_until_unreachable("n01", seconds{1}), milliseconds{50}) << count;
   }
 }
 
 TEST(failure, a_connection_that_breaks_again_and_again_is_tried_a_few_times) {
-  formed net{5};
+  formed_cluster net{5};
   std::size_t sent = 0;
-  net.on_send = [&](const auto& from, const outgoing& what) {
-    if (from.name == "n00" && what.destination() == network::address_of("n01")) ++sent;
+  net.on_send = [&](const auto& from, const outgoing& message) {
+    if (from.name == "n00" && message.destination() == network::address_of("n01")) ++sent;
   };
   for (int i = 0; i < 1000; ++i) {
-    net.at("n00").core->handle_connection_lost(network::address_of("n01"), net.now());
+    net.at("n00").participant->handle_connection_lost(network::address_of("n01"), net.now());
     net.pump(net.at("n00"));
   }
   EXPECT_LE(sent, 10U);
@@ -63,7 +63,7 @@ TEST(failure, a_connection_that_breaks_again_and_again_is_tried_a_few_times) {
 
 TEST(failure, two_processes_killed_together_do_not_vouch_for_each_other) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    formed net{5, seed};
+    formed_cluster net{5, seed};
     net.crash("n01");
     net.crash("n02");
     EXPECT_LE(net.time_until_unreachable("n01", seconds{1}), milliseconds{50}) << seed;
@@ -72,38 +72,38 @@ TEST(failure, two_processes_killed_together_do_not_vouch_for_each_other) {
 }
 
 TEST(failure, a_broken_connection_to_a_living_process_changes_nothing) {
-  formed net{5};
+  formed_cluster net{5};
   for (int i = 0; i < 20; ++i) {
-    net.at("n00").core->handle_connection_lost(network::address_of("n01"), net.now());
+    net.at("n00").participant->handle_connection_lost(network::address_of("n01"), net.now());
     net.pump(net.at("n00"));
     net.run(milliseconds{700});
   }
   EXPECT_EQ(net.count("n00", event_kind::unreachable, "n01"), 0U);
-  EXPECT_EQ(net.at("n00").core->status().counters.suspicions, 0U);
+  EXPECT_EQ(net.at("n00").participant->status().counters.suspicions, 0U);
 }
 
-TEST(failure, one_process_that_is_refused_alone_does_not_make_a_member_unreachable) {
-  formed net{5};
-  net.at("n00").core->handle_connection_refused(network::address_of("n01"), net.now());
+TEST(failure, a_refusal_seen_by_only_one_process_does_not_make_a_member_unreachable) {
+  formed_cluster net{5};
+  net.at("n00").participant->handle_connection_refused(network::address_of("n01"), net.now());
   net.pump(net.at("n00"));
   net.run(seconds{5});
   EXPECT_EQ(net.count("n00", event_kind::unreachable, "n01"), 0U) << "the others reach it";
 }
 
-/// MUSTER_SEEDS asks for more, to measure.
+/// Set MUSTER_SEEDS to run more seeds for a measurement.
 std::uint64_t seeds_wanted(std::uint64_t usual) {
   const char* const asked = std::getenv("MUSTER_SEEDS");
   return asked != nullptr ? std::stoull(asked) : usual;
 }
 
-TEST(failure, a_silent_member_is_missed_within_five_seconds_among_ten) {
-  // In a larger cluster the suspected one has longer to refute, by the logarithm of its size.
+TEST(failure, a_silent_member_is_detected_within_five_seconds_among_ten) {
+  // The suspicion timeout grows with the logarithm of the cluster's size.
   for (const auto& [count, bound] :
        {std::pair{2U, seconds{5}}, {3U, seconds{5}}, {10U, seconds{5}}, {50U, seconds{6}}}) {
     std::vector<std::int64_t> first_ms;
     std::vector<std::int64_t> all_ms;
     for (std::uint64_t seed = 1; seed <= seeds_wanted(tests::sanitized ? 2 : 10); ++seed) {
-      formed net{count, seed * 100 + count};
+      formed_cluster net{count, seed * 100 + count};
       net.isolate("n01");
       const instant began = net.now();
       const auto misses = [&](const auto& other) {
@@ -129,12 +129,12 @@ TEST(failure, a_silent_member_is_missed_within_five_seconds_among_ten) {
 }
 
 TEST(failure, a_member_that_answers_again_is_reachable_again) {
-  formed net{5};
+  formed_cluster net{5};
   net.isolate("n01");
   net.run(seconds{20});
   EXPECT_EQ(net.state("n00", "n01"), member_state::unreachable);
   EXPECT_EQ(net.state("n01", "n00"), member_state::unreachable);
-  net.mend();
+  net.heal();
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{6}));
   net.run(seconds{20});
   for (const auto& name : net.all) {
@@ -147,8 +147,8 @@ TEST(failure, a_member_that_answers_again_is_reachable_again) {
   }
 }
 
-TEST(failure, a_link_that_fails_between_two_only_is_made_up_for_by_the_others) {
-  formed net{5};
+TEST(failure, indirect_probes_bridge_a_broken_link) {
+  formed_cluster net{5};
   net.cut("n00", "n01");
   net.run(minutes{2});
   for (const auto& name : net.all) {
@@ -159,20 +159,20 @@ TEST(failure, a_link_that_fails_between_two_only_is_made_up_for_by_the_others) {
 }
 
 TEST(failure, an_unreachable_member_is_removed_after_the_configured_time) {
-  formed net{4};
+  formed_cluster net{4};
   net.crash("n01");
   net.run(seconds{59});
   EXPECT_EQ(net.count("n00", event_kind::removed, "n01"), 0U);
   net.run(seconds{2});
   for (const auto& name : net.running()) {
     EXPECT_EQ(net.count(name, event_kind::removed, "n01"), 1U) << name;
-    EXPECT_TRUE(net.at(name).core->is_removed("n01", net.at("n01").last_incarnation));
+    EXPECT_TRUE(net.at(name).participant->is_removed("n01", net.at("n01").last_incarnation));
   }
   EXPECT_TRUE(net.agree());
 }
 
 TEST(failure, a_process_restarted_at_its_address_is_a_new_member_at_once_and_the_old_one_is_gone) {
-  formed net{5};
+  formed_cluster net{5};
   const incarnation old = net.at("n01").last_incarnation;
   net.crash("n01", true);
   net.start("n01", {"n00"});
@@ -181,15 +181,15 @@ TEST(failure, a_process_restarted_at_its_address_is_a_new_member_at_once_and_the
     if (name != "n01") {
       EXPECT_EQ(net.count(name, event_kind::removed, "n01"), 1U) << name;
       EXPECT_EQ(net.count(name, event_kind::up, "n01"), 2U) << name;
-      EXPECT_TRUE(net.at(name).core->is_removed("n01", old)) << name;
+      EXPECT_TRUE(net.at(name).participant->is_removed("n01", old)) << name;
     }
   }
   net.run(minutes{2});
   EXPECT_TRUE(net.agree());
 }
 
-TEST(failure, a_seed_that_is_restarted_and_knows_only_itself_is_taken_in_again) {
-  formed net{4};
+TEST(failure, a_restarted_seed_without_other_seeds_rejoins) {
+  formed_cluster net{4};
   net.crash("n00");
   net.run(milliseconds{50});
   net.start("n00", {"n00"});
@@ -198,26 +198,27 @@ TEST(failure, a_seed_that_is_restarted_and_knows_only_itself_is_taken_in_again) 
 }
 
 TEST(failure, a_process_of_another_name_at_the_address_of_a_dead_one_takes_its_place_at_once) {
-  formed net{4};
+  formed_cluster net{4};
   net.crash("n01", true);
-  options how = network::defaults("heir", {"n00"});
-  how.address = network::address_of("n01");
-  net.start(how);
+  options settings = network::defaults("heir", {"n00"});
+  settings.address = network::address_of("n01");
+  net.start(settings);
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, milliseconds{200}));
   EXPECT_EQ(net.count("n00", event_kind::removed, "n01"), 1U);
 }
 
 TEST(failure, a_clock_set_back_before_a_restart_costs_one_more_attempt) {
-  formed net{3};
+  formed_cluster net{3};
   net.crash("n01", true);
-  options how = network::defaults("n01", {"n00"});
-  how.incarnation = incarnation{5};
-  net.start(how);
+  options settings = network::defaults("n01", {"n00"});
+  settings.incarnation = incarnation{5};
+  net.start(settings);
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{2}));
   EXPECT_EQ(net.at("n01").rejoins, 1U);
 }
 
-// It was told of its own earlier life instead, which it exceeded already, and came back as often as messages travel.
+// The notice must name the holder of the address. If it named the process's own earlier incarnation, the process would
+// rejoin in a loop.
 TEST(failure, a_process_that_moves_to_the_address_of_a_dead_one_whose_clock_was_ahead_comes_back_once) {
   network net;
   net.start("n00", {"n00"});
@@ -239,14 +240,15 @@ TEST(failure, a_process_that_moves_to_the_address_of_a_dead_one_whose_clock_was_
 }
 
 TEST(failure, the_earlier_of_two_living_processes_of_one_name_is_told_so) {
-  formed net{3};
-  options how = network::defaults("n01", {"n00"});
-  how.address = "elsewhere";
-  // Under another name in the test's books, so that both live.
+  formed_cluster net{3};
+  options settings = network::defaults("n01", {"n00"});
+  settings.address = "elsewhere";
+  // Created outside the test network, so that both processes run.
   prng random{3};
-  how.incarnation = make_incarnation(2'000'000'000, random, incarnation{net.at("n01").last_incarnation.value() + 1});
+  settings.incarnation =
+      make_incarnation(2'000'000'000, random, incarnation{net.at("n01").last_incarnation.value() + 1});
   instant now = net.now();
-  auto second = *participant::make(how, random, now);
+  auto second = *participant::make(settings, random, now);
   for (const auto& message : second->poll_ready(now).messages) {
     net.inject("n00", message.content);
   }
@@ -258,12 +260,12 @@ TEST(failure, the_earlier_of_two_living_processes_of_one_name_is_told_so) {
 
 TEST(restart, at_another_port_with_a_clock_that_was_set_back_joins) {
   for (const bool is_known_to_be_dead : {false, true}) {
-    formed net{4};
+    formed_cluster net{4};
     net.crash("n01", !is_known_to_be_dead);
-    options how = network::defaults("n01", {"n00", "n02"});
-    how.address = "at-another-port";
-    how.incarnation = incarnation{5};
-    net.start(how);
+    options settings = network::defaults("n01", {"n00", "n02"});
+    settings.address = "at-another-port";
+    settings.incarnation = incarnation{5};
+    net.start(settings);
     EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{1}));
     net.run(minutes{3});
     EXPECT_TRUE(net.agree(net.all));
@@ -273,48 +275,48 @@ TEST(restart, at_another_port_with_a_clock_that_was_set_back_joins) {
 }
 
 TEST(restart, with_a_clock_that_was_set_back_replaces_a_living_namesake_for_good) {
-  formed net{4};
-  options how = network::defaults("n01", {"n00", "n02"});
-  how.address = "at-another-port";
-  how.incarnation = incarnation{5};
-  net.start(how, incarnation{0}, "second n01");
+  formed_cluster net{4};
+  options settings = network::defaults("n01", {"n00", "n02"});
+  settings.address = "at-another-port";
+  settings.incarnation = incarnation{5};
+  net.start(settings, incarnation{0}, "second n01");
   net.run(minutes{3});
   ASSERT_TRUE(net.at("n01").replaced);
   EXPECT_NE(net.at("n01").replaced->find("another process named 'n01'"), std::string::npos) << *net.at("n01").replaced;
-  EXPECT_TRUE(net.at("second n01").core);
+  EXPECT_TRUE(net.at("second n01").participant);
   EXPECT_EQ(net.at("second n01").rejoins, 1U);
 }
 
 TEST(restart, of_two_processes_of_one_name_at_once_leaves_one_of_them) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     network net{seed};
-    net.weather.delay_max = milliseconds{1 + net.random().below(100)};
-    net.weather.lost_percent = net.random().below(50);
+    net.link_faults.delay_max = milliseconds{1 + net.random().below(100)};
+    net.link_faults.lost_percent = net.random().below(50);
     const std::vector<std::string> both{"first", "second"};
     net.start("seed");
     for (const auto& known_as : both) {
-      options how = network::defaults("twin");
-      how.address = "at-" + known_as;
-      how.seeds = {"at-first", "at-second"};
-      if (net.random().chance(1, 2)) how.seeds.emplace_back("at-seed");
-      net.start(how, incarnation{0}, known_as);
+      options settings = network::defaults("twin");
+      settings.address = "at-" + known_as;
+      settings.seeds = {"at-first", "at-second"};
+      if (net.random().chance(1, 2)) settings.seeds.emplace_back("at-seed");
+      net.start(settings, incarnation{0}, known_as);
       net.run(milliseconds{net.random().below(50)});
     }
     net.run(minutes{1});
     std::size_t running = 0;
     for (const auto& known_as : both) {
-      running += net.at(known_as).core ? 1U : 0U;
+      running += net.at(known_as).participant ? 1U : 0U;
       EXPECT_LE(net.at(known_as).rejoins, 3U) << seed;
     }
     EXPECT_EQ(running, 1U) << seed;
   }
 }
 
-TEST(failure, a_dead_member_whose_address_leads_each_process_to_itself_is_missed_in_the_usual_time) {
+TEST(failure, a_dead_member_whose_address_loops_back_is_detected_in_the_usual_time) {
   for (const std::size_t count : {2U, 3U, 10U}) {
-    formed net{count, count};
+    formed_cluster net{count, count};
     net.crash("n01", true);
-    net.lead_home(network::address_of("n01"));
+    net.loop_back(network::address_of("n01"));
     EXPECT_LE(net.time_until_unreachable("n01", seconds{10}), seconds{5}) << count;
     net.run(seconds{30});
     for (const auto& name : net.running()) {
@@ -325,16 +327,16 @@ TEST(failure, a_dead_member_whose_address_leads_each_process_to_itself_is_missed
   }
 }
 
-TEST(pause, of_two_seconds_makes_nobody_unreachable) {
+TEST(pause, of_two_seconds_makes_no_member_unreachable) {
   for (const std::size_t count : {2U, 3U, 10U, 50U}) {
     for (std::uint64_t seed = 1; seed <= seeds_wanted(tests::sanitized ? 2 : 10); ++seed) {
-      formed net{count, seed * 100 + count};
+      formed_cluster net{count, seed * 100 + count};
       net.pause("n01");
       if (seed % 2 == 0) {
-        // Each connection to it breaks as well: then it is suspected sooner.
+        // Also break its connections, so that it is suspected sooner.
         for (const auto& other : net.all) {
           if (other != "n01") {
-            net.at(other).core->handle_connection_lost(network::address_of("n01"), net.now());
+            net.at(other).participant->handle_connection_lost(network::address_of("n01"), net.now());
             net.pump(net.at(other));
           }
         }
@@ -352,9 +354,9 @@ TEST(pause, of_two_seconds_makes_nobody_unreachable) {
   }
 }
 
-TEST(pause, of_three_seconds_flickers_at_most_once_and_of_thirty_removes_nobody) {
+TEST(pause, of_up_to_thirty_seconds_flaps_at_most_once_and_removes_no_member) {
   for (const int length_s : {3, 30}) {
-    formed net{5, static_cast<std::uint64_t>(length_s)};
+    formed_cluster net{5, static_cast<std::uint64_t>(length_s)};
     net.pause("n01");
     net.run(seconds{length_s});
     net.resume("n01");
@@ -363,13 +365,13 @@ TEST(pause, of_three_seconds_flickers_at_most_once_and_of_thirty_removes_nobody)
     EXPECT_EQ(net.at("n01").rejoins, 0U);
     for (const auto& name : net.all) {
       EXPECT_LE(net.count(name, event_kind::unreachable, "n01"), 1U) << name;
-      EXPECT_EQ(net.count("n01", event_kind::unreachable, name), 0U) << "who was paused must not blame " << name;
+      EXPECT_EQ(net.count("n01", event_kind::unreachable, name), 0U) << "the paused process must not blame " << name;
     }
   }
 }
 
 TEST(pause, beyond_removal_brings_the_process_back_as_a_new_one) {
-  formed net{4};
+  formed_cluster net{4};
   net.pause("n01");
   net.run(seconds{90});
   EXPECT_EQ(net.count("n00", event_kind::removed, "n01"), 1U);
@@ -380,7 +382,7 @@ TEST(pause, beyond_removal_brings_the_process_back_as_a_new_one) {
 }
 
 TEST(pause, longer_than_the_horizon_ends_the_incarnation_without_being_told) {
-  formed net{3};
+  formed_cluster net{3};
   net.pause("n01");
   net.run(std::chrono::hours{3});
   net.resume("n01");
@@ -388,8 +390,8 @@ TEST(pause, longer_than_the_horizon_ends_the_incarnation_without_being_told) {
   EXPECT_EQ(net.at("n01").rejoins, 1U);
 }
 
-TEST(pause, of_everybody_at_once_removes_nobody) {
-  formed net{5};
+TEST(pause, of_all_members_at_once_removes_none) {
+  formed_cluster net{5};
   for (const auto& name : net.all) {
     net.pause(name);
   }
@@ -409,19 +411,19 @@ TEST(pause, of_everybody_at_once_removes_nobody) {
 
 TEST(pause, a_clock_that_jumps_back_is_ignored) {
   prng random{1};
-  options how = network::defaults("a");
-  how.incarnation = incarnation{1};
+  options settings = network::defaults("a");
+  settings.incarnation = incarnation{1};
   instant now{seconds{100}};
-  auto one = *participant::make(how, random, now);
-  (void)one->poll_ready(now);
-  const instant due = one->next_deadline();
-  one->handle_tick(now - seconds{50});
-  EXPECT_EQ(one->next_deadline(), due);
+  auto participant = *participant::make(settings, random, now);
+  (void)participant->poll_ready(now);
+  const instant due = participant->next_deadline();
+  participant->handle_tick(now - seconds{50});
+  EXPECT_EQ(participant->next_deadline(), due);
 }
 
 TEST(loss, of_a_fifth_of_all_messages_with_long_delays_does_not_let_members_flap) {
-  formed net{5};
-  net.weather = {
+  formed_cluster net{5};
+  net.link_faults = {
       .lost_percent = 20, .doubled_percent = 5, .delay_min = milliseconds{25}, .delay_max = milliseconds{75}};
   net.run(minutes{tests::sanitized ? 2 : 5});
   std::size_t flaps = 0;
@@ -432,19 +434,17 @@ TEST(loss, of_a_fifth_of_all_messages_with_long_delays_does_not_let_members_flap
     }
   }
   EXPECT_LE(flaps, 8U) << "in minutes, over twenty pairs";
-  net.weather = {};
+  net.link_faults = {};
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{5}));
 }
 
 TEST(slow, a_process_that_hears_everything_late_blames_itself_and_not_the_others) {
-  formed net{8};
+  formed_cluster net{8};
   for (const auto& other : net.all) {
-    if (other != "n03") {
-      net.cut_one_way(other, "n03");
-    }
+    if (other != "n03") net.cut_one_way(other, "n03");
   }
   net.run(milliseconds{900});
-  EXPECT_GT(net.at("n03").core->status().awareness, 0U);
+  EXPECT_GT(net.at("n03").participant->status().awareness, 0U);
 }
 
 }  // namespace

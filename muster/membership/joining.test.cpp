@@ -10,10 +10,10 @@ TEST(joining, a_node_without_seeds_is_a_cluster_of_one) {
   network net;
   net.start("a");
   EXPECT_TRUE(net.at("a").joined);
-  EXPECT_EQ(net.at("a").core->status().phase, phase::joined);
-  EXPECT_EQ(net.at("a").core->members()->members.size(), 1U);
+  EXPECT_EQ(net.at("a").participant->status().phase, phase::joined);
+  EXPECT_EQ(net.at("a").participant->members()->members.size(), 1U);
   net.run(minutes{1});
-  EXPECT_EQ(net.at("a").core->status().counters.messages_sent, 0U) << "a lone node has nobody to talk to";
+  EXPECT_EQ(net.at("a").participant->status().counters.messages_sent, 0U) << "a lone node has no peers";
 }
 
 TEST(joining, a_newcomer_and_its_seed_know_each_other_after_one_round_trip) {
@@ -59,7 +59,9 @@ TEST(joining, two_nodes_in_each_others_lists_form_one_cluster) {
 TEST(joining, the_own_address_among_the_seeds_is_skipped) {
   network net;
   std::size_t to_itself = 0;
-  net.on_send = [&](const auto& from, const outgoing& what) { to_itself += what.destination() == from.how.address; };
+  net.on_send = [&](const auto& from, const outgoing& message) {
+    to_itself += message.destination() == from.settings.address;
+  };
   net.start("a", {"a"});
   EXPECT_TRUE(net.at("a").joined) << "it is the first of the cluster";
   net.start("b", {"a", "b"});
@@ -68,21 +70,21 @@ TEST(joining, the_own_address_among_the_seeds_is_skipped) {
   EXPECT_EQ(to_itself, 0U);
 }
 
-TEST(joining, the_own_address_in_another_spelling_is_recognised_by_the_message_that_comes_back) {
+TEST(joining, an_alias_of_the_own_address_is_recognised) {
   prng random{7};
-  options how = network::defaults("a");
-  how.incarnation = incarnation{9};
-  how.seeds = {"localhost"};
+  options settings = network::defaults("a");
+  settings.incarnation = incarnation{9};
+  settings.seeds = {"localhost"};
   instant now{seconds{1}};
-  auto one = *participant::make(how, random, now);
-  ready effects = one->poll_ready(now);
+  auto participant = *participant::make(settings, random, now);
+  ready effects = participant->poll_ready(now);
   ASSERT_EQ(effects.messages.size(), 1U);
   EXPECT_EQ(effects.messages[0].destination(), "localhost");
   EXPECT_FALSE(effects.joined);
-  one->handle_message(effects.messages[0].content, "a", now);
+  participant->handle_message(effects.messages[0].content, "a", now);
   now += seconds{1};
-  one->handle_tick(now);
-  effects = one->poll_ready(now);
+  participant->handle_tick(now);
+  effects = participant->poll_ready(now);
   EXPECT_TRUE(effects.joined);
   EXPECT_TRUE(effects.messages.empty()) << "it is not asked again";
 }
@@ -101,7 +103,7 @@ TEST(joining, retries_are_spread_and_become_rarer) {
   network net;
   std::map<std::string, std::vector<instant>> attempts;
   net.on_send = [&](const auto& from, const outgoing&) { attempts[from.name].push_back(net.now()); };
-  // Two that start at the same instant, as after a power cut, must not go on asking at the same instants.
+  // Two processes that start together, as after a power cut, must not retry in lockstep.
   net.start("b", {"nobody"});
   net.start("c", {"nobody"});
   net.run(minutes{5});
@@ -113,17 +115,16 @@ TEST(joining, retries_are_spread_and_become_rarer) {
   EXPECT_GT(of_b.back() - of_b[of_b.size() - 2], seconds{5});
 
   EXPECT_EQ(of_b[0], of_c[0]);
-  const auto together = std::ranges::count_if(of_b.begin() + 1, of_b.end(), [&](instant one) {
+  const auto together = std::ranges::count_if(of_b.begin() + 1, of_b.end(), [&](instant time) {
     return std::ranges::any_of(
-        of_c, [&](instant other) { return one - other < milliseconds{20} && other - one < milliseconds{20}; });
+        of_c, [&](instant other) { return time - other < milliseconds{20} && other - time < milliseconds{20}; });
   });
   EXPECT_LE(together, 1) << "of " << of_b.size() << " attempts";
 }
 
 TEST(joining, two_clusters_become_one_when_a_member_of_one_joins_the_other) {
-  // The joiner asks both while it is alone, so neither asks for what the other has. It compares its table with a
-  // member's within one and a half intervals of comparison at the latest; news of that travels in less than two
-  // seconds.
+  // The joiner contacts both clusters while it is alone, so they exchange no tables yet. It compares tables within 1.5
+  // sync intervals, and the news then spreads in less than two seconds.
   const duration bound = 3 * options{}.sync_interval / 2 + seconds{2};
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     network net{seed};
@@ -148,11 +149,11 @@ TEST(joining, a_seed_of_another_cluster_refuses_in_a_sentence_and_stays_apart) {
   EXPECT_EQ(net.at("b").refusals[0].sentence,
             "the process at at-a belongs to the cluster 'bank', and this one to 'shop': correct the seeds or the "
             "cluster's name");
-  EXPECT_EQ(net.at("a").core->members()->members.size(), 1U);
-  EXPECT_EQ(net.at("a").core->status().counters.other_cluster, 1U);
+  EXPECT_EQ(net.at("a").participant->members()->members.size(), 1U);
+  EXPECT_EQ(net.at("a").participant->status().counters.other_cluster, 1U);
 }
 
-TEST(joining, a_full_cluster_refuses_the_one_too_many) {
+TEST(joining, a_full_cluster_refuses_a_new_member) {
   network net;
   options small = network::defaults("a");
   small.members_max = 2;
@@ -163,7 +164,7 @@ TEST(joining, a_full_cluster_refuses_the_one_too_many) {
   net.run(milliseconds{100});
   ASSERT_EQ(net.at("c").refusals.size(), 1U);
   EXPECT_EQ(net.at("c").refusals[0].reason, refusal::full);
-  EXPECT_EQ(net.at("a").core->members()->members.size(), 2U);
+  EXPECT_EQ(net.at("a").participant->members()->members.size(), 2U);
 }
 
 TEST(joining, a_large_cluster_forms_within_seconds_by_parts_of_bounded_size) {
@@ -175,13 +176,14 @@ TEST(joining, a_large_cluster_forms_within_seconds_by_parts_of_bounded_size) {
   net.start_all(all);
   EXPECT_TRUE(net.run_until(
       [&] {
-        return std::ranges::all_of(all, [&](const auto& name) { return net.at(name).core->status().up == all.size(); });
+        return std::ranges::all_of(
+            all, [&](const auto& name) { return net.at(name).participant->status().up == all.size(); });
       },
       seconds{10}));
   net.run(seconds{30});
   EXPECT_TRUE(net.agree());
   for (const auto& name : all) {
-    EXPECT_EQ(net.at(name).core->status().counters.suspicions, 0U) << name << ": newcomers are no strangers";
+    EXPECT_EQ(net.at(name).participant->status().counters.suspicions, 0U) << name << ": newcomers are no strangers";
   }
 }
 
@@ -189,15 +191,15 @@ TEST(joining, a_snapshot_of_the_members_is_shared_until_something_changes) {
   network net;
   net.start_all({"a", "b"});
   net.run(seconds{1});
-  const auto before = net.at("a").core->members();
+  const auto before = net.at("a").participant->members();
   net.run(seconds{60});
-  EXPECT_EQ(net.at("a").core->members(), before);
+  EXPECT_EQ(net.at("a").participant->members(), before);
   net.start("c", {"a"});
   net.run(seconds{1});
-  const auto after = net.at("a").core->members();
+  const auto after = net.at("a").participant->members();
   EXPECT_NE(after, before);
   EXPECT_GT(after->version, before->version);
-  EXPECT_EQ(before->members.size(), 2U) << "who holds the old one keeps it";
+  EXPECT_EQ(before->members.size(), 2U) << "an old snapshot does not change";
   EXPECT_EQ(after->members.size(), 3U);
 }
 
@@ -207,9 +209,9 @@ TEST(idle, an_equal_table_costs_the_same_few_bytes_however_many_members_there_ar
     net.start_all(names(count));
     net.run(minutes{2});
     EXPECT_TRUE(net.agree());
-    const std::uint64_t before = net.at("n01").core->status().counters.bytes_sent;
+    const std::uint64_t before = net.at("n01").participant->status().counters.bytes_sent;
     net.run(minutes{1});
-    return (net.at("n01").core->status().counters.bytes_sent - before) / 60;
+    return (net.at("n01").participant->status().counters.bytes_sent - before) / 60;
   };
   const auto small = bytes_a_second(5);
   const auto large = bytes_a_second(50);

@@ -5,33 +5,28 @@
 
 namespace muster::membership {
 
-majority_lease::majority_lease(const options& how, instant now)
-    : delay_{how.majority_delay},
-      lease_{how.majority_delay / 2},
-      own_address_{how.address},
-      own_incarnation_{how.incarnation},
-      newcomer_time_{how.removal_timeout + how.majority_delay},
-      may_serve_alone_{how.has_just_started},
+majority_lease::majority_lease(const options& options, instant now)
+    : delay_{options.majority_delay},
+      lease_{options.majority_delay / 2},
+      own_address_{options.address},
+      own_incarnation_{options.incarnation},
+      newcomer_time_{options.removal_timeout + options.majority_delay},
+      may_serve_alone_{options.has_just_started},
       calm_since_{now},
-      serves_{how.has_just_started},
-      has_served_{how.has_just_started},
-      votes_from_{now - lease_} {
-  if (serves_) {
-    majority_at_ = now;
-  }
-}
+      former_size_{options.former_size},
+      votes_{options.address, lease_} {}
 
 // --- majority ---
 
-bool majority_lease::is_elder(const member& who) const noexcept {
-  constexpr unsigned chance_bits = 20;  // see make_incarnation
+bool majority_lease::is_established(const member& member) const noexcept {
+  constexpr unsigned random_bits = 20;  // see make_incarnation
   const auto window_ms = std::chrono::duration_cast<std::chrono::milliseconds>(newcomer_time_).count();
-  return (who.incarnation.value() >> chance_bits) + static_cast<std::uint64_t>(window_ms) <= own_incarnation_.value() >>
-         chance_bits;
+  return (member.incarnation.value() >> random_bits) + static_cast<std::uint64_t>(window_ms) <=
+         own_incarnation_.value() >> random_bits;
 }
 
 template <typename Agrees>
-bool majority_lease::is_majority(among whom, const Agrees& agrees) const {
+bool majority_lease::is_majority(among target, const Agrees& agrees, tie at_tie) const {
   std::size_t here = 1;
   std::size_t there = 0;
   std::string_view lowest = own_address_;
@@ -43,282 +38,240 @@ bool majority_lease::is_majority(among whom, const Agrees& agrees) const {
       lowest_is_here = is_here;
     }
   };
-  for (const auto& [which, one] : voters_) {
-    // A newcomer cannot tell whether one that is missing was there before, and so counts it.
-    const bool is_here = agrees(one);
-    if (!one.is_stopped && (whom == among::all || one.counts || (!is_settled_ && !is_here))) {
-      count(one.who->address, is_here);
+  for (const auto& [index, entry] : voters_) {
+    // A newcomer cannot tell whether a missing member is established, so it counts that member.
+    const bool is_here = agrees(entry);
+    if (!entry.is_stopped && (target == among::all || entry.counts || (!is_settled_ && !is_here))) {
+      count(entry.member->address, is_here);
     }
   }
-  for (const absent& one : absent_) {
-    count(one.address, false);
+  for (const absent& missing : absent_) {
+    count(missing.address, false);
   }
-  return here > there || (here == there && lowest_is_here && is_settled_);
+  return here > there || (here == there && lowest_is_here && at_tie == tie::lowest_address_wins);
 }
 
 template <typename Agrees>
 bool majority_lease::is_majority(const Agrees& agrees) const {
-  // Those who join while a split goes on must not make a majority of the smaller side. So for a while after a change it
-  // takes two majorities (Ongaro, Ousterhout, USENIX ATC 2014, section 6): of those from before, and of all. A newcomer
-  // that finds nobody from before, as when all start together, needs everyone.
-  if (knows_elders()) {
-    return is_majority(among::those_from_before, agrees) && is_majority(among::all, agrees);
+  // Members that join during a split must not turn the smaller side into a majority. So for a while after a change two
+  // majorities are required (Ongaro, Ousterhout, USENIX ATC 2014, section 6): of the established members and of all
+  // members. A newcomer that knows no established member, as when all start together, needs every vote.
+  if (knows_established()) {
+    return is_majority(among::established, agrees, own_tie()) && is_majority(among::all, agrees, own_tie());
   }
-  return absent_.empty() &&
-         std::ranges::all_of(voters_, [&](const auto& one) { return one.second.is_stopped || agrees(one.second); });
+  return absent_.empty() && std::ranges::all_of(voters_, [&](const auto& entry) {
+           return entry.second.is_stopped || agrees(entry.second);
+         });
 }
 
-bool majority_lease::knows_elders() const {
-  return is_settled_ || std::ranges::any_of(voters_, [](const auto& one) { return one.second.counts; });
+bool majority_lease::knows_established() const {
+  return is_settled_ || std::ranges::any_of(voters_, [](const auto& entry) { return entry.second.counts; });
 }
 
 bool majority_lease::has_majority(instant from) const {
-  return may_serve_alone_ && is_majority([&](const voter& one) { return one.vouched_at >= from; });
+  return may_serve_alone_ && former_size_ == 0 &&
+         is_majority([&](const voter& voter) { return voter.supported_at >= from; });
+}
+
+bool majority_lease::may_support(const member& asker, instant now) const {
+  // Support tells a returning member that it has found the majority, so a minority gives none.
+  const auto is_reachable = [](const voter& voter) { return !voter.lost_at; };
+  return former_size_ == 0 && is_majority(among::all, is_reachable, tie::lowest_address_wins) &&
+         !votes_.must_withhold_support(asker, now);
+}
+
+std::size_t majority_lease::size_to_remember() const {
+  const auto running = std::ranges::count_if(voters_, [](const auto& entry) { return !entry.second.is_stopped; });
+  return std::max(former_size_, 1 + static_cast<std::size_t>(running) + absent_.size());
 }
 
 // --- members ---
 
-void majority_lease::add(slot which, const member_ptr& who, instant now) {
-  const auto is_it = [&](const absent& one) { return one.name == who->name || one.address == who->address; };
-  is_settled_ = is_settled_ && !voters_.empty();  // one that was alone cannot tell whether it joins or is joined
-  std::erase_if(absent_, is_it);                  // it has ended, or its successor would not be there
-  voter& one = voters_[which];
-  one = {};
-  one.who = who;
-  one.added_at = now;
-  one.counts = !is_settled_ && is_elder(*who);
-  // It has just been heard of, so it counts until its first answer should be here.
-  one.vouched_at = now - lease_ * 2 / 3;
-  one.back_at = now;
+void majority_lease::add(slot index, const member_ptr& member, instant now) {
+  const auto matches = [&](const absent& missing) {
+    return missing.name == member->name || missing.address == member->address;
+  };
+  is_settled_ = is_settled_ && !voters_.empty();  // a lone member cannot tell which side is the newcomer
+  std::erase_if(absent_, matches);                // a successor proves that the absent member has ended
+  votes_.add(member, now);
+  // Its vote counts once the others have confirmed that they know it.
+  for (auto& [other, asked] : voters_) asked.due_at = std::min(asked.due_at, now + retry_interval());
+  voter& voter = voters_[index];
+  voter = {};
+  voter.member = member;
+  voter.added_at = now;
+  voter.counts = !is_settled_ && is_established(*member);
+  // A new member counts as support until its first answer is due.
+  voter.supported_at = now - lease_ * 2 / 3;
   calm_since_ = now;
   may_serve_alone_ = true;
 }
 
-void majority_lease::remove(slot which, bool has_left, instant now) {
-  const auto found = voters_.find(which);
-  const bool goes_rightly =
-      knows_elders() ? has_majority(now - lease_)
-                     : is_majority(among::all, [&](const voter& one) { return one.vouched_at >= now - lease_; });
+void majority_lease::remove(slot index, bool has_left, instant now) {
+  const auto found = voters_.find(index);
+  const bool removed_by_majority =
+      knows_established()
+          ? has_majority(now - lease_)
+          : is_majority(
+                among::all, [&](const voter& voter) { return voter.supported_at >= now - lease_; }, own_tie());
   const voter& gone = found->second;
-  if (!has_left && !gone.is_stopped && gone.counts && !goes_rightly) {
-    absent_.push_back({gone.who->name, gone.who->address});
+  if (!has_left && !gone.is_stopped && gone.counts && !removed_by_majority) {
+    absent_.push_back({gone.member->name, gone.member->address});
   }
+  if (has_left) votes_.set_stopped(*gone.member, now);
+  votes_.set_removed(*gone.member, now);
   voters_.erase(found);
 }
 
-void majority_lease::set_unreachable(slot which, instant now) {
-  voter& one = voters_.at(which);
-  if (one.back_at == now) {
-    one.vouched_at = instant::min();  // it was added as unreachable
+void majority_lease::set_unreachable(slot index, instant now) {
+  voter& voter = voters_.at(index);
+  if (voter.added_at == now) {
+    voter.supported_at = instant::min();  // it was added as unreachable
   }
-  one.lost_at = now;
-  one.known_at.reset();
-  one.is_silenced = false;
-  // The others are told at once: from then on none of them vouches for it.
+  voter.lost_at = now;
+  votes_.set_unreachable(*voter.member, now);
+  voter.is_silenced = false;
+  // Tell the others at once, so that they stop supporting it.
   for (auto& [other, asked] : voters_) {
-    asked.asked_at = instant::min();
+    asked.due_at = now;
   }
 }
 
-void majority_lease::set_reachable(slot which, instant now) {
-  voter& one = voters_.at(which);
-  one.lost_at.reset();
-  one.known_at.reset();
-  one.is_silenced = false;
-  one.is_stopped = false;
-  one.asked_at = instant::min();
-  one.back_at = now;
+void majority_lease::set_reachable(slot index, instant now) {
+  voter& voter = voters_.at(index);
+  voter.lost_at.reset();
+  voter.is_silenced = false;
+  voter.is_stopped = false;
+  voter.due_at = now;
+  votes_.set_reachable(*voter.member, now);
 }
 
-void majority_lease::set_stopped(slot which, instant now) {
-  voter& one = voters_.at(which);
-  one.is_stopped = one.is_stopped || one.added_at + lease_ <= now;
-}
-
-void majority_lease::handle_accusation(instant now) {
-  if (serves_) {
-    accused_at_ = accused_at_.value_or(now);
-  } else {
-    votes_from_ = now;
-  }
-  for (auto& [which, one] : voters_) {
-    one.asked_at = instant::min();
-  }
+void majority_lease::set_stopped(slot index, instant now) {
+  voter& voter = voters_.at(index);
+  voter.is_stopped = voter.is_stopped || voter.added_at + lease_ <= now;
+  if (voter.is_stopped) votes_.set_stopped(*voter.member, now);
 }
 
 // --- questions ---
 
 std::vector<majority_lease::slot> majority_lease::due(instant now) const {
   std::vector<slot> out;
-  for (const auto& [which, one] : voters_) {
-    if (!one.lost_at && !one.is_stopped && (one.asked_at == instant::min() || one.asked_at + lease_ / 3 <= now)) {
-      out.push_back(which);
-    }
+  for (const auto& [index, entry] : voters_) {
+    if (!entry.lost_at && !entry.is_stopped && entry.due_at <= now) out.push_back(index);
   }
   return out;
 }
 
-void majority_lease::note_asked(slot which, std::uint64_t sequence, bool tells, instant now) {
-  voter& one = voters_.at(which);
-  one.asked_at = now;
-  std::erase_if(one.asked, [&](const question& old) { return old.at + lease_ < now; });
+void majority_lease::note_asked(slot index, question asked) {
+  voter& voter = voters_.at(index);
+  voter.due_at = asked.at + lease_ / 3;
+  std::erase_if(voter.asked, [&](const question& old) { return old.at + lease_ < asked.at; });
   constexpr std::size_t asked_max = 16;
-  if (one.asked.size() == asked_max) {
-    one.asked.erase(one.asked.begin());
-  }
-  one.asked.push_back({.sequence = sequence, .at = now, .tells = tells});
-}
-
-instant majority_lease::tells_from(const voter& whom, instant lost_at) const {
-  // Who was lost itself meanwhile may well see those who are missing here. It compares its table first, so that nobody
-  // flickers on its side.
-  return whom.back_at > lost_at ? whom.back_at + lease_ : lost_at;
-}
-
-std::vector<majority_lease::slot> majority_lease::missing_for(slot which, instant now) const {
-  const voter& whom = voters_.at(which);
-  std::vector<slot> out;
-  for (const auto& [other, one] : voters_) {
-    if (one.lost_at && tells_from(whom, *one.lost_at) <= now) {
-      out.push_back(other);
-    }
-  }
-  return out;
+  if (voter.asked.size() == asked_max) voter.asked.erase(voter.asked.begin());
+  voter.asked.push_back(std::move(asked));
 }
 
 void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls_us_unreachable, instant now) {
   const auto found = voters_.find(from);
-  if (found == voters_.end()) {
-    return;
-  }
-  voter& one = found->second;
-  const auto answered = std::ranges::find(one.asked, sequence, &question::sequence);
-  if (answered == one.asked.end()) {
-    return;
-  }
-  one.has_answered = true;
-  if (answered->tells) {
-    one.told_at = std::max(one.told_at, answered->at);
-  }
+  if (found == voters_.end()) return;
+  voter& voter = found->second;
+  const auto answered = std::ranges::find(voter.asked, sequence, &question::sequence);
+  if (answered == voter.asked.end()) return;
+  voter.has_answered = true;
+  if (answered->is_ping) votes_.handle_confirmation(*voter.member, answered->stated, answered->at, now);
   if (!calls_us_unreachable) {
-    one.vouched_at = std::max(one.vouched_at, answered->at);
-  } else if (one.asked_at + lease_ / 20 <= now) {
-    one.asked_at = instant::min();  // the next ping tells it that this participant has refuted that
+    voter.supported_at = std::max(voter.supported_at, answered->at);
+    votes_.handle_support(*voter.member, answered->at);
+    former_size_ = 0;
   }
-  one.asked.erase(answered);
+  if (!answered->is_ping) voter.due_at = now;
+  if (calls_us_unreachable || answered->is_partial) {
+    voter.due_at = std::min(voter.due_at, answered->at + retry_interval());
+  }
+  voter.asked.erase(answered);
 }
 
 // --- decisions ---
 
 void majority_lease::settle(instant now) {
-  const bool is_calm = absent_.empty() && std::ranges::all_of(voters_, [&](const auto& one) {
-                         return one.second.is_stopped || (!one.second.lost_at && one.second.vouched_at >= now - lease_);
-                       });
+  // If all members had to leave, none gives support. The cluster then restarts once more than half of them have met.
+  const auto is_present = [](const auto& entry) { return entry.second.has_answered && !entry.second.lost_at; };
+  if (former_size_ != 0 &&
+      1 + static_cast<std::size_t>(std::ranges::count_if(voters_, is_present)) > former_size_ / 2) {
+    former_size_ = 0;
+  }
+  const bool is_calm =
+      absent_.empty() && std::ranges::all_of(voters_, [&](const auto& item) {
+        return item.second.is_stopped || (!item.second.lost_at && item.second.supported_at >= now - lease_);
+      });
   if (!is_calm) {
     calm_since_ = now;
   } else if (calm_since_ + delay_ <= now) {
     is_settled_ = true;
-    for (auto& [which, one] : voters_) {
-      one.counts = true;
+    for (auto& [index, peer] : voters_) {
+      peer.counts = true;
     }
   }
 }
 
-bool majority_lease::silences(voter& one, instant now) {
-  if (!one.lost_at || one.is_silenced) {
-    return false;
-  }
-  if (one.is_stopped) {
-    one.is_silenced = true;
-    return true;
-  }
-  if (!serves_ || !one.has_answered) {
-    return false;
-  }
-  const instant lost_at = *one.lost_at;
-  const auto majority_told_since = [&](instant when) {
-    return is_majority([&](const voter& other) { return other.told_at >= std::max(when, tells_from(other, lost_at)); });
-  };
-  if (!one.known_at && majority_told_since(lost_at)) {
-    one.known_at = now;
-  }
-  // What was vouched for before everybody knew has run out, with a margin for a refutation on its way here; and a
-  // majority that would have told of one has answered just now.
-  one.is_silenced = one.known_at && *one.known_at + lease_ * 37 / 20 <= now &&
-                    std::max(lost_at, majority_at_.value_or(now)) + delay_ <= now &&
-                    majority_told_since(now - lease_ / 2);
-  return one.is_silenced;
+bool majority_lease::silences(voter& voter, instant now) {
+  if (!voter.lost_at || voter.is_silenced) return false;
+  voter.is_silenced = voter.is_stopped || (serves_ && votes_.try_silence(*voter.member, now));
+  return voter.is_silenced;
 }
 
 majority_lease::changes majority_lease::update(instant now) {
   settle(now);
-  if (accused_at_ && *accused_at_ + lease_ / 3 <= now) {
-    votes_from_ = std::max(votes_from_, *accused_at_);
-    accused_at_.reset();
-  }
-  const bool has_it = has_majority(std::max(votes_from_, now - lease_));
-  if (!has_it) {
-    majority_at_.reset();
-  } else if (!majority_at_) {
-    majority_at_ = now;
-  }
-  if (serves_ && !has_it) {
-    serves_ = false;
-    votes_from_ = now;
-    accused_at_.reset();
-    for (auto& [which, one] : voters_) {
-      one.is_silenced = one.is_silenced && one.is_stopped;
-      one.asked_at = instant::min();
-    }
-  } else if (!serves_ && has_it && (!has_served_ || *majority_at_ + lease_ <= now)) {
-    serves_ = true;
-    has_served_ = true;
-  }
-
+  const bool has_it = has_majority(now - lease_);
   changes out;
-  if (told_serves_ != serves_) {
-    told_serves_ = serves_;
-    out.serves = serves_;
-  }
-  for (auto& [which, one] : voters_) {
-    if (silences(one, now)) {
-      out.silenced.push_back(which);
+  out.must_rejoin = !votes_.settle_removals(now) && has_it;
+  if (const bool serves = has_it && votes_.allows_serving(now); serves != serves_) {
+    serves_ = serves;
+    out.serves = serves;
+    for (auto& [index, entry] : voters_) {
+      entry.is_silenced = false;  // the driver clears its silenced set on this change
+      if (!serves) entry.due_at = now;
     }
+  }
+  for (auto& [index, entry] : voters_) {
+    if (silences(entry, now)) out.silenced.push_back(index);
   }
   find_next(now);
   return out;
 }
 
+instant majority_lease::serves_until(instant now) const {
+  instant at = now;
+  while (at != instant_never && has_majority(at - lease_) && votes_.allows_serving(at)) at = next_expiry(at);
+  return at;
+}
+
+instant majority_lease::next_expiry(instant now) const {
+  instant next = votes_.next_expiry(now);
+  for (const auto& [index, entry] : voters_) {
+    if (entry.is_stopped || entry.supported_at < now - lease_) continue;
+    next = std::min(next, entry.supported_at + lease_ + duration{1});
+  }
+  return next;
+}
+
 void majority_lease::find_next(instant now) {
-  next_ = instant_never;
+  next_ = next_expiry(now);
   const auto consider = [&](instant when) {
-    if (when > now) {
-      next_ = std::min(next_, when);
-    }
+    if (when > now) next_ = std::min(next_, when);
   };
-  const duration step = lease_ / 20;
-  for (const auto& [which, one] : voters_) {
-    if (one.is_stopped) {
-      continue;
-    }
-    if (one.vouched_at >= now - lease_) {
-      consider(one.vouched_at + lease_ + duration{1});
-    }
-    if (!one.lost_at) {
-      consider(one.asked_at == instant::min() ? now + step : one.asked_at + lease_ / 3);
-    } else if (!one.is_silenced && serves_) {
-      consider(std::max(*one.lost_at + delay_, now + step));
+  const duration step = retry_interval();
+  for (const auto& [index, entry] : voters_) {
+    if (entry.is_stopped) continue;
+    if (!entry.lost_at) {
+      consider(entry.due_at <= now ? now + step : entry.due_at);
+    } else if (!entry.is_silenced && serves_) {
+      consider(std::max(*entry.lost_at + delay_, now + step));
     }
   }
   if (!voters_.empty() &&
-      (!is_settled_ || std::ranges::any_of(voters_, [](const auto& one) { return !one.second.counts; }))) {
+      (!is_settled_ || std::ranges::any_of(voters_, [](const auto& entry) { return !entry.second.counts; }))) {
     consider(std::max(calm_since_ + delay_, now + step));
-  }
-  if (accused_at_) {
-    consider(*accused_at_ + lease_ / 3);
-  }
-  if (!serves_ && majority_at_) {
-    consider(*majority_at_ + lease_);
   }
 }
 

@@ -12,120 +12,119 @@
 #include "muster/membership/member.hpp"
 #include "muster/membership/member_table.hpp"
 #include "muster/membership/options.hpp"
+#include "muster/membership/vote_ledger.hpp"
 
 namespace muster::membership {
 
-/// With `options::keep_majority`: whether this participant may serve, and who has certainly stopped. Inside the folder
-/// only. All times are the driver's, pauses included.
+/// With `options::keep_majority`: decides whether this participant may serve, and which members have certainly stopped.
+/// Internal to this folder. All times are the driver's, including pauses.
 ///
 /// A lease is half of `majority_delay`. A participant serves while a majority has answered pings that it sent within
 /// the last lease, and none of these answers called it unreachable. Time counts from the ping, not from the answer, so
-/// a stopped process cannot live on what waited to be read. One that has lost the majority serves again when it has had
-/// it for a whole lease: by then those who held it for silenced have heard of it.
+/// a paused process cannot use answers that were queued during the pause.
 ///
-/// A member is silenced when it has been unreachable here for `majority_delay`, while this participant had the
-/// majority: the two majorities have a member in common, which was told of the loss at the beginning and has not
-/// vouched for the lost one since.
-///
-/// It rests on this: steady clocks run on while a process is stopped and differ by less than a twentieth in speed, and
-/// within a side tables become equal within a lease.
+/// This majority decides which side of a split continues. Members with different tables can both pass it, so serving
+/// and silencing also need the consent of the `vote_ledger`.
 class majority_lease {
  public:
   using slot = member_table::slot;
 
-  majority_lease(const options& how, instant now);
+  majority_lease(const options& options, instant now);
 
-  void add(slot which, const member_ptr& who, instant now);
-  void remove(slot which, bool has_left, instant now);
-  /// Also when it was unreachable and has refuted that elsewhere meanwhile.
-  void set_unreachable(slot which, instant now);
-  void set_reachable(slot which, instant now);
-  /// Its host refuses connections. That is not believed of one that has just come: the attempt may be older than it is.
-  /// If it is true, further probes will find the same.
-  void set_stopped(slot which, instant now);
-  [[nodiscard]] bool is_stopped(slot which) const { return voters_.at(which).is_stopped; }
-  /// This participant was called unreachable, and has refuted that.
-  void handle_accusation(instant now);
+  void add(slot index, const member_ptr& member, instant now);
+  void remove(slot index, bool has_left, instant now);
+  /// Also called for an unreachable member that has meanwhile refuted elsewhere.
+  void set_unreachable(slot index, instant now);
+  void set_reachable(slot index, instant now);
+  /// The member's host refuses connections. Ignored for a new member, because the attempt may predate its start; later
+  /// probes repeat the finding if it is true.
+  void set_stopped(slot index, instant now);
+  [[nodiscard]] bool is_stopped(slot index) const { return voters_.at(index).is_stopped; }
 
-  /// Those to be asked now. `note_asked` must follow for each.
+  [[nodiscard]] vote_ledger& votes() noexcept { return votes_; }
+  /// Whether an answer to this member may count in its favour.
+  [[nodiscard]] bool may_support(const member& asker, instant now) const;
+  /// `options::former_size` for the next incarnation.
+  [[nodiscard]] std::size_t size_to_remember() const;
+
+  struct question {
+    std::uint64_t sequence{0};
+    instant at;
+    bool is_ping{false};     ///< else a `hello`, which carries no statements
+    bool is_partial{false};  ///< some statements did not fit
+    std::vector<vote_ledger::statement> stated{};
+  };
+  /// The members to ask now. Call `note_asked` for each.
   [[nodiscard]] std::vector<slot> due(instant now) const;
-  /// `tells`: it is a ping that says of all `missing_for` that they are unreachable.
-  void note_asked(slot which, std::uint64_t sequence, bool tells, instant now);
-  /// The unreachable members of which this one is to be told. If it knows better, it answers that.
-  [[nodiscard]] std::vector<slot> missing_for(slot which, instant now) const;
+  void note_asked(slot index, question asked);
   void handle_answer(slot from, std::uint64_t sequence, bool calls_us_unreachable, instant now);
 
   struct changes {
     std::optional<bool> serves;
     std::vector<slot> silenced;
+    bool must_rejoin{false};  ///< its side has the majority, but this incarnation can never serve again
   };
-  /// What has changed since the last call.
+  /// Returns the changes since the last call.
   [[nodiscard]] changes update(instant now);
+  /// When this participant stops serving if it gets no more messages; `now` if it does not serve.
+  [[nodiscard]] instant serves_until(instant now) const;
   /// When `due` or `update` may have something new; later than the `now` of the last `update`.
   [[nodiscard]] instant next_deadline() const noexcept { return next_; }
 
  private:
-  struct question {
-    std::uint64_t sequence{0};
-    instant at;
-    bool tells{false};
-  };
   struct voter {
-    member_ptr who;
+    member_ptr member;
     instant added_at;
-    bool counts{false};        ///< it was there before the latest changes of members
-    bool has_answered{false};  ///< so it knows this participant, and misses it in a split
+    bool counts{false};  ///< it was a member before the latest membership changes
+    bool has_answered{false};
     bool is_stopped{false};
-    bool is_silenced{false};
+    bool is_silenced{false};  ///< the driver has been told so
     std::vector<question> asked;
-    instant asked_at{instant::min()};
-    instant vouched_at{instant::min()};  ///< when the latest ping was sent that it answered in favour
-    instant told_at{
-        instant::min()};  ///< when the latest ping was sent that it answered and that told it of those missing
-    instant back_at{instant::min()};  ///< reachable since
-    std::optional<instant> lost_at;   ///< unreachable since
-    std::optional<instant> known_at;  ///< a majority has been told that it is
+    instant due_at{instant::min()};
+    instant supported_at{instant::min()};  ///< send time of the latest ping that it answered with support
+    std::optional<instant> lost_at;        ///< unreachable since
   };
-  /// A member from before a split that was removed while this participant had no majority: it may well be alive.
+  /// A member from before a split that was removed while this participant had no majority. It may still be alive.
   struct absent {
     std::string name;
     std::string address;
   };
 
-  /// Of whom a majority is asked for.
-  enum class among : std::uint8_t { those_from_before, all };
+  /// The set of members in which a majority is required.
+  enum class among : std::uint8_t { established, all };
+  enum class tie : std::uint8_t { loses, lowest_address_wins };
 
-  [[nodiscard]] bool is_elder(const member& who) const noexcept;
+  [[nodiscard]] bool is_established(const member& member) const noexcept;
   template <typename Agrees>
-  [[nodiscard]] bool is_majority(among whom, const Agrees& agrees) const;
+  [[nodiscard]] bool is_majority(among target, const Agrees& agrees, tie at_tie) const;
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
-  /// Whether it can tell who was there before the latest changes.
-  [[nodiscard]] bool knows_elders() const;
+  /// Whether this participant knows the members from before the latest changes.
+  [[nodiscard]] bool knows_established() const;
   [[nodiscard]] bool has_majority(instant from) const;
-  /// From when on this one is told of a member that is unreachable since `lost_at`.
-  [[nodiscard]] instant tells_from(const voter& whom, instant lost_at) const;
+  /// A newcomer's table may be incomplete, so it wins no tie.
+  [[nodiscard]] tie own_tie() const noexcept { return is_settled_ ? tie::lowest_address_wins : tie::loses; }
+  [[nodiscard]] duration retry_interval() const noexcept { return lease_ / 20; }
   void settle(instant now);
-  /// Whether this one is to be named as silenced now.
-  [[nodiscard]] bool silences(voter& one, instant now);
+  /// Whether to report this member as silenced now.
+  [[nodiscard]] bool silences(voter& voter, instant now);
+  /// The first time after `now` at which a vote is no longer valid.
+  [[nodiscard]] instant next_expiry(instant now) const;
   void find_next(instant now);
 
   duration delay_;
   duration lease_;
   std::string own_address_;
   incarnation own_incarnation_;
-  duration newcomer_time_;        // another that started so long before this participant was there before it
-  bool may_serve_alone_;          // one that comes back after its removal may not, until it has met somebody
+  duration newcomer_time_;        // a member that started this much earlier counts as established
+  bool may_serve_alone_;          // false after a removal, until this participant meets a member
   std::map<slot, voter> voters_;  // all but this participant
   std::vector<absent> absent_;
-  bool is_settled_{false};  // it has seen all members together for a while, so it knows who was there before
-  instant calm_since_;      // no change of members, and all of them have answered
+  bool is_settled_{false};  // all members were reachable for a while, so all count as established
+  instant calm_since_;      // since then the members have not changed and all have answered
   bool serves_{true};
-  bool has_served_{true};
-  bool told_serves_{true};
-  instant votes_from_;                  // earlier pings do not count
-  std::optional<instant> accused_at_;   // while it served
-  std::optional<instant> majority_at_;  // it has had the majority since
+  std::size_t former_size_;  // 0 once this participant has found its cluster again
+  vote_ledger votes_;
   instant next_{instant::min()};
 };
 

@@ -19,18 +19,16 @@ std::uint64_t fnv1a(std::string_view text) noexcept {
 }  // namespace
 
 incarnation make_incarnation(std::uint64_t wall_clock_ms, prng& random, incarnation at_least) noexcept {
-  constexpr unsigned chance_bits = 20;
-  const std::uint64_t chance = random.below(std::uint64_t{1} << chance_bits);
-  const std::uint64_t made = (wall_clock_ms << chance_bits) | chance;
-  if (made >= at_least.value() && made != 0) {
-    return incarnation{made};
-  }
-  // Two that come back above the same one should differ, too.
+  constexpr unsigned random_bits = 20;
+  const std::uint64_t chance = random.below(std::uint64_t{1} << random_bits);
+  const std::uint64_t made = (wall_clock_ms << random_bits) | chance;
+  if (made >= at_least.value() && made != 0) return incarnation{made};
+  // Two processes that retry above the same incarnation should differ too.
   return incarnation{std::max<std::uint64_t>(1, std::max(at_least.value(), at_least.value() + chance))};
 }
 
-std::uint64_t identity_key(std::string_view name, membership::incarnation of) noexcept {
-  return mixed(fnv1a(name) ^ mixed(of.value()));
+std::uint64_t identity_key(std::string_view name, membership::incarnation number) noexcept {
+  return mixed(fnv1a(name) ^ mixed(number.value()));
 }
 
 std::uint64_t mixed(std::uint64_t value) noexcept {
@@ -43,19 +41,19 @@ std::uint64_t mixed(std::uint64_t value) noexcept {
 
 std::uint64_t text_key(std::string_view text) noexcept { return mixed(fnv1a(text)); }
 
-member_ptr make_member(std::string_view name, incarnation of, std::string_view address, byte_view meta) {
+member_ptr make_member(std::string_view name, incarnation number, std::string_view address, byte_view meta) {
   return std::make_shared<const member>(member{.name = std::string{name},
-                                               .incarnation = of,
+                                               .incarnation = number,
                                                .address = std::string{address},
                                                .meta = bytes{meta.begin(), meta.end()},
-                                               .key = identity_key(name, of)});
+                                               .key = identity_key(name, number)});
 }
 
-member_ptr member_pool::share(std::string_view name, incarnation of, std::string_view address, byte_view meta) {
-  const std::uint64_t key = identity_key(name, of);
+member_ptr member_pool::share(std::string_view name, incarnation number, std::string_view address, byte_view meta) {
+  const std::uint64_t key = identity_key(name, number);
   const auto [first, last] = known_.equal_range(key);
   for (auto at = first; at != last; ++at) {
-    if (auto held = at->second.lock(); held && held->incarnation == of && held->name == name &&
+    if (auto held = at->second.lock(); held && held->incarnation == number && held->name == name &&
                                        held->address == address && std::ranges::equal(held->meta, meta)) {
       return held;
     }
@@ -63,13 +61,13 @@ member_ptr member_pool::share(std::string_view name, incarnation of, std::string
   if (known_.size() >= forget_at_) {
     forget_unused();
   }
-  auto made = make_member(name, of, address, meta);
+  auto made = make_member(name, number, address, meta);
   known_.emplace(key, made);
   return made;
 }
 
 void member_pool::forget_unused() {
-  std::erase_if(known_, [](const auto& one) { return one.second.expired(); });
+  std::erase_if(known_, [](const auto& entry) { return entry.second.expired(); });
   forget_at_ = std::max<std::size_t>(1024, 2 * known_.size());
 }
 

@@ -14,25 +14,24 @@
 
 namespace muster::membership {
 
-/// One life of a process: of two processes under one name, or at one address, the one with the higher incarnation is
-/// the later one and takes the place. Never zero for a member.
+/// Identifies one run of a process. Of two processes with the same name or address, the higher incarnation replaces the
+/// lower. Never zero for a member.
 using incarnation = strong<struct incarnation_tag, std::uint64_t>;
 
-/// An incarnation for a process that starts now: the time in milliseconds in the upper 44 bits, chance in the lower 20.
-/// A clock that was set back does no harm: who is told that a later incarnation is known comes back above `at_least`.
+/// Makes an incarnation for a starting process: milliseconds in the upper 44 bits, random bits in the lower 20. If the
+/// clock was set back, the process learns of the later incarnation and retries with `at_least` above it.
 [[nodiscard]] incarnation make_incarnation(std::uint64_t wall_clock_ms, prng& random,
                                            incarnation at_least = incarnation{0}) noexcept;
 
-/// One life of a process as everybody knows it. Immutable and shared: tables, snapshots and events point to it.
-/// The identity is (name, incarnation); address and meta stay the same for one life.
+/// One run of a process, identified by (name, incarnation). Immutable, and shared by tables, snapshots and events.
 struct member {
   std::string name;
   membership::incarnation incarnation;
-  std::string address;   ///< how it is reached; opaque here. Empty only for a departed member known by name alone
+  std::string address;   ///< opaque here; empty only for a departed member known by name alone
   bytes meta;            ///< opaque here, small: roles, versions, ports
-  std::uint64_t key{0};  ///< `identity_key(name, incarnation)`, kept because it is needed often
+  std::uint64_t key{0};  ///< `identity_key(name, incarnation)`, cached
 
-  /// Equal means the same life; a different address under the same life is a lie that nobody tells.
+  /// Compares identities only: the address never changes within an incarnation.
   friend bool operator==(const member& left, const member& right) noexcept {
     return left.incarnation == right.incarnation && left.name == right.name;
   }
@@ -40,22 +39,21 @@ struct member {
 
 using member_ptr = std::shared_ptr<const member>;
 
-/// 64 bits that stand for an identity in digests (docs/protocols/membership.md); the same in every process.
-[[nodiscard]] std::uint64_t identity_key(std::string_view name, membership::incarnation of) noexcept;
+/// The hash of an identity in digests (docs/protocols/membership.md); the same in every process.
+[[nodiscard]] std::uint64_t identity_key(std::string_view name, membership::incarnation number) noexcept;
 
-/// A well-mixed permutation of 64 bits (the finish of splitmix64); part of the protocol's digests.
+/// A well-mixed permutation of 64 bits (the finalizer of splitmix64); part of the protocol's digests.
 [[nodiscard]] std::uint64_t mixed(std::uint64_t value) noexcept;
-/// 64 bits that stand for a name or an address in the indexes of one process.
+/// The hash of a name or an address, for local indexes.
 [[nodiscard]] std::uint64_t text_key(std::string_view text) noexcept;
 
-/// Lets many participants of one process (a simulation of thousands of nodes) share the member objects that they
-/// learn. Not for use from several threads.
+/// Lets the participants of a large simulation share their member objects. Not thread-safe.
 class member_pool {
  public:
-  /// The member with exactly these values, made if nobody holds one.
-  [[nodiscard]] member_ptr share(std::string_view name, incarnation of, std::string_view address, byte_view meta);
+  /// Returns the member with exactly these values, creating it if necessary.
+  [[nodiscard]] member_ptr share(std::string_view name, incarnation number, std::string_view address, byte_view meta);
 
-  /// Members that somebody still holds, and some that nobody does.
+  /// Includes expired entries that have not been purged yet.
   [[nodiscard]] std::size_t size() const noexcept { return known_.size(); }
 
  private:
@@ -66,9 +64,10 @@ class member_pool {
 };
 
 /// Makes a member with its key.
-[[nodiscard]] member_ptr make_member(std::string_view name, incarnation of, std::string_view address, byte_view meta);
+[[nodiscard]] member_ptr make_member(std::string_view name, incarnation number, std::string_view address,
+                                     byte_view meta);
 
-/// What the owner of a participant sees of a member.
+/// A member's state as the application sees it.
 enum class member_state : std::uint8_t {
   up,           ///< answers, or is merely suspected
   unreachable,  ///< does not answer; becomes reachable again, or is removed after `options::removal_timeout`
@@ -77,13 +76,13 @@ enum class member_state : std::uint8_t {
 [[nodiscard]] std::string_view to_string(member_state value) noexcept;
 
 struct member_status {
-  member_ptr who;
+  member_ptr member;
   member_state state{member_state::up};
 
   friend bool operator==(const member_status&, const member_status&) = default;
 };
 
-/// All members at one moment, this one included, by name. Immutable and shared.
+/// A snapshot of all members including this one, sorted by name. Immutable and shared.
 struct member_list {
   std::uint64_t version{0};  ///< rises with each change, within one participant
   std::vector<member_status> members;

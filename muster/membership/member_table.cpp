@@ -10,65 +10,65 @@
 
 namespace muster::membership {
 
-// A simulation holds a hundred million of them.
+// A simulation holds a hundred million entries.
 static_assert(sizeof(member_table::entry) <= 24);
 
-member_table::slot member_table::add(member_ptr who, standing how, std::uint32_t counter, prng& random) {
-  MUSTER_INVARIANT(find_name(who->name) == none && find_address(who->address) == none,
-                   "a member has its name and address for itself");
-  slot which = static_cast<slot>(entries_.size());
+member_table::slot member_table::add(member_ptr member, standing state, std::uint32_t counter, prng& random) {
+  MUSTER_INVARIANT(find_name(member->name) == none && find_address(member->address) == none,
+                   "names and addresses of members are unique");
+  slot index = static_cast<slot>(entries_.size());
   if (free_.empty()) {
     reserve_one_more(entries_);
     entries_.emplace_back();
   } else {
-    which = free_.back();
+    index = free_.back();
     free_.pop_back();
   }
-  entry& one = entries_[which];
-  one = {.who = std::move(who), .counter = counter, .standing = how};
-  by_name_.insert(which, [&](slot at) { return text_key(entries_[at].who->name); });
-  by_address_.insert(which, [&](slot at) { return text_key(entries_[at].who->address); });
+  entry& entry = entries_[index];
+  entry = {.member = std::move(member), .counter = counter, .standing = state};
+  by_name_.insert(index, [&](slot at) { return text_key(entries_[at].member->name); });
+  by_address_.insert(index, [&](slot at) { return text_key(entries_[at].member->address); });
   ++size_;
-  count(one, true);
-  if (which != self) {
-    // At a random place among those not yet probed in this round (SWIM, section 4.3).
+  count(entry, true);
+  if (index != self) {
+    // Insert at a random position in the rest of this round (SWIM, section 4.3).
     reserve_one_more(order_);
-    order_.push_back(which);
+    order_.push_back(index);
     const std::size_t place = order_at_ + random.below(order_.size() - order_at_);
     std::swap(order_[place], order_.back());
   }
-  return which;
+  return index;
 }
 
-void member_table::remove(slot which) {
-  entry& one = entries_[which];
-  count(one, false);
+void member_table::remove(slot index) {
+  entry& entry = entries_[index];
+  count(entry, false);
   --size_;
-  by_name_.erase(which, [&](slot at) { return text_key(entries_[at].who->name); });
-  by_address_.erase(which, [&](slot at) { return text_key(entries_[at].who->address); });
-  one = {};
-  free_.push_back(which);
+  by_name_.erase(index, [&](slot at) { return text_key(entries_[at].member->name); });
+  by_address_.erase(index, [&](slot at) { return text_key(entries_[at].member->address); });
+  entry = {};
+  free_.push_back(index);
 }
 
-void member_table::set(slot which, standing how, std::uint32_t counter) {
-  entry& one = entries_[which];
-  count(one, false);
-  one.standing = how;
-  one.counter = counter;
-  count(one, true);
+void member_table::set(slot index, standing state, std::uint32_t counter) {
+  entry& entry = entries_[index];
+  count(entry, false);
+  entry.standing = state;
+  entry.counter = counter;
+  count(entry, true);
 }
 
 member_table::slot member_table::find_name(std::string_view name) const {
-  return by_name_.find(text_key(name), [&](slot at) { return entries_[at].who->name == name; });
+  return by_name_.find(text_key(name), [&](slot at) { return entries_[at].member->name == name; });
 }
 
 member_table::slot member_table::find_address(std::string_view address) const {
-  return by_address_.find(text_key(address), [&](slot at) { return entries_[at].who->address == address; });
+  return by_address_.find(text_key(address), [&](slot at) { return entries_[at].member->address == address; });
 }
 
-member_table::slot member_table::find(std::string_view name, incarnation of) const {
-  const slot which = find_name(name);
-  return which != none && entries_[which].who->incarnation == of ? which : none;
+member_table::slot member_table::find(std::string_view name, incarnation number) const {
+  const slot index = find_name(name);
+  return index != none && entries_[index].member->incarnation == number ? index : none;
 }
 
 void member_table::prefetch(std::span<const claim> claims) const {
@@ -83,36 +83,26 @@ void member_table::prefetch(std::span<const claim> claims) const {
     }
     for (std::size_t i = 0; i < count; ++i) {
       slots[i] = by_name_.guess(keys[i]);
-      if (slots[i] != none) {
-        __builtin_prefetch(&entries_[slots[i]]);
-      }
+      if (slots[i] != none) __builtin_prefetch(&entries_[slots[i]]);
     }
     for (std::size_t i = 0; i < count; ++i) {
-      if (slots[i] != none) {
-        __builtin_prefetch(entries_[slots[i]].who.get());
-      }
+      if (slots[i] != none) __builtin_prefetch(entries_[slots[i]].member.get());
     }
   }
 }
 
 member_table::slot member_table::next_to_probe(prng& random) {
-  if (size_ <= 1) {
-    return none;
-  }
+  if (size_ <= 1) return none;
   for (int round = 0; round < 2; ++round) {
     while (order_at_ < order_.size()) {
-      const slot which = order_[order_at_++];
-      if (entries_[which].who) {
-        return which;
-      }
+      const slot index = order_[order_at_++];
+      if (entries_[index].member) return index;
     }
     order_.clear();
     order_.reserve(size_);
     order_at_ = 0;
-    each([&](slot which) {
-      if (which != self) {
-        order_.push_back(which);
-      }
+    each([&](slot index) {
+      if (index != self) order_.push_back(index);
     });
     for (std::size_t i = order_.size(); i > 1; --i) {
       std::swap(order_[i - 1], order_[random.below(i)]);
@@ -122,20 +112,17 @@ member_table::slot member_table::next_to_probe(prng& random) {
   return none;
 }
 
-std::uint64_t member_table::digest_of(const entry& one) noexcept {
-  const std::uint64_t state = (std::uint64_t{one.counter} << 1U) | (one.standing == standing::unreachable ? 1U : 0U);
-  return mixed(one.who->key ^ mixed(state + 1));
+std::uint64_t member_table::digest_of(const entry& entry) noexcept {
+  const std::uint64_t state =
+      (std::uint64_t{entry.counter} << 1U) | (entry.standing == standing::unreachable ? 1U : 0U);
+  return mixed(entry.member->key ^ mixed(state + 1));
 }
 
-void member_table::count(const entry& one, bool in) {
-  digest_[one.who->key % buckets_max] ^= digest_of(one);
+void member_table::count(const entry& entry, bool in) {
+  digest_[entry.member->key % buckets_max] ^= digest_of(entry);
   const auto move = [in](std::size_t& counter) { in ? ++counter : --counter; };
-  if (one.standing == standing::unreachable) {
-    move(unreachable_);
-  }
-  if (one.standing == standing::suspect) {
-    move(suspected_);
-  }
+  if (entry.standing == standing::unreachable) move(unreachable_);
+  if (entry.standing == standing::suspect) move(suspected_);
 }
 
 std::uint64_t member_table::root() const noexcept {

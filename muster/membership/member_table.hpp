@@ -14,10 +14,10 @@
 
 namespace muster::membership {
 
-/// The living members as one participant knows them, itself included (in slot 0), with their digest and the order in
-/// which they are probed. About 45 bytes a member beside the shared member object. Inside the folder only.
+/// The current members known to one participant (itself in slot 0), with their digest and probe order. Takes about 45
+/// bytes per member, plus the shared member object. Internal to this folder.
 ///
-/// Always holds: names and addresses are unique; the digest is that of the present content.
+/// Invariants: names and addresses are unique, and the digest matches the content.
 class member_table {
  public:
   using slot = slot_index::slot;
@@ -25,30 +25,29 @@ class member_table {
   static constexpr slot self = 0;
 
   struct entry {
-    member_ptr who;  ///< none: the slot is free
+    member_ptr member;  ///< null if the slot is free
     std::uint32_t counter{0};
     membership::standing standing{standing::alive};
     bool knows_us{false};  ///< it has answered this incarnation, so a plain ping will do
   };
 
-  [[nodiscard]] const entry& at(slot which) const { return entries_[which]; }
+  [[nodiscard]] const entry& at(slot index) const { return entries_[index]; }
   /// Neither the name nor the address may be in the table.
-  slot add(member_ptr who, standing how, std::uint32_t counter, prng& random);
-  void remove(slot which);
-  void set(slot which, standing how, std::uint32_t counter);
-  void set_knows_us(slot which, bool value) { entries_[which].knows_us = value; }
+  slot add(member_ptr member, standing state, std::uint32_t counter, prng& random);
+  void remove(slot index);
+  void set(slot index, standing state, std::uint32_t counter);
+  void set_knows_us(slot index, bool value) { entries_[index].knows_us = value; }
 
   [[nodiscard]] slot find_name(std::string_view name) const;
   [[nodiscard]] slot find_address(std::string_view address) const;
-  /// This very incarnation.
-  [[nodiscard]] slot find(std::string_view name, incarnation of) const;
-  [[nodiscard]] slot find(const member& who) const { return find(who.name, who.incarnation); }
-  /// Before each of them is looked for: has the memory fetched that this will take, for all of them at the same time.
-  /// A large table is not in the processor's cache.
+  /// Finds exactly this incarnation.
+  [[nodiscard]] slot find(std::string_view name, incarnation number) const;
+  [[nodiscard]] slot find(const member& member) const { return find(member.name, member.incarnation); }
+  /// Prefetches the entries for these claims before they are looked up. A large table does not fit in the CPU cache.
   void prefetch(std::span<const claim> claims) const;
 
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
-  /// Not unreachable.
+  /// Includes suspected members.
   [[nodiscard]] std::size_t reachable() const noexcept { return size_ - unreachable_; }
   [[nodiscard]] std::size_t unreachable() const noexcept { return unreachable_; }
   [[nodiscard]] std::size_t suspected() const noexcept { return suspected_; }
@@ -56,39 +55,33 @@ class member_table {
   /// Calls `visit(slot)` for every member.
   template <typename Visit>
   void each(const Visit& visit) const {
-    for (slot which = 0; which < entries_.size(); ++which) {
-      if (entries_[which].who) {
-        visit(which);
-      }
+    for (slot index = 0; index < entries_.size(); ++index) {
+      if (entries_[index].member) visit(index);
     }
   }
 
-  /// One of those other than this participant for which `fits(slot)`, each with the same chance; `none` without any.
+  /// Picks a random other member for which `fits(slot)` is true, or returns `none`.
   template <typename Fits>
   [[nodiscard]] slot pick(prng& random, const Fits& fits) const {
-    // Most slots fit in most tables; where a few tries do not find one, the first from a random place on will do.
+    // Usually most slots fit. If a few random tries fail, scan from a random position.
     constexpr int tries = 16;
     for (int i = 0; i < tries; ++i) {
-      const auto which = static_cast<slot>(random.below(entries_.size()));
-      if (which != self && entries_[which].who && fits(which)) {
-        return which;
-      }
+      const auto index = static_cast<slot>(random.below(entries_.size()));
+      if (index != self && entries_[index].member && fits(index)) return index;
     }
     const auto from = static_cast<slot>(random.below(entries_.size()));
     for (std::size_t i = 0; i < entries_.size(); ++i) {
-      const auto which = static_cast<slot>((from + i) % entries_.size());
-      if (which != self && entries_[which].who && fits(which)) {
-        return which;
-      }
+      const auto index = static_cast<slot>((from + i) % entries_.size());
+      if (index != self && entries_[index].member && fits(index)) return index;
     }
     return none;
   }
 
-  /// The next in the round: every member once in a random order, then a new order (SWIM, section 4.3). `none` if this
-  /// participant is alone.
+  /// Returns every member once in random order, then reshuffles (SWIM, section 4.3). `none` if this participant is
+  /// alone.
   [[nodiscard]] slot next_to_probe(prng& random);
 
-  /// Over all members: equal for equal tables, in every process. A suspected member counts as alive.
+  /// The hash of the whole table, the same in every process. A suspected member counts as alive.
   [[nodiscard]] std::uint64_t root() const noexcept;
   /// The digest by buckets: `count` is a power of two, `buckets_max` at most.
   [[nodiscard]] std::vector<std::uint64_t> buckets(std::size_t count) const;
@@ -96,8 +89,8 @@ class member_table {
   [[nodiscard]] std::size_t bucket_count() const noexcept;
 
  private:
-  [[nodiscard]] static std::uint64_t digest_of(const entry& one) noexcept;
-  void count(const entry& one, bool in);
+  [[nodiscard]] static std::uint64_t digest_of(const entry& entry) noexcept;
+  void count(const entry& entry, bool in);
 
   std::vector<entry> entries_;
   std::vector<slot> free_;
@@ -107,7 +100,7 @@ class member_table {
   std::size_t unreachable_{0};
   std::size_t suspected_{0};
   std::array<std::uint64_t, buckets_max> digest_{};
-  std::vector<slot> order_;  // some may have gone since, or stand here twice after their slot was used again
+  std::vector<slot> order_;  // may contain freed slots, and reused slots twice
   std::size_t order_at_{0};
 };
 

@@ -52,16 +52,16 @@ RC_GTEST_PROP(member_table, finds_what_a_plain_map_finds_after_any_changes, ()) 
     RC_ASSERT(table.find_address(fmt::format("at-{}", number)) == expected);
     RC_ASSERT(table.find(fmt::format("n{}", number), incarnation{2}) == member_table::none);
   }
-  // The digest is that of a table which was filled in another order.
+  // The digest does not depend on the order of insertion.
   member_table other;
   other.add(some_member(0), standing::alive, 0, random);
   std::size_t unreachable = 0;
   for (auto at = model.rbegin(); at != model.rend(); ++at) {
-    const auto& one = table.at(at->second);
+    const auto& entry = table.at(at->second);
     // A suspected member counts as alive.
-    const auto how = one.standing == standing::suspect ? standing::alive : one.standing;
-    unreachable += how == standing::unreachable ? 1U : 0U;
-    other.add(some_member(at->first), how, one.counter, random);
+    const auto state = entry.standing == standing::suspect ? standing::alive : entry.standing;
+    unreachable += state == standing::unreachable ? 1U : 0U;
+    other.add(some_member(at->first), state, entry.counter, random);
   }
   RC_ASSERT(other.root() == table.root());
   RC_ASSERT(other.buckets(8) == table.buckets(8));
@@ -70,24 +70,24 @@ RC_GTEST_PROP(member_table, finds_what_a_plain_map_finds_after_any_changes, ()) 
 
 TEST(member_table, digest_differs_when_any_member_differs) {
   prng random{1};
-  member_table one;
-  member_table two;
+  member_table first;
+  member_table second;
   for (std::uint64_t i = 0; i < 20; ++i) {
-    one.add(some_member(i), standing::alive, 0, random);
-    two.add(some_member(i), standing::alive, 0, random);
+    first.add(some_member(i), standing::alive, 0, random);
+    second.add(some_member(i), standing::alive, 0, random);
   }
-  EXPECT_EQ(one.root(), two.root());
-  two.set(5, standing::alive, 1);
-  EXPECT_NE(one.root(), two.root());
-  two.set(5, standing::unreachable, 0);
-  EXPECT_NE(one.root(), two.root());
-  two.set(5, standing::alive, 0);
-  EXPECT_EQ(one.root(), two.root());
-  two.remove(5);
-  two.add(some_member(5, 2), standing::alive, 0, random);
-  EXPECT_NE(one.root(), two.root()) << "another life is another member";
-  const auto left = one.buckets(16);
-  const auto right = two.buckets(16);
+  EXPECT_EQ(first.root(), second.root());
+  second.set(5, standing::alive, 1);
+  EXPECT_NE(first.root(), second.root());
+  second.set(5, standing::unreachable, 0);
+  EXPECT_NE(first.root(), second.root());
+  second.set(5, standing::alive, 0);
+  EXPECT_EQ(first.root(), second.root());
+  second.remove(5);
+  second.add(some_member(5, 2), standing::alive, 0, random);
+  EXPECT_NE(first.root(), second.root()) << "another life is another member";
+  const auto left = first.buckets(16);
+  const auto right = second.buckets(16);
   EXPECT_LE(std::ranges::count_if(
                 std::vector<int>{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15},
                 [&](int i) { return left[static_cast<std::size_t>(i)] != right[static_cast<std::size_t>(i)]; }),
@@ -140,16 +140,16 @@ TEST(member_table, picks_only_what_fits_and_never_itself) {
   }
   for (int i = 0; i < 100; ++i) {
     EXPECT_NE(table.pick(random, [](auto) { return true; }), member_table::self);
-    EXPECT_EQ(table.pick(random, [](auto which) { return which == 77; }), 77U);
+    EXPECT_EQ(table.pick(random, [](auto index) { return index == 77; }), 77U);
   }
 }
 
-TEST(member_pool, gives_equal_members_one_object_and_forgets_those_nobody_holds) {
+TEST(member_pool, shares_equal_members_and_forgets_unused_ones) {
   member_pool pool;
-  const auto one = pool.share("a", incarnation{1}, "x", {});
-  EXPECT_EQ(pool.share("a", incarnation{1}, "x", {}), one);
-  EXPECT_NE(pool.share("a", incarnation{2}, "x", {}), one);
-  EXPECT_NE(pool.share("a", incarnation{1}, "y", {}), one);
+  const auto member = pool.share("a", incarnation{1}, "x", {});
+  EXPECT_EQ(pool.share("a", incarnation{1}, "x", {}), member);
+  EXPECT_NE(pool.share("a", incarnation{2}, "x", {}), member);
+  EXPECT_NE(pool.share("a", incarnation{1}, "y", {}), member);
   for (std::uint64_t i = 0; i < 5000; ++i) {
     (void)pool.share("b", incarnation{i + 1}, "x", {});
   }
@@ -166,7 +166,7 @@ TEST(incarnation, made_later_is_higher_and_never_below_what_is_asked) {
   EXPECT_GT(make_incarnation(0, random).value(), 0U);
 }
 
-// --- the dead ---
+// --- departed members ---
 
 TEST(departed, are_remembered_until_the_horizon) {
   departed gone{10};
@@ -181,7 +181,7 @@ TEST(departed, are_remembered_until_the_horizon) {
   EXPECT_EQ(gone.next_to_forget(), instant_never);
 }
 
-TEST(departed, beyond_the_bound_the_one_to_be_forgotten_first_goes) {
+TEST(departed, drop_the_record_closest_to_expiry_when_full) {
   departed gone{3};
   for (const int due_s : {40, 10, 30, 20}) {
     gone.add(some_member(static_cast<std::uint64_t>(due_s)), standing::removed, instant{seconds{due_s}});
@@ -191,43 +191,43 @@ TEST(departed, beyond_the_bound_the_one_to_be_forgotten_first_goes) {
   EXPECT_NE(gone.find("n20", incarnation{1}), nullptr);
 }
 
-// --- what is to be told ---
+// --- the news queue ---
 
-news_queue::item news_of(const member_ptr& who, standing how = standing::alive) {
-  return {.who = who, .standing = how, .counter = 0, .accuser = {}, .remembered_s = 0};
+news_queue::item news_of(const member_ptr& member, standing state = standing::alive) {
+  return {.member = member, .standing = state, .counter = 0, .accuser = {}, .remembered_s = 0};
 }
 
 std::vector<std::string> tell(news_queue& queue, std::size_t space, std::size_t times_max) {
   std::vector<claim> out;
   queue.take(out, space);
   std::vector<std::string> names;
-  for (const auto& one : out) {
-    names.emplace_back(one.name);
+  for (const auto& message : out) {
+    names.emplace_back(message.name);
   }
-  queue.told(times_max);
+  queue.mark_sent(times_max);
   return names;
 }
 
-TEST(news, told_least_goes_first_and_then_what_came_last) {
+TEST(news, sent_least_goes_first_and_then_the_newest) {
   news_queue queue;
-  const auto one = some_member(1);
-  const auto two = some_member(2);
-  const auto three = some_member(3);
-  const std::size_t space = encoded_bytes(to_claim(news_of(one)));
-  queue.put(news_of(one));
+  const auto first = some_member(1);
+  const auto second = some_member(2);
+  const auto third = some_member(3);
+  const std::size_t space = encoded_bytes(to_claim(news_of(first)));
+  queue.put(news_of(first));
   EXPECT_EQ(tell(queue, space, 10), std::vector<std::string>{"n1"});
-  queue.put(news_of(two));
-  queue.put(news_of(three));
+  queue.put(news_of(second));
+  queue.put(news_of(third));
   EXPECT_EQ(tell(queue, space, 10), std::vector<std::string>{"n3"});
   EXPECT_EQ(tell(queue, 2 * space, 10), (std::vector<std::string>{"n2", "n3"}));
 }
 
 TEST(news, is_dropped_when_it_was_told_often_enough_and_begins_anew_when_it_changes) {
   news_queue queue;
-  const auto one = some_member(1);
-  queue.put(news_of(one));
+  const auto member = some_member(1);
+  queue.put(news_of(member));
   EXPECT_EQ(tell(queue, 1000, 2).size(), 1U);
-  queue.put(news_of(one, standing::unreachable));
+  queue.put(news_of(member, standing::unreachable));
   EXPECT_EQ(queue.size(), 1U) << "one item for each incarnation";
   EXPECT_EQ(tell(queue, 1000, 2).size(), 1U);
   EXPECT_EQ(tell(queue, 1000, 2).size(), 1U);
@@ -257,8 +257,8 @@ RC_GTEST_PROP(news, go_in_the_order_of_a_plain_sorted_list, ()) {
   struct waiting {
     std::size_t times{0};
     std::uint64_t age{0};
-    member_ptr who;
-    standing how{};
+    member_ptr member;
+    standing state{};
   };
   std::vector<waiting> model;
   std::uint64_t age = 1'000'000;
@@ -266,78 +266,76 @@ RC_GTEST_PROP(news, go_in_the_order_of_a_plain_sorted_list, ()) {
   constexpr std::size_t times_max = 3;
   for (std::uint64_t step = random.below(300); step > 0; --step) {
     if (random.chance(2, 3)) {
-      const member_ptr& who = all[random.below(all.size())];
-      const auto how = random.chance(1, 2) ? standing::alive : standing::unreachable;
-      std::erase_if(model, [&](const waiting& one) { return one.who == who; });
-      model.push_back({0, --age, who, how});
-      queue.put(news_of(who, how));
+      const member_ptr& member = all[random.below(all.size())];
+      const auto state = random.chance(1, 2) ? standing::alive : standing::unreachable;
+      std::erase_if(model, [&](const waiting& entry) { return entry.member == member; });
+      model.push_back({0, --age, member, state});
+      queue.put(news_of(member, state));
       continue;
     }
-    std::ranges::sort(model, {}, [](const waiting& one) { return std::pair{one.times, one.age}; });
+    std::ranges::sort(model, {}, [](const waiting& entry) { return std::pair{entry.times, entry.age}; });
     std::size_t space = random.below(1500);
     std::size_t misfits_left = 8;
     const std::size_t space_given = space;
     std::vector<std::string> expected;
-    for (waiting& one : model) {
-      const std::size_t needed = encoded_bytes(to_claim(news_of(one.who, one.how)));
+    for (waiting& item : model) {
+      const std::size_t needed = encoded_bytes(to_claim(news_of(item.member, item.state)));
       if (needed > space) {
-        if (--misfits_left == 0) {
-          break;
-        }
+        if (--misfits_left == 0) break;
         continue;
       }
       space -= needed;
-      expected.push_back(one.who->name);
-      ++one.times;
+      expected.push_back(item.member->name);
+      ++item.times;
     }
-    std::erase_if(model, [&](const waiting& one) { return one.times >= times_max; });
+    std::erase_if(model, [&](const waiting& item) { return item.times >= times_max; });
     RC_ASSERT(tell(queue, space_given, times_max) == expected);
     RC_ASSERT(queue.size() == model.size());
   }
 }
 
-// --- how long to wait before a suspected member is given up ---
+// --- suspicion timeouts ---
 
 options with_times() {
-  options how;
-  how.suspicion_time = milliseconds{400};
-  how.suspicion_max_factor = 2.5;
-  how.suspicion_confirmations = 3;
-  return how;
+  options settings;
+  settings.suspicion_time = milliseconds{400};
+  settings.suspicion_max_factor = 2.5;
+  settings.suspicion_confirmations = 3;
+  return settings;
 }
 
-TEST(suspicion, confirmed_by_nobody_waits_longest) {
-  const suspicion one{with_times(), 10, incarnation{1}, instant{}};
-  EXPECT_EQ(one.deadline(), instant{milliseconds{1000}});
+TEST(suspicion, without_confirmation_waits_longest) {
+  const suspicion suspicion{with_times(), 10, incarnation{1}, instant{}};
+  EXPECT_EQ(suspicion.deadline(), instant{milliseconds{1000}});
 }
 
 TEST(suspicion, confirmed_by_k_peers_waits_shortest_and_shrinks_with_each) {
-  suspicion one{with_times(), 10, incarnation{1}, instant{}};
-  instant before = one.deadline();
+  suspicion suspicion{with_times(), 10, incarnation{1}, instant{}};
+  instant before = suspicion.deadline();
   for (std::uint64_t accuser = 2; accuser <= 4; ++accuser) {
-    EXPECT_TRUE(one.confirm(incarnation{accuser}));
-    EXPECT_LT(one.deadline(), before);
-    before = one.deadline();
+    EXPECT_TRUE(suspicion.confirm(incarnation{accuser}));
+    EXPECT_LT(suspicion.deadline(), before);
+    before = suspicion.deadline();
   }
   EXPECT_EQ(before, instant{milliseconds{400}});
-  EXPECT_FALSE(one.confirm(incarnation{5})) << "more do not count";
+  EXPECT_FALSE(suspicion.confirm(incarnation{5})) << "more do not count";
 }
 
 TEST(suspicion, by_the_same_accuser_again_is_no_confirmation) {
-  suspicion one{with_times(), 10, incarnation{1}, instant{}};
-  EXPECT_FALSE(one.confirm(incarnation{1}));
-  EXPECT_TRUE(one.confirm(incarnation{2}));
-  EXPECT_FALSE(one.confirm(incarnation{2}));
+  suspicion suspicion{with_times(), 10, incarnation{1}, instant{}};
+  EXPECT_FALSE(suspicion.confirm(incarnation{1}));
+  EXPECT_TRUE(suspicion.confirm(incarnation{2}));
+  EXPECT_FALSE(suspicion.confirm(incarnation{2}));
 }
 
 TEST(suspicion, grows_with_the_logarithm_of_the_cluster) {
-  suspicion one{with_times(), 1000, incarnation{1}, instant{}};
-  EXPECT_EQ(one.deadline(), instant{milliseconds{3000}});
+  suspicion suspicion{with_times(), 1000, incarnation{1}, instant{}};
+  EXPECT_EQ(suspicion.deadline(), instant{milliseconds{3000}});
 }
 
-TEST(suspicion, in_a_cluster_of_two_has_nobody_to_wait_for) {
-  const suspicion one{with_times(), 2, incarnation{1}, instant{}};
-  EXPECT_EQ(one.deadline(), instant{milliseconds{400}});
+TEST(suspicion, in_a_cluster_of_two_waits_shortest) {
+  const suspicion suspicion{with_times(), 2, incarnation{1}, instant{}};
+  EXPECT_EQ(suspicion.deadline(), instant{milliseconds{400}});
 }
 
 TEST(options, that_make_no_sense_are_refused_in_one_sentence) {
@@ -353,22 +351,22 @@ TEST(options, that_make_no_sense_are_refused_in_one_sentence) {
     const auto outcome = validate(bad);
     return outcome ? std::string{} : outcome.error().message;
   };
-  EXPECT_EQ(refusal_of([](options& how) { how.name.clear(); }), "name '' has 0 bytes; 1 to 128 are allowed");
-  EXPECT_EQ(refusal_of([](options& how) { how.probe_interval = {}; }),
+  EXPECT_EQ(refusal_of([](options& settings) { settings.name.clear(); }), "name '' has 0 bytes; 1 to 128 are allowed");
+  EXPECT_EQ(refusal_of([](options& options) { options.probe_interval = {}; }),
             "probe_interval is 0 ms; 1 to 86400000 ms are allowed");
-  EXPECT_EQ(refusal_of([](options& how) { how.message_bytes_max = 100; }),
+  EXPECT_EQ(refusal_of([](options& changed) { changed.message_bytes_max = 100; }),
             "message_bytes_max is 100; 1024 to 65536 are allowed");
-  EXPECT_EQ(refusal_of([](options& how) { how.incarnation = incarnation{0}; }),
+  EXPECT_EQ(refusal_of([](options& changed) { changed.incarnation = incarnation{0}; }),
             "incarnation is 0; any other number is allowed, see make_incarnation");
-  EXPECT_EQ(refusal_of([](options& how) { how.suspicion_max_factor = 0.5; }),
+  EXPECT_EQ(refusal_of([](options& changed) { changed.suspicion_max_factor = 0.5; }),
             "suspicion_max_factor is 0.5; 1 to 100 are allowed");
-  EXPECT_EQ(refusal_of([](options& how) {
-              how.keep_majority = true;
-              how.majority_delay = std::chrono::minutes{2};
+  EXPECT_EQ(refusal_of([](options& changed) {
+              changed.keep_majority = true;
+              changed.majority_delay = std::chrono::minutes{2};
             }),
             "majority_delay is not shorter than removal_timeout; with keep_majority it must be, because the members "
             "before a split are counted");
-  EXPECT_EQ(refusal_of([](options& how) { how.seeds.assign(65, "x"); }),
+  EXPECT_EQ(refusal_of([](options& changed) { changed.seeds.assign(65, "x"); }),
             "seeds has 65 addresses; up to 64 are allowed");
 }
 

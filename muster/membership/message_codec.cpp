@@ -11,7 +11,7 @@ namespace muster::membership {
 
 namespace {
 
-/// The kind byte. Numbers are never used again for something else.
+/// The kind byte. Never reuse a number.
 enum class kind : std::uint8_t {
   ping = 1,
   ack = 2,
@@ -73,30 +73,26 @@ std::uint32_t get_u32(byte_reader& in) {
 
 incarnation get_incarnation(byte_reader& in, bool may_be_zero = false) {
   const incarnation value{in.u64()};
-  if (value.value() == 0 && !may_be_zero) {
-    in.set_failed();
-  }
+  if (value.value() == 0 && !may_be_zero) in.set_failed();
   return value;
 }
 
 // --- parts ---
 
-void put(byte_writer& out, const claim& what) {
-  const bool details = !is_final(what.standing) && !what.address.empty();
-  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(what.standing) | (details ? has_details : 0U)));
-  out.string(what.name);
-  out.u64(what.incarnation.value());
-  if (is_final(what.standing)) {
-    out.size(what.remembered_s);
+void put(byte_writer& out, const claim& claim) {
+  const bool details = !is_final(claim.standing) && !claim.address.empty();
+  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(claim.standing) | (details ? has_details : 0U)));
+  out.string(claim.name);
+  out.u64(claim.incarnation.value());
+  if (is_final(claim.standing)) {
+    out.size(claim.remembered_s);
     return;
   }
-  out.size(what.counter);
-  if (what.standing == standing::suspect) {
-    out.u64(what.accuser.value());
-  }
+  out.size(claim.counter);
+  if (claim.standing == standing::suspect) out.u64(claim.accuser.value());
   if (details) {
-    out.string(what.address);
-    out.blob(what.meta);
+    out.string(claim.address);
+    out.blob(claim.meta);
   }
 }
 
@@ -114,15 +110,11 @@ claim get_claim(byte_reader& in) {
   out.incarnation = get_incarnation(in);
   if (is_final(out.standing)) {
     out.remembered_s = get_u32(in);
-    if (details) {
-      in.set_failed();
-    }
+    if (details) in.set_failed();
     return out;
   }
   out.counter = get_u32(in);
-  if (out.standing == standing::suspect) {
-    out.accuser = get_incarnation(in, true);
-  }
+  if (out.standing == standing::suspect) out.accuser = get_incarnation(in, true);
   if (details) {
     out.address = get_text(in, address_bytes_max);
     out.meta = get_meta(in);
@@ -130,10 +122,10 @@ claim get_claim(byte_reader& in) {
   return out;
 }
 
-void put(byte_writer& out, const std::vector<claim>& what) {
-  out.size(what.size());
-  for (const auto& one : what) {
-    put(out, one);
+void put(byte_writer& out, const std::vector<claim>& claims) {
+  out.size(claims.size());
+  for (const auto& claim : claims) {
+    put(out, claim);
   }
 }
 
@@ -147,13 +139,13 @@ std::vector<claim> get_claims(byte_reader& in) {
   return out;
 }
 
-void put(byte_writer& out, const introduction& what) {
-  out.string(what.cluster);
-  out.u8(what.versions.min);
-  out.u8(what.versions.max);
-  out.string(what.address);
-  out.blob(what.meta);
-  out.size(what.counter);
+void put(byte_writer& out, const introduction& introduction) {
+  out.string(introduction.cluster);
+  out.u8(introduction.versions.min);
+  out.u8(introduction.versions.max);
+  out.string(introduction.address);
+  out.blob(introduction.meta);
+  out.size(introduction.counter);
 }
 
 introduction get_introduction(byte_reader& in) {
@@ -167,21 +159,21 @@ introduction get_introduction(byte_reader& in) {
   return out;
 }
 
-// --- bodies: the layout of each in one place, writing beside reading ---
+// --- bodies: each writer next to its reader ---
 
 kind kind_of(const ping&) { return kind::ping; }
-void put(byte_writer& out, const ping& what) { out.size(what.sequence); }
+void put(byte_writer& out, const ping& ping) { out.size(ping.sequence); }
 ping get_ping(byte_reader& in) { return {.sequence = in.size()}; }
 
 kind kind_of(const ack&) { return kind::ack; }
-void put(byte_writer& out, const ack& what) { out.size(what.sequence); }
+void put(byte_writer& out, const ack& ack) { out.size(ack.sequence); }
 ack get_ack(byte_reader& in) { return {.sequence = in.size()}; }
 
 kind kind_of(const ping_request&) { return kind::ping_request; }
-void put(byte_writer& out, const ping_request& what) {
-  out.size(what.sequence);
-  out.string(what.name);
-  out.u64(what.incarnation.value());
+void put(byte_writer& out, const ping_request& request) {
+  out.size(request.sequence);
+  out.string(request.name);
+  out.u64(request.incarnation.value());
 }
 ping_request get_ping_request(byte_reader& in) {
   ping_request out;
@@ -192,9 +184,9 @@ ping_request get_ping_request(byte_reader& in) {
 }
 
 kind kind_of(const nack&) { return kind::nack; }
-void put(byte_writer& out, const nack& what) {
-  out.size(what.sequence);
-  out.u8(what.refused ? 1 : 0);
+void put(byte_writer& out, const nack& nack) {
+  out.size(nack.sequence);
+  out.u8(nack.refused ? 1 : 0);
 }
 nack get_nack(byte_reader& in) {
   nack out;
@@ -207,48 +199,48 @@ kind kind_of(const gossip&) { return kind::gossip; }
 void put(byte_writer&, const gossip&) {}
 
 kind kind_of(const hello&) { return kind::hello; }
-void put(byte_writer& out, const hello& what) {
-  out.u8(static_cast<std::uint8_t>(what.purpose));
-  out.size(what.sequence);
-  put(out, what.who);
-  out.u64(what.root);
+void put(byte_writer& out, const hello& hello) {
+  out.u8(static_cast<std::uint8_t>(hello.purpose));
+  out.size(hello.sequence);
+  put(out, hello.sender);
+  out.u64(hello.root);
 }
 hello get_hello(byte_reader& in) {
   hello out;
   out.purpose = get_enum(in, hello_purpose::compare);
   out.sequence = in.size();
-  out.who = get_introduction(in);
+  out.sender = get_introduction(in);
   out.root = in.u64();
   return out;
 }
 
 kind kind_of(const refused&) { return kind::refused; }
-void put(byte_writer& out, const refused& what) {
-  out.size(what.sequence);
-  out.u8(static_cast<std::uint8_t>(what.reason));
-  put(out, what.who);
+void put(byte_writer& out, const refused& answer) {
+  out.size(answer.sequence);
+  out.u8(static_cast<std::uint8_t>(answer.reason));
+  put(out, answer.sender);
 }
 refused get_refused(byte_reader& in) {
   refused out;
   out.sequence = in.size();
   out.reason = get_enum(in, refusal::full);
-  out.who = get_introduction(in);
+  out.sender = get_introduction(in);
   return out;
 }
 
 kind kind_of(const digest&) { return kind::digest; }
-void put(byte_writer& out, const digest& what) {
-  out.size(what.sequence);
-  put(out, what.who);
-  out.size(what.buckets.size());
-  for (const std::uint64_t one : what.buckets) {
-    out.u64(one);
+void put(byte_writer& out, const digest& digest) {
+  out.size(digest.sequence);
+  put(out, digest.sender);
+  out.size(digest.buckets.size());
+  for (const std::uint64_t value : digest.buckets) {
+    out.u64(value);
   }
 }
 digest get_digest(byte_reader& in) {
   digest out;
   out.sequence = in.size();
-  out.who = get_introduction(in);
+  out.sender = get_introduction(in);
   const std::size_t count = in.count(8);
   if (count > buckets_max || (count != 0 && !std::has_single_bit(count))) {
     in.set_failed();
@@ -262,27 +254,25 @@ digest get_digest(byte_reader& in) {
 }
 
 kind kind_of(const records&) { return kind::records; }
-void put(byte_writer& out, const records& what) {
-  out.size(what.sequence);
-  put(out, what.who);
-  out.u8(what.is_last ? 1 : 0);
-  out.u8(what.bucket_count);
-  if (what.bucket_count != 0) {
-    out.u64(what.wanted_low);
-    out.u64(what.wanted_high);
+void put(byte_writer& out, const records& part) {
+  out.size(part.sequence);
+  put(out, part.sender);
+  out.u8(part.is_last ? 1 : 0);
+  out.u8(part.bucket_count);
+  if (part.bucket_count != 0) {
+    out.u64(part.wanted_low);
+    out.u64(part.wanted_high);
   }
-  put(out, what.table);
+  put(out, part.table);
 }
 records get_records(byte_reader& in) {
   records out;
   out.sequence = in.size();
-  out.who = get_introduction(in);
+  out.sender = get_introduction(in);
   out.is_last = get_bool(in);
   out.bucket_count = in.u8();
   if (out.bucket_count != 0) {
-    if (out.bucket_count > buckets_max || !std::has_single_bit(out.bucket_count)) {
-      in.set_failed();
-    }
+    if (out.bucket_count > buckets_max || !std::has_single_bit(out.bucket_count)) in.set_failed();
     out.wanted_low = in.u64();
     out.wanted_high = in.u64();
   }
@@ -291,20 +281,20 @@ records get_records(byte_reader& in) {
 }
 
 kind kind_of(const removed_notice&) { return kind::removed_notice; }
-void put(byte_writer& out, const removed_notice& what) {
-  put(out, what.who);
-  out.size(what.side_size);
-  out.string(what.side_lowest);
-  out.u8(what.is_answer ? 1 : 0);
-  out.u64(what.successor.value());
-  if (what.successor.value() != 0) {
-    out.string(what.successor_name);
-    out.string(what.successor_address);
+void put(byte_writer& out, const removed_notice& notice) {
+  put(out, notice.sender);
+  out.size(notice.side_size);
+  out.string(notice.side_lowest);
+  out.u8(notice.is_answer ? 1 : 0);
+  out.u64(notice.successor.value());
+  if (notice.successor.value() != 0) {
+    out.string(notice.successor_name);
+    out.string(notice.successor_address);
   }
 }
 removed_notice get_removed_notice(byte_reader& in) {
   removed_notice out;
-  out.who = get_introduction(in);
+  out.sender = get_introduction(in);
   out.side_size = in.size();
   out.side_lowest = get_text(in, address_bytes_max, true);
   out.is_answer = get_bool(in);
@@ -316,8 +306,8 @@ removed_notice get_removed_notice(byte_reader& in) {
   return out;
 }
 
-result<body> get_body(byte_reader& in, kind of) {
-  switch (of) {
+result<body> get_body(byte_reader& in, kind message_kind) {
+  switch (message_kind) {
     case kind::ping: return get_ping(in);
     case kind::ack: return get_ack(in);
     case kind::ping_request: return get_ping_request(in);
@@ -329,42 +319,35 @@ result<body> get_body(byte_reader& in, kind of) {
     case kind::records: return get_records(in);
     case kind::removed_notice: return get_removed_notice(in);
   }
-  return fail(errc::incompatible, "a membership message is of the unknown kind {}", static_cast<unsigned>(of));
+  return fail(errc::incompatible, "a membership message is of the unknown kind {}",
+              static_cast<unsigned>(message_kind));
 }
 
 }  // namespace
 
-bytes encode(const message& what) {
+bytes encode(const message& message) {
   byte_writer out;
   std::visit(
       [&](const auto& content) {
-        const kind of = kind_of(content);
-        out.u8(is_handshake(of) ? handshake_version : supported_versions.max);
-        out.u8(static_cast<std::uint8_t>(of));
-        out.string(what.from.name);
-        out.u64(what.from.incarnation.value());
-        out.u64(what.from.to.value());
+        const kind message_kind = kind_of(content);
+        out.u8(is_handshake(message_kind) ? handshake_version : supported_versions.max);
+        out.u8(static_cast<std::uint8_t>(message_kind));
+        out.string(message.from.name);
+        out.u64(message.from.incarnation.value());
+        out.u64(message.from.to.value());
         put(out, content);
-        if (carries_news(of)) {
-          put(out, what.news);
-        }
+        if (carries_news(message_kind)) put(out, message.news);
       },
-      what.what);
+      message.body);
   return std::move(out).take();
 }
 
-std::size_t encoded_bytes(const claim& what) noexcept {
-  std::size_t out = 1 + blob_bytes(what.name.size()) + 8;
-  if (is_final(what.standing)) {
-    return out + size_bytes(what.remembered_s);
-  }
-  out += size_bytes(what.counter);
-  if (what.standing == standing::suspect) {
-    out += 8;
-  }
-  if (!what.address.empty()) {
-    out += blob_bytes(what.address.size()) + blob_bytes(what.meta.size());
-  }
+std::size_t encoded_bytes(const claim& claim) noexcept {
+  std::size_t out = 1 + blob_bytes(claim.name.size()) + 8;
+  if (is_final(claim.standing)) return out + size_bytes(claim.remembered_s);
+  out += size_bytes(claim.counter);
+  if (claim.standing == standing::suspect) out += 8;
+  if (!claim.address.empty()) out += blob_bytes(claim.address.size()) + blob_bytes(claim.meta.size());
   return out;
 }
 
@@ -375,36 +358,28 @@ result<message> decode(byte_view input) {
   }
   byte_reader in{input};
   const std::uint8_t version = in.u8();
-  const auto of = static_cast<kind>(in.u8());
-  if (in.failed()) {
-    return fail(errc::corrupt, "a membership message of {} bytes ends before its kind", input.size());
-  }
+  const auto message_kind = static_cast<kind>(in.u8());
+  if (in.failed()) return fail(errc::corrupt, "a membership message of {} bytes ends before its kind", input.size());
   if (version != handshake_version && (version < supported_versions.min || version > supported_versions.max)) {
     return fail(errc::incompatible, "a membership message has version {}; this program knows {} to {}", version,
                 supported_versions.min, supported_versions.max);
   }
-  if ((version == handshake_version) != is_handshake(of)) {
+  if ((version == handshake_version) != is_handshake(message_kind)) {
     return fail(errc::incompatible, "a membership message of version {} has the unknown kind {}", version,
-                static_cast<unsigned>(of));
+                static_cast<unsigned>(message_kind));
   }
   message out;
   out.from.name = get_text(in, name_bytes_max);
   out.from.incarnation = get_incarnation(in);
   out.from.to = get_incarnation(in, true);
-  auto content = get_body(in, of);
-  if (!content) {
-    return fail(std::move(content).error());
-  }
-  out.what = *std::move(content);
-  if (carries_news(of)) {
-    out.news = get_claims(in);
-  }
+  auto content = get_body(in, message_kind);
+  if (!content) return fail(std::move(content).error());
+  out.body = *std::move(content);
+  if (carries_news(message_kind)) out.news = get_claims(in);
   if (version == handshake_version && !in.failed()) {
-    return out;  // a later program may have put more at the end
+    return out;  // a newer build may append fields
   }
-  if (auto whole = in.finish("a membership message"); !whole) {
-    return fail(std::move(whole).error());
-  }
+  if (auto whole = in.finish("a membership message"); !whole) return fail(std::move(whole).error());
   return out;
 }
 

@@ -14,8 +14,8 @@
 namespace muster::membership {
 namespace {
 
-/// Makes messages and keeps what their views point to.
-class some {
+/// Generates random messages and owns the strings that their views point to.
+class generator {
  public:
   std::string_view text(std::size_t min, std::size_t max) {
     std::string made(min + number(static_cast<std::uint64_t>(max - min)), 'x');
@@ -47,9 +47,7 @@ class some {
       return out;
     }
     out.counter = any32();
-    if (out.standing == standing::suspect) {
-      out.accuser = incarnation{any()};
-    }
+    if (out.standing == standing::suspect) out.accuser = incarnation{any()};
     if (number(1) == 0) {
       out.address = text(1, address_bytes_max);
       out.meta = blob(meta_bytes_max);
@@ -78,27 +76,27 @@ class some {
     out.from = {.name = text(1, name_bytes_max), .incarnation = life(), .to = incarnation{any()}};
     const std::uint64_t kind = number(9);
     switch (kind) {
-      case 0: out.what = ping{any()}; break;
-      case 1: out.what = ack{any()}; break;
-      case 2: out.what = ping_request{any(), text(1, name_bytes_max), life()}; break;
-      case 3: out.what = nack{any(), number(1) == 1}; break;
-      case 4: out.what = gossip{}; break;
-      case 5: out.what = hello{static_cast<hello_purpose>(number(2)), any(), introduction(), any()}; break;
-      case 6: out.what = refused{any(), static_cast<refusal>(number(2)), introduction()}; break;
+      case 0: out.body = ping{any()}; break;
+      case 1: out.body = ack{any()}; break;
+      case 2: out.body = ping_request{any(), text(1, name_bytes_max), life()}; break;
+      case 3: out.body = nack{any(), number(1) == 1}; break;
+      case 4: out.body = gossip{}; break;
+      case 5: out.body = hello{static_cast<hello_purpose>(number(2)), any(), introduction(), any()}; break;
+      case 6: out.body = refused{any(), static_cast<refusal>(number(2)), introduction()}; break;
       case 7: {
         digest made{any(), introduction(), {}};
         made.buckets.resize(number(1) == 0 ? 0 : std::size_t{1} << number(7), any());
-        out.what = made;
+        out.body = made;
         break;
       }
       case 8: {
-        records made{.sequence = any(), .who = introduction(), .is_last = number(1) == 1, .table = claims()};
+        records made{.sequence = any(), .sender = introduction(), .is_last = number(1) == 1, .table = claims()};
         if (number(1) == 0) {
           made.bucket_count = static_cast<std::uint8_t>(1U << number(7));
           made.wanted_low = any();
           made.wanted_high = any();
         }
-        out.what = made;
+        out.body = made;
         break;
       }
       default: {
@@ -108,13 +106,11 @@ class some {
           made.successor_name = text(1, name_bytes_max);
           made.successor_address = text(0, address_bytes_max);
         }
-        out.what = made;
+        out.body = made;
         break;
       }
     }
-    if (kind <= 4) {
-      out.news = claims();
-    }
+    if (kind <= 4) out.news = claims();
     return out;
   }
 
@@ -123,7 +119,7 @@ class some {
 };
 
 RC_GTEST_PROP(message_codec, reads_what_it_wrote, ()) {
-  some source;
+  generator source;
   const message sent = source.message();
   const bytes content = encode(sent);
   const auto read = decode(content);
@@ -132,17 +128,18 @@ RC_GTEST_PROP(message_codec, reads_what_it_wrote, ()) {
 }
 
 RC_GTEST_PROP(message_codec, refuses_every_message_that_was_cut_short, ()) {
-  some source;
+  generator source;
   bytes content = encode(source.message());
-  content.resize(static_cast<std::size_t>(some::number(content.size() - 1)));
+  content.resize(static_cast<std::size_t>(generator::number(content.size() - 1)));
   RC_ASSERT(!decode(content).has_value());
 }
 
-RC_GTEST_PROP(message_codec, reads_bytes_with_errors_as_something_that_can_be_written_or_not_at_all, ()) {
-  some source;
+RC_GTEST_PROP(message_codec, rejects_or_round_trips_corrupted_bytes, ()) {
+  generator source;
   bytes content = encode(source.message());
-  for (std::uint64_t i = 1 + some::number(3); i > 0; --i) {
-    content[static_cast<std::size_t>(some::number(content.size() - 1))] = static_cast<std::uint8_t>(some::number(255));
+  for (std::uint64_t i = 1 + generator::number(3); i > 0; --i) {
+    content[static_cast<std::size_t>(generator::number(content.size() - 1))] =
+        static_cast<std::uint8_t>(generator::number(255));
   }
   if (const auto read = decode(content)) {
     const bytes again = encode(*read);
@@ -153,22 +150,22 @@ RC_GTEST_PROP(message_codec, reads_bytes_with_errors_as_something_that_can_be_wr
 }
 
 RC_GTEST_PROP(message_codec, knows_how_long_a_claim_is, ()) {
-  some source;
-  message one{.from = {.name = "a", .incarnation = incarnation{1}, .to = {}}, .what = gossip{}, .news = {}};
-  const std::size_t before = encode(one).size();
-  one.news.push_back(source.claim());
-  RC_ASSERT(encode(one).size() == before + encoded_bytes(one.news[0]));
+  generator source;
+  message message{.from = {.name = "a", .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .news = {}};
+  const std::size_t before = encode(message).size();
+  message.news.push_back(source.claim());
+  RC_ASSERT(encode(message).size() == before + encoded_bytes(message.news[0]));
 }
 
-// --- the bytes themselves, as docs/protocols/membership.md describes them: other versions must read them ---
+// --- the wire format of docs/protocols/membership.md, which other versions must read ---
 
 const bytes meta{0xaa};
 const header a_to_b{.name = "a", .incarnation = incarnation{0x0102030405060708}, .to = incarnation{9}};
 const introduction of_a{.cluster = "shop", .versions = {1, 1}, .address = "x:1", .meta = meta, .counter = 300};
 
 TEST(membership_golden_file, holds_every_kind_of_message) {
-  const auto of = [](body what, std::vector<claim> news = {}) {
-    return message{.from = a_to_b, .what = std::move(what), .news = std::move(news)};
+  const auto message_of = [](body content, std::vector<claim> news = {}) {
+    return message{.from = a_to_b, .body = std::move(content), .news = std::move(news)};
   };
   const std::vector<claim> news{
       {.standing = standing::alive,
@@ -187,17 +184,18 @@ TEST(membership_golden_file, holds_every_kind_of_message) {
   const claim left{.standing = standing::left, .name = "g", .incarnation = incarnation{1}, .remembered_s = 1};
   tests::expect_golden<message>(
       "membership-1",
-      {{"ping", of(ping{200}, news)},
-       {"ack", of(ack{7})},
-       {"ping_request", of(ping_request{7, "c", incarnation{5}})},
-       {"nack", of(nack{7, true})},
-       {"gossip", of(gossip{})},
-       {"hello", of(hello{hello_purpose::join, 7, of_a, 0x11})},
-       {"refused", of(refused{7, refusal::other_cluster, of_a})},
-       {"digest", of(digest{7, of_a, {1, 2}})},
+      {{"ping", message_of(ping{200}, news)},
+       {"ack", message_of(ack{7})},
+       {"ping_request", message_of(ping_request{7, "c", incarnation{5}})},
+       {"nack", message_of(nack{7, true})},
+       {"gossip", message_of(gossip{})},
+       {"hello", message_of(hello{hello_purpose::join, 7, of_a, 0x11})},
+       {"refused", message_of(refused{7, refusal::other_cluster, of_a})},
+       {"digest", message_of(digest{7, of_a, {1, 2}})},
        {"records",
-        of(records{.sequence = 7, .who = of_a, .is_last = true, .bucket_count = 2, .wanted_low = 3, .table = {left}})},
-       {"removed_notice", of(removed_notice{of_a, 3, "w", true, incarnation{6}, "a", "v"})}},
+        message_of(records{
+            .sequence = 7, .sender = of_a, .is_last = true, .bucket_count = 2, .wanted_low = 3, .table = {left}})},
+       {"removed_notice", message_of(removed_notice{of_a, 3, "w", true, incarnation{6}, "a", "v"})}},
       encode, [](const bytes& content) { return decode(content); });
 }
 
@@ -208,19 +206,19 @@ TEST(message_bytes, the_digest_of_an_identity_is_the_same_in_every_build) {
   EXPECT_EQ(mixed(1), 0x5692161d100b05e5U);
 }
 
-// --- what is refused ---
+// --- invalid input ---
 
 TEST(message_codec, reads_a_handshake_that_a_later_program_made_longer) {
-  bytes content = encode({.from = a_to_b, .what = hello{hello_purpose::join, 7, of_a, 0}, .news = {}});
+  bytes content = encode({.from = a_to_b, .body = hello{hello_purpose::join, 7, of_a, 0}, .news = {}});
   content.insert(content.end(), {1, 2, 3});
   EXPECT_TRUE(decode(content));
-  content = encode({.from = a_to_b, .what = ping{7}, .news = {}});
+  content = encode({.from = a_to_b, .body = ping{7}, .news = {}});
   content.push_back(0);
   EXPECT_EQ(decode(content).error().code, errc::corrupt);
 }
 
 TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
-  bytes content = encode({.from = a_to_b, .what = ping{7}, .news = {}});
+  bytes content = encode({.from = a_to_b, .body = ping{7}, .news = {}});
   content[0] = supported_versions.max + 1;
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
   content[0] = 1;
@@ -235,22 +233,22 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
 TEST(message_codec, refuses_what_is_beyond_a_bound) {
   const std::string long_name(name_bytes_max + 1, 'n');
   EXPECT_FALSE(decode(
-      encode({.from = {.name = long_name, .incarnation = incarnation{1}, .to = {}}, .what = gossip{}, .news = {}})));
+      encode({.from = {.name = long_name, .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .news = {}})));
   EXPECT_FALSE(
-      decode(encode({.from = {.name = "", .incarnation = incarnation{1}, .to = {}}, .what = gossip{}, .news = {}})))
+      decode(encode({.from = {.name = "", .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .news = {}})))
       << "a name has at least a letter";
   EXPECT_FALSE(
-      decode(encode({.from = {.name = "a", .incarnation = incarnation{0}, .to = {}}, .what = gossip{}, .news = {}})))
+      decode(encode({.from = {.name = "a", .incarnation = incarnation{0}, .to = {}}, .body = gossip{}, .news = {}})))
       << "no process has the incarnation 0";
   introduction far = of_a;
   const std::string long_address(address_bytes_max + 1, 'a');
   far.address = long_address;
-  EXPECT_FALSE(decode(encode({.from = a_to_b, .what = hello{hello_purpose::join, 1, far, 0}, .news = {}})));
+  EXPECT_FALSE(decode(encode({.from = a_to_b, .body = hello{hello_purpose::join, 1, far, 0}, .news = {}})));
   EXPECT_FALSE(decode(bytes(any_message_bytes_max + 1, 1)));
 }
 
-TEST(message_codec, does_not_believe_a_count_that_the_message_cannot_hold) {
-  bytes content = encode({.from = a_to_b, .what = gossip{}, .news = {}});
+TEST(message_codec, rejects_a_count_that_the_message_cannot_hold) {
+  bytes content = encode({.from = a_to_b, .body = gossip{}, .news = {}});
   content.back() = 0xff;
   content.insert(content.end(), {0xff, 0xff, 0xff, 0x0f});
   EXPECT_EQ(decode(content).error().code, errc::corrupt);

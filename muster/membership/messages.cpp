@@ -18,10 +18,10 @@ bool operator==(const introduction& left, const introduction& right) noexcept {
          std::ranges::equal(left.meta, right.meta) && left.counter == right.counter;
 }
 
-bool may_come_from_stranger(const body& what) noexcept {
-  return std::holds_alternative<hello>(what) || std::holds_alternative<refused>(what) ||
-         std::holds_alternative<digest>(what) || std::holds_alternative<records>(what) ||
-         std::holds_alternative<removed_notice>(what);
+bool may_come_from_stranger(const body& content) noexcept {
+  return std::holds_alternative<hello>(content) || std::holds_alternative<refused>(content) ||
+         std::holds_alternative<digest>(content) || std::holds_alternative<records>(content) ||
+         std::holds_alternative<removed_notice>(content);
 }
 
 std::string_view to_string(standing value) noexcept {

@@ -7,21 +7,15 @@
 #include <vector>
 
 #include "muster/base/bytes.hpp"
+#include "muster/membership/bounds.hpp"
 #include "muster/membership/member.hpp"
 
-/// What participants say to each other. Messages are datagrams: they may be lost, doubled and overtaken. Bytes:
-/// message_codec.hpp. Strings and blobs are views: into the bytes that were decoded, or into what is to be encoded.
+/// The messages between participants; message_codec.hpp encodes them. They are datagrams and may be lost, duplicated or
+/// reordered. Strings and blobs are views into the decoded bytes or the sender's data.
 namespace muster::membership {
 
-inline constexpr std::size_t name_bytes_max = 128;
-inline constexpr std::size_t address_bytes_max = 256;
-inline constexpr std::size_t meta_bytes_max = 256;
-inline constexpr std::size_t cluster_bytes_max = 64;
-/// A decoded message is no longer than this.
-inline constexpr std::size_t any_message_bytes_max = std::size_t{64} * 1024;
-
-/// What is said of one incarnation. For equal refutation counters a later one here wins over an earlier one; of
-/// different counters the higher one wins; `left` and `removed` win over all, for good.
+/// The claimed state of an incarnation. The claim with the higher counter wins; at equal counters, the later enumerator
+/// wins. `left` and `removed` are final and always win.
 enum class standing : std::uint8_t { alive, suspect, unreachable, left, removed };
 
 [[nodiscard]] std::string_view to_string(standing value) noexcept;
@@ -33,16 +27,16 @@ struct claim {
   std::string_view name;
   membership::incarnation incarnation;
   std::uint32_t counter{0};    ///< SWIM's incarnation number: raised by the member itself to refute; 0 when final
-  std::string_view address{};  ///< alive, and all living ones in `records`; else empty: "as you know"
+  std::string_view address{};  ///< set in `alive` claims and for current members in `records`
   byte_view meta{};            ///< likewise
-  membership::incarnation accuser{};  ///< suspect: who suspects it by its own probes; tells confirmations apart
-  std::uint32_t remembered_s{0};      ///< final ones: for how long the sender will remember it
+  membership::incarnation accuser{};  ///< suspect: the member whose probe failed; distinguishes confirmations
+  std::uint32_t remembered_s{0};      ///< final claims: how long the sender will remember it
 
   friend bool operator==(const claim& left, const claim& right) noexcept;
 };
 
-/// Who speaks. `to` is the incarnation meant; zero in messages that go to an address. A process never answers for its
-/// predecessor.
+/// The sender and the intended receiver. `to` is zero in messages to a bare address. It keeps a process from answering
+/// for its predecessor.
 struct header {
   std::string_view name;
   membership::incarnation incarnation;
@@ -57,7 +51,7 @@ struct version_range {
   friend bool operator==(const version_range&, const version_range&) = default;
 };
 
-/// The rest of what a stranger needs to become a member.
+/// The data that a stranger needs, besides the header, to become a member.
 struct introduction {
   std::string_view cluster;
   version_range versions;
@@ -69,19 +63,19 @@ struct introduction {
 
 // --- From members only. All of these carry news at their end. ---
 
-/// Are you there? `ack` answers it.
+/// A direct probe, answered by `ack`.
 struct ping {
   std::uint64_t sequence{0};
   friend bool operator==(const ping&, const ping&) = default;
 };
 
-/// The answer to `ping` and to `hello` (introduce), or passed on by one who was asked.
+/// The answer to `ping` and to `hello` (introduce). Also relayed for a `ping_request`.
 struct ack {
   std::uint64_t sequence{0};
   friend bool operator==(const ack&, const ack&) = default;
 };
 
-/// Probe this member in my stead: `ack` when it answers you, `nack` when it does not.
+/// Asks for an indirect probe. The answer is `ack` if the target responds, else `nack`.
 struct ping_request {
   std::uint64_t sequence{0};
   std::string_view name;
@@ -89,39 +83,39 @@ struct ping_request {
   friend bool operator==(const ping_request&, const ping_request&) = default;
 };
 
-/// I am well, but the one you asked me to probe does not answer (Lifeguard, section IV-A), or refuses connections.
+/// The target of an indirect probe is silent or refuses connections (Lifeguard, section IV-A).
 struct nack {
   std::uint64_t sequence{0};
   bool refused{false};
   friend bool operator==(const nack&, const nack&) = default;
 };
 
-/// News alone.
+/// Carries only news.
 struct gossip {
   friend bool operator==(const gossip&, const gossip&) = default;
 };
 
-// --- The closed list of what a stranger may send: joining, comparing tables, "you are removed". ---
+// --- The only messages accepted from strangers: joining, comparing tables, removal notices. ---
 
 enum class hello_purpose : std::uint8_t {
-  introduce,  ///< a probe of one who may not know the sender yet: `ack` answers it
-  join,       ///< `records` with the whole table answers it
-  compare,    ///< `digest` answers it
+  introduce,  ///< probes a member that may not know the sender yet; answered by `ack`
+  join,       ///< answered by `records` with the whole table
+  compare,    ///< answered by `digest`
 };
 
-/// Introduces the sender, who becomes a member by it, or is `refused`.
+/// Introduces the sender. The receiver adds it as a member or answers `refused`.
 struct hello {
   hello_purpose purpose{};
   std::uint64_t sequence{0};
-  introduction who;
-  std::uint64_t root{0};  ///< compare: over the sender's whole table
+  introduction sender;
+  std::uint64_t root{0};  ///< compare: the hash of the sender's table
   friend bool operator==(const hello&, const hello&) = default;
 };
 
 enum class refusal : std::uint8_t {
   other_cluster,
   no_common_version,
-  full,  ///< members_max of the asked one
+  full,  ///< the receiver has reached members_max
 };
 
 [[nodiscard]] std::string_view to_string(refusal value) noexcept;
@@ -130,7 +124,7 @@ enum class refusal : std::uint8_t {
 struct refused {
   std::uint64_t sequence{0};
   refusal reason{};
-  introduction who;  ///< of the one who refuses
+  introduction sender;  ///< the refusing process
   friend bool operator==(const refused&, const refused&) = default;
 };
 
@@ -138,19 +132,20 @@ struct refused {
 /// `identity_key % buckets.size()`, the size being a power of two.
 struct digest {
   std::uint64_t sequence{0};
-  introduction who;
+  introduction sender;
   std::vector<std::uint64_t> buckets;
   friend bool operator==(const digest&, const digest&) = default;
 };
 
 inline constexpr std::size_t buckets_max = 128;
 
-/// A part of a table. Each part stands for itself: a lost one is made up for by the next comparison.
+/// A part of a table. Parts are independent; the next comparison repairs a lost one.
 struct records {
   std::uint64_t sequence{0};  ///< that of the `hello` or `digest` it answers
-  introduction who;
+  introduction sender;
   bool is_last{true};
-  /// Send me yours of these buckets, of so many (0: none); `wanted` is a bit set, bucket 0 in the lowest bit.
+  /// Requests the receiver's records of some of `bucket_count` buckets (0: no request). `wanted_low` and `wanted_high`
+  /// are a bit set with bucket 0 in the lowest bit.
   std::uint8_t bucket_count{0};
   std::uint64_t wanted_low{0};
   std::uint64_t wanted_high{0};
@@ -158,13 +153,13 @@ struct records {
   friend bool operator==(const records&, const records&) = default;
 };
 
-/// You, the incarnation in `header::to`, have been removed (or a later one has taken your place).
+/// Tells the incarnation in `header::to` that it has been removed or replaced.
 struct removed_notice {
-  introduction who;
+  introduction sender;
   std::uint64_t side_size{0};         ///< reachable members at the sender, itself included
   std::string_view side_lowest;       ///< the lowest address among them
-  bool is_answer{false};              ///< the addressee had said the same to the sender
-  membership::incarnation successor;  ///< who has taken your name or address, or zero
+  bool is_answer{false};              ///< it answers the receiver's own notice
+  membership::incarnation successor;  ///< the new holder of the receiver's name or address, or zero
   std::string_view successor_name;
   std::string_view successor_address;
   friend bool operator==(const removed_notice&, const removed_notice&) = default;
@@ -174,12 +169,12 @@ using body = std::variant<ping, ack, ping_request, nack, gossip, hello, refused,
 
 struct message {
   header from;
-  body what;
-  std::vector<claim> news;  ///< only with what members send
+  membership::body body;
+  std::vector<claim> news;  ///< only in messages that require membership
   friend bool operator==(const message&, const message&) = default;
 };
 
-/// Whether the closed list contains it.
-[[nodiscard]] bool may_come_from_stranger(const body& what) noexcept;
+/// Whether a non-member may send this kind of message.
+[[nodiscard]] bool may_come_from_stranger(const body& content) noexcept;
 
 }  // namespace muster::membership

@@ -36,25 +36,25 @@ result<void> number_within(std::string_view option, std::size_t value, std::size
   return {};
 }
 
-result<void> identity_is_sound(const options& how) {
-  if (auto ok = text_within("name", how.name, name_bytes_max); !ok) return ok;
-  if (auto ok = text_within("address", how.address, address_bytes_max); !ok) return ok;
-  if (auto ok = text_within("cluster", how.cluster, cluster_bytes_max); !ok) return ok;
-  if (how.meta.size() > meta_bytes_max) {
-    return fail(errc::invalid_argument, "meta has {} bytes; up to {} are allowed", how.meta.size(), meta_bytes_max);
+result<void> validate_identity(const options& options) {
+  if (auto ok = text_within("name", options.name, name_bytes_max); !ok) return ok;
+  if (auto ok = text_within("address", options.address, address_bytes_max); !ok) return ok;
+  if (auto ok = text_within("cluster", options.cluster, cluster_bytes_max); !ok) return ok;
+  if (options.meta.size() > meta_bytes_max) {
+    return fail(errc::invalid_argument, "meta has {} bytes; up to {} are allowed", options.meta.size(), meta_bytes_max);
   }
-  if (how.incarnation.value() == 0) {
+  if (options.incarnation.value() == 0) {
     return fail(errc::invalid_argument, "incarnation is 0; any other number is allowed, see make_incarnation");
   }
-  if (how.seeds.size() > how.seeds_max) {
-    return fail(errc::invalid_argument, "seeds has {} addresses; up to {} are allowed", how.seeds.size(),
-                how.seeds_max);
+  if (options.seeds.size() > options.seeds_max) {
+    return fail(errc::invalid_argument, "seeds has {} addresses; up to {} are allowed", options.seeds.size(),
+                options.seeds_max);
   }
-  if (how.invited_by.size() > address_bytes_max) {
-    return fail(errc::invalid_argument, "invited_by has {} bytes; up to {} are allowed", how.invited_by.size(),
+  if (options.invited_by.size() > address_bytes_max) {
+    return fail(errc::invalid_argument, "invited_by has {} bytes; up to {} are allowed", options.invited_by.size(),
                 address_bytes_max);
   }
-  for (const auto& seed : how.seeds) {
+  for (const auto& seed : options.seeds) {
     if (auto ok = text_within("seeds", seed, address_bytes_max); !ok) return ok;
   }
   return {};
@@ -62,8 +62,8 @@ result<void> identity_is_sound(const options& how) {
 
 }  // namespace
 
-result<void> validate(const options& how) {
-  if (auto ok = identity_is_sound(how); !ok) return ok;
+result<void> validate(const options& options) {
+  if (auto ok = validate_identity(options); !ok) return ok;
 
   constexpr duration shortest = milliseconds{1};
   constexpr duration longest = std::chrono::hours{24};
@@ -72,27 +72,30 @@ result<void> validate(const options& how) {
     duration value;
   };
   for (const auto& [option, value] :
-       {bounded_time{"probe_interval", how.probe_interval}, bounded_time{"probe_timeout", how.probe_timeout},
-        bounded_time{"suspicion_time", how.suspicion_time}, bounded_time{"removal_timeout", how.removal_timeout},
-        bounded_time{"pause_threshold", how.pause_threshold}, bounded_time{"gossip_interval", how.gossip_interval},
-        bounded_time{"sync_interval", how.sync_interval}, bounded_time{"heal_interval", how.heal_interval},
-        bounded_time{"join_retry_min", how.join_retry_min}, bounded_time{"join_retry_max", how.join_retry_max},
-        bounded_time{"leave_timeout", how.leave_timeout}, bounded_time{"majority_delay", how.majority_delay}}) {
+       {bounded_time{"probe_interval", options.probe_interval}, bounded_time{"probe_timeout", options.probe_timeout},
+        bounded_time{"suspicion_time", options.suspicion_time},
+        bounded_time{"removal_timeout", options.removal_timeout},
+        bounded_time{"pause_threshold", options.pause_threshold},
+        bounded_time{"gossip_interval", options.gossip_interval}, bounded_time{"sync_interval", options.sync_interval},
+        bounded_time{"heal_interval", options.heal_interval}, bounded_time{"join_retry_min", options.join_retry_min},
+        bounded_time{"join_retry_max", options.join_retry_max}, bounded_time{"leave_timeout", options.leave_timeout},
+        bounded_time{"majority_delay", options.majority_delay}}) {
     if (auto ok = time_within(option, value, shortest, longest); !ok) return ok;
   }
-  if (auto ok = time_within("removed_horizon", how.removed_horizon, std::chrono::seconds{1}, 30 * longest); !ok) {
+  if (auto ok = time_within("removed_horizon", options.removed_horizon, std::chrono::seconds{1}, 30 * longest); !ok) {
     return ok;
   }
-  if (how.join_retry_max < how.join_retry_min) {
-    return fail(errc::invalid_argument, "join_retry_max is shorter than join_retry_min; it must not be");
+  if (options.join_retry_max < options.join_retry_min) {
+    return fail(errc::invalid_argument, "join_retry_max is shorter than join_retry_min; it must be at least as long");
   }
-  if (how.keep_majority && how.majority_delay >= how.removal_timeout) {
+  if (options.keep_majority && options.majority_delay >= options.removal_timeout) {
     return fail(errc::invalid_argument,
                 "majority_delay is not shorter than removal_timeout; with keep_majority it must be, because the "
                 "members before a split are counted");
   }
-  if (!(how.suspicion_max_factor >= 1.0 && how.suspicion_max_factor <= 100.0)) {
-    return fail(errc::invalid_argument, "suspicion_max_factor is {}; 1 to 100 are allowed", how.suspicion_max_factor);
+  if (!(options.suspicion_max_factor >= 1.0 && options.suspicion_max_factor <= 100.0)) {
+    return fail(errc::invalid_argument, "suspicion_max_factor is {}; 1 to 100 are allowed",
+                options.suspicion_max_factor);
   }
 
   struct bounded_number {
@@ -102,17 +105,17 @@ result<void> validate(const options& how) {
     std::size_t max;
   };
   for (const auto& [option, value, min, max] :
-       {bounded_number{"indirect_probes", how.indirect_probes, 0, 16},
-        bounded_number{"suspicion_confirmations", how.suspicion_confirmations, 0, 16},
-        bounded_number{"awareness_max", how.awareness_max, 0, 32},
-        bounded_number{"gossip_fanout", how.gossip_fanout, 1, 64},
-        bounded_number{"retransmit_factor", how.retransmit_factor, 1, 64},
-        bounded_number{"message_bytes_max", how.message_bytes_max, 1024, any_message_bytes_max},
-        bounded_number{"chunk_bytes_max", how.chunk_bytes_max, 2048, any_message_bytes_max},
-        bounded_number{"members_max", how.members_max, 1, 1'000'000},
-        bounded_number{"removed_max", how.removed_max, 1, 1'000'000},
-        bounded_number{"former_addresses_max", how.former_addresses_max, 1, 1'000'000},
-        bounded_number{"seeds_max", how.seeds_max, 1, 1024}}) {
+       {bounded_number{"indirect_probes", options.indirect_probes, 0, 16},
+        bounded_number{"suspicion_confirmations", options.suspicion_confirmations, 0, 16},
+        bounded_number{"awareness_max", options.awareness_max, 0, 32},
+        bounded_number{"gossip_fanout", options.gossip_fanout, 1, 64},
+        bounded_number{"retransmit_factor", options.retransmit_factor, 1, 64},
+        bounded_number{"message_bytes_max", options.message_bytes_max, 1024, any_message_bytes_max},
+        bounded_number{"chunk_bytes_max", options.chunk_bytes_max, 2048, any_message_bytes_max},
+        bounded_number{"members_max", options.members_max, 1, 1'000'000},
+        bounded_number{"removed_max", options.removed_max, 1, 1'000'000},
+        bounded_number{"former_addresses_max", options.former_addresses_max, 1, 1'000'000},
+        bounded_number{"seeds_max", options.seeds_max, 1, 1024}}) {
     if (auto ok = number_within(option, value, min, max); !ok) return ok;
   }
   return {};

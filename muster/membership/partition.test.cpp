@@ -11,9 +11,9 @@ class cluster_of : public network {
   explicit cluster_of(std::size_t count, std::uint64_t seed = 1, bool keep_majority = false)
       : network{seed}, all{names(count)} {
     for (const auto& name : all) {
-      options how = defaults(name, {"n00"});
-      how.keep_majority = keep_majority;
-      start(how);
+      options settings = defaults(name, {"n00"});
+      settings.keep_majority = keep_majority;
+      start(settings);
     }
     run(seconds{10});
     EXPECT_TRUE(agree());
@@ -21,8 +21,8 @@ class cluster_of : public network {
 
   std::size_t rejoins() {
     std::size_t out = 0;
-    for (const auto& [name, one] : processes()) {
-      out += one.rejoins;
+    for (const auto& [name, process] : processes()) {
+      out += process.rejoins;
     }
     return out;
   }
@@ -38,7 +38,7 @@ TEST(partition, shorter_than_removal_heals_by_itself_and_everyone_keeps_its_inca
   EXPECT_EQ(net.state("n05", "n00"), member_state::unreachable);
   EXPECT_EQ(net.state("n00", "n01"), member_state::up) << "without keep_majority both sides serve";
   EXPECT_EQ(net.state("n05", "n04"), member_state::up);
-  net.mend();
+  net.heal();
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{6}));
   EXPECT_EQ(net.rejoins(), 0U);
 }
@@ -49,7 +49,7 @@ TEST(partition, that_heals_does_not_let_members_of_one_side_flicker_for_each_oth
     const std::vector<std::string> side{net.all.begin(), net.all.begin() + 5};
     net.split(side);
     net.run(seconds{30});
-    net.mend();
+    net.heal();
     ASSERT_TRUE(net.run_until([&] { return net.agree(); }, seconds{10}));
     net.run(seconds{20});
     for (const auto& name : side) {
@@ -67,7 +67,7 @@ TEST(partition, longer_than_removal_brings_only_the_smaller_side_back_as_new) {
     net.run(minutes{5});
     EXPECT_EQ(net.count("n00", event_kind::removed, "n03"), 1U);
     EXPECT_EQ(net.count("n03", event_kind::removed, "n00"), 1U);
-    net.mend();
+    net.heal();
     EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{15})) << seed;
     EXPECT_EQ(net.at("n03").rejoins, 1U);
     EXPECT_EQ(net.at("n04").rejoins, 1U);
@@ -79,17 +79,17 @@ TEST(partition, into_equal_sides_brings_back_the_side_without_the_lowest_address
   cluster_of net{6};
   net.split({"n00", "n03", "n04"});
   net.run(minutes{5});
-  net.mend();
+  net.heal();
   EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{20}));
   EXPECT_EQ(net.at("n00").rejoins + net.at("n03").rejoins + net.at("n04").rejoins, 0U);
   EXPECT_EQ(net.rejoins(), 3U);
 }
 
-TEST(partition, of_any_length_heals_also_when_nobody_remembers_it) {
+TEST(partition, longer_than_the_horizon_heals) {
   cluster_of net{5};
   net.split({"n03", "n04"});
   net.run(std::chrono::hours{tests::sanitized ? 2 : 5});
-  net.mend();
+  net.heal();
   EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{30}));
 }
 
@@ -97,7 +97,7 @@ TEST(partition, of_two_members_heals) {
   cluster_of net{2};
   net.isolate("n01");
   net.run(minutes{10});
-  net.mend();
+  net.heal();
   EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{20}));
 }
 
@@ -107,18 +107,18 @@ TEST(partition, into_many_pieces_heals) {
   net.split({"n03", "n04"});
   net.isolate("n08");
   net.run(minutes{3});
-  net.mend();
+  net.heal();
   EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, minutes{1}));
 }
 
 TEST(removed, incarnations_do_not_come_back_by_an_old_table) {
   cluster_of net{4};
-  net.pause("n03");  // it holds n01 for alive
+  net.pause("n03");  // its table keeps n01 alive
   net.run(seconds{1});
   const incarnation old = net.at("n01").last_incarnation;
   net.crash("n01");
   net.run(seconds{65});
-  ASSERT_TRUE(net.at("n00").core->is_removed("n01", old));
+  ASSERT_TRUE(net.at("n00").participant->is_removed("n01", old));
   net.resume("n03");
   net.run(minutes{3});
   EXPECT_EQ(net.count("n00", event_kind::up, "n01"), 1U);
@@ -127,7 +127,7 @@ TEST(removed, incarnations_do_not_come_back_by_an_old_table) {
 
 TEST(majority, the_smaller_side_of_a_split_must_leave_and_the_larger_stays) {
   cluster_of net{5, 1, true};
-  net.comes_back = false;
+  net.auto_rejoin = false;
   net.split({"n00", "n01"});
   net.run(seconds{20});
   for (const auto& name : {"n00", "n01"}) {
@@ -137,17 +137,17 @@ TEST(majority, the_smaller_side_of_a_split_must_leave_and_the_larger_stays) {
   }
   for (const auto& name : {"n02", "n03", "n04"}) {
     EXPECT_FALSE(net.at(name).must_leave) << name;
-    EXPECT_TRUE(net.at(name).core) << name;
+    EXPECT_TRUE(net.at(name).participant) << name;
   }
 }
 
 TEST(majority, at_a_tie_the_side_with_the_lowest_address_stays) {
   cluster_of net{4, 1, true};
-  net.comes_back = false;
+  net.auto_rejoin = false;
   net.split({"n00", "n03"});
   net.run(seconds{20});
-  EXPECT_TRUE(net.at("n00").core);
-  EXPECT_TRUE(net.at("n03").core);
+  EXPECT_TRUE(net.at("n00").participant);
+  EXPECT_TRUE(net.at("n03").participant);
   EXPECT_TRUE(net.at("n01").must_leave);
   EXPECT_TRUE(net.at("n02").must_leave);
 }
@@ -156,11 +156,11 @@ TEST(majority, counts_the_members_known_before_the_split) {
   cluster_of net{5, 1, true};
   net.crash("n04");
   net.run(seconds{70});  // four are left
-  EXPECT_EQ(net.at("n00").core->members()->members.size(), 4U);
-  net.comes_back = false;
+  EXPECT_EQ(net.at("n00").participant->members()->members.size(), 4U);
+  net.auto_rejoin = false;
   net.split({"n02", "n03"});
   net.run(seconds{20});
-  EXPECT_TRUE(net.at("n00").core) << "two of four, with the lowest address";
+  EXPECT_TRUE(net.at("n00").participant) << "two of four, with the lowest address";
   EXPECT_TRUE(net.at("n02").must_leave);
 }
 
@@ -168,12 +168,12 @@ TEST(majority, one_that_had_to_leave_joins_again_when_the_split_is_over) {
   cluster_of net{5, 1, true};
   net.split({"n00", "n01"});
   net.run(minutes{3});
-  net.mend();
+  net.heal();
   EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{40}));
   EXPECT_EQ(net.at("n02").rejoins + net.at("n03").rejoins + net.at("n04").rejoins, 0U);
 }
 
-TEST(leaving, tells_all_before_it_is_done_and_nobody_looks_for_the_one_who_left) {
+TEST(leaving, is_announced_to_all_and_not_followed_by_unreachable_or_removed) {
   for (const std::size_t count : {2U, 5U, 30U}) {
     cluster_of net{count, count};
     net.leave("n01");
@@ -186,7 +186,7 @@ TEST(leaving, tells_all_before_it_is_done_and_nobody_looks_for_the_one_who_left)
     EXPECT_TRUE(net.agree());
     net.run(minutes{2});
     for (const auto& name : net.running()) {
-      EXPECT_EQ(net.count(name, event_kind::removed, "n01"), 0U) << name << ": left is the last word";
+      EXPECT_EQ(net.count(name, event_kind::removed, "n01"), 0U) << name << ": left is final";
     }
   }
 }
@@ -198,7 +198,7 @@ TEST(leaving, alone_is_done_at_once) {
   EXPECT_TRUE(net.at("a").left);
 }
 
-TEST(leaving, is_bounded_when_nobody_answers) {
+TEST(leaving, is_bounded_when_no_peer_answers) {
   cluster_of net{3};
   net.isolate("n01");
   net.leave("n01");
@@ -207,11 +207,11 @@ TEST(leaving, is_bounded_when_nobody_answers) {
 
 TEST(leaving, gets_through_although_half_of_the_messages_are_lost) {
   cluster_of net{5};
-  net.weather.lost_percent = 50;
+  net.link_faults.lost_percent = 50;
   net.leave("n01");
   net.run(seconds{3});
   EXPECT_TRUE(net.at("n01").left);
-  net.weather = {};
+  net.link_faults = {};
   net.run(seconds{30});
   for (const auto& name : net.running()) {
     EXPECT_EQ(net.count(name, event_kind::left, "n01"), 1U) << name;

@@ -1,287 +1,253 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/membership/core.hpp"
+#include "muster/membership/protocol.hpp"
 
 namespace muster::membership {
 
-void participant::core::probe_next() {
+void participant::protocol::probe_next() {
   if (table_.size() <= 1) {
     next_probe_ = instant_never;
     return;
   }
-  next_probe_ = now_ + how_.probe_interval;
-  // By chance alone some member goes without a probe for seconds now and then. So every other probe goes to the next
-  // on a ring: each member has one that never takes its eyes off it, which bounds the time until it is missed.
+  next_probe_ = now_ + options_.probe_interval;
+  // Random probing can leave a member unprobed for seconds. So every second probe goes to the next member on a ring.
+  // Each member then has a permanent watcher, which bounds the detection time.
   const slot neighbour = watch_turn_ ? watched() : none;
   watch_turn_ = !watch_turn_;
-  if (const slot which = neighbour != none ? neighbour : table_.next_to_probe(random_); which != none) {
-    start_probe(which, false);
+  if (const slot index = neighbour != none ? neighbour : table_.next_to_probe(random_); index != none) {
+    start_probe(index, false);
   }
 }
 
-void participant::core::consider_watching(slot which) {
-  const auto distance = [this](slot of) { return table_.at(of).who->key - self_->key; };
-  if (which != member_table::self && table_.at(which).standing != standing::unreachable &&
-      (watched_ == none || distance(which) < distance(watched_))) {
-    watched_ = which;
+void participant::protocol::consider_watching(slot index) {
+  const auto distance = [this](slot other) { return table_.at(other).member->key - self_->key; };
+  if (index != member_table::self && table_.at(index).standing != standing::unreachable &&
+      (watched_ == none || distance(index) < distance(watched_))) {
+    watched_ = index;
   }
 }
 
-participant::core::slot participant::core::watched() {
-  if (watched_ == none && table_.reachable() > 1) {
-    table_.each([this](slot which) { consider_watching(which); });
-  }
+participant::protocol::slot participant::protocol::watched() {
+  if (watched_ == none && table_.reachable() > 1) table_.each([this](slot index) { consider_watching(index); });
   return watched_;
 }
 
-void participant::core::start_probe(slot which, bool urgent, bool challenge) {
-  const auto& target = table_.at(which);
-  if (const auto running = probe_of_.find(target.who.get()); running != probe_of_.end()) {
-    if (urgent) {
-      ask_others(running->second);
-    }
+void participant::protocol::start_probe(slot index, bool urgent, bool challenge) {
+  const auto& target = table_.at(index);
+  if (const auto running = probe_of_.find(target.member.get()); running != probe_of_.end()) {
+    if (urgent) probe_indirectly(running->second);
     return;
   }
-  if (phase_ == phase::leaving) {
-    return;
-  }
+  if (phase_ == phase::leaving) return;
   ++counters_.probes;
   const std::uint64_t sequence = ++sequence_;
   probe& made = probes_[sequence];
-  made.target = target.who;
-  // Who may not know us yet would drop a ping as a stranger's. What is disputed goes with a ping only.
+  made.target = target.member;
+  // A member that does not know us would drop a ping. A challenge needs a ping, because `hello` carries no claim.
   made.introduced = !target.knows_us && !challenge;
   made.challenge = challenge;
-  probe_of_.emplace(target.who.get(), sequence);
+  probe_of_.emplace(target.member.get(), sequence);
   send_probe(sequence);
-  const duration wait = awareness_.scaled(how_.probe_timeout);
+  const duration wait = awareness_.scaled(options_.probe_timeout);
   if (urgent) {
     at(now_ + wait, timer_kind::probe_ends, sequence);
-    ask_others(sequence);
+    probe_indirectly(sequence);
   } else {
-    at(now_ + wait, timer_kind::ask_others, sequence);
+    at(now_ + wait, timer_kind::probe_indirectly, sequence);
     at(now_ + 2 * wait, timer_kind::probe_ends, sequence);
   }
 }
 
-void participant::core::send_probe(std::uint64_t sequence) {
-  const probe& what = probes_.at(sequence);
-  const member_ptr whom = what.target;
-  if (what.introduced) {
-    send_handshake(whom, {}, whom->incarnation,
-                   hello{.purpose = hello_purpose::introduce, .sequence = sequence, .who = introduce()},
+void participant::protocol::send_probe(std::uint64_t sequence) {
+  const probe& probe = probes_.at(sequence);
+  const member_ptr target = probe.target;
+  if (probe.introduced) {
+    send_handshake(target, {}, target->incarnation,
+                   hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = introduce()},
                    traffic::probe);
     return;
   }
   std::optional<claim> disputed;
-  if (const slot which = table_.find(*whom);
-      what.challenge && which != none && table_.at(which).standing == standing::alive) {
+  if (const slot index = table_.find(*target);
+      probe.challenge && index != none && table_.at(index).standing == standing::alive) {
     disputed = claim{.standing = standing::suspect,
-                     .name = whom->name,
-                     .incarnation = whom->incarnation,
-                     .counter = table_.at(which).counter};
+                     .name = target->name,
+                     .incarnation = target->incarnation,
+                     .counter = table_.at(index).counter};
   }
-  send(whom, ping{.sequence = sequence}, traffic::probe, disputed);
+  send(target, ping{.sequence = sequence}, traffic::probe, disputed);
 }
 
-void participant::core::repeat_probe(std::uint64_t sequence) {
-  constexpr std::uint8_t repeated_max = 3;  // a connection that breaks whenever it is made gives no news
-  if (probe& what = probes_.at(sequence); what.repeated < repeated_max) {
-    ++what.repeated;
+void participant::protocol::repeat_probe(std::uint64_t sequence) {
+  constexpr std::uint8_t repeated_max = 3;  // the connection may break on every attempt
+  if (probe& probe = probes_.at(sequence); probe.repeated < repeated_max) {
+    ++probe.repeated;
     send_probe(sequence);
   }
 }
 
-void participant::core::ask_others(std::uint64_t sequence) {
+void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
-  if (found == probes_.end() || found->second.asked) {
-    return;
-  }
-  probe& of = found->second;
-  const member_ptr target = of.target;
-  // Of one that is unreachable already only its own answer counts, or whether everyone is refused; nor do others that
-  // have it alive need to be told.
+  if (found == probes_.end() || found->second.asked) return;
+  probe& probe = found->second;
+  const member_ptr target = probe.target;
+  // An unreachable member is probed indirectly only to confirm a refused connection. Otherwise only its own answer
+  // counts, and members that still reach it need not be told.
   const slot subject = table_.find(*target);
   const bool is_unreachable = subject != none && table_.at(subject).standing == standing::unreachable;
-  if (subject == none || (is_unreachable && !(lease_ && of.refused))) {
-    return;
-  }
-  of.asked = true;
-  const auto fits = [&](slot which) {
-    const auto& one = table_.at(which);
-    // Nor one whose own connection has just broken: it may have died of the same cause.
-    const auto probing = probe_of_.find(one.who.get());
-    return one.standing == standing::alive && *one.who != *target &&
+  if (subject == none || (is_unreachable && !(lease_ && probe.refused))) return;
+  probe.asked = true;
+  const auto fits = [&](slot index) {
+    const auto& entry = table_.at(index);
+    // Skip a member whose own probe is failing: it may have died of the same cause.
+    const auto probing = probe_of_.find(entry.member.get());
+    return entry.standing == standing::alive && *entry.member != *target &&
            (probing == probe_of_.end() || !probes_.at(probing->second).asked) &&
-           std::ranges::none_of(of.relays, [&](const relay& other) { return *other.who == *one.who; });
+           std::ranges::none_of(probe.relays, [&](const relay& other) { return *other.member == *entry.member; });
   };
-  std::optional<claim> held = is_unreachable ? std::nullopt : held_against(subject);
+  std::optional<claim> held = is_unreachable ? std::nullopt : accusation_of(subject);
   if (held) {
-    held->accuser = {};  // so that it is not counted as the finding of one more
+    held->accuser = {};  // so that it does not count as another confirmation
   }
-  const std::size_t already = of.relays.size();
-  while (of.relays.size() < already + how_.indirect_probes) {
-    const slot which = table_.pick(random_, fits);
-    if (which == none) {
-      break;
-    }
-    of.relays.push_back({.who = table_.at(which).who});
-    send(of.relays.back().who,
+  const std::size_t already = probe.relays.size();
+  while (probe.relays.size() < already + options_.indirect_probes) {
+    const slot index = table_.pick(random_, fits);
+    if (index == none) break;
+    probe.relays.push_back({.member = table_.at(index).member});
+    send(probe.relays.back().member,
          ping_request{.sequence = sequence, .name = target->name, .incarnation = target->incarnation}, traffic::probe,
          held);
   }
 }
 
-void participant::core::end_probe(std::uint64_t sequence) {
+void participant::protocol::end_probe(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
   probe_of_.erase(found->second.target.get());
   probes_.erase(found);
 }
 
-void participant::core::probe_failed(std::uint64_t sequence) {
+void participant::protocol::probe_failed(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
-  if (found == probes_.end()) {
-    return;
-  }
+  if (found == probes_.end()) return;
   const probe failed = std::move(found->second);
   probe_of_.erase(failed.target.get());
   probes_.erase(found);
-  const slot which = table_.find(*failed.target);
-  if (which == none) {
-    return;
-  }
+  const slot index = table_.find(*failed.target);
+  if (index == none) return;
   ++counters_.probes_failed;
-  table_.set_knows_us(which, false);
-  switch (table_.at(which).standing) {
+  table_.set_knows_us(index, false);
+  switch (table_.at(index).standing) {
     case standing::alive: {
-      // Those who were asked and are well have said so. Each that has not makes it likelier that the fault is here
-      // (Lifeguard, section IV-A).
-      const auto silent = static_cast<std::size_t>(
-          std::ranges::count_if(failed.relays, [](const relay& one) { return one.said == relay::answer::waiting; }));
+      // A healthy relay answers with `nack`. Each missing answer suggests that the fault is local (Lifeguard, section
+      // IV-A).
+      const auto silent = static_cast<std::size_t>(std::ranges::count_if(
+          failed.relays, [](const relay& relay) { return relay.said == relay::answer::waiting; }));
       awareness_.worse(failed.relays.empty() ? 1 : silent);
-      set_suspect(which, table_.at(which).counter, self_->incarnation);
+      set_suspect(index, table_.at(index).counter, self_->incarnation);
       break;
     }
     case standing::suspect:
-      if (auto& held = suspicions_.at(which); held.confirm(self_->incarnation)) {
-        at(held.deadline(), timer_kind::suspicion_ends, which);
-        tell_of(which, self_->incarnation);
+      if (auto& held = suspicions_.at(index); held.confirm(self_->incarnation)) {
+        at(held.deadline(), timer_kind::suspicion_ends, index);
+        announce(index, self_->incarnation);
       }
       break;
     default: break;
   }
 }
 
-void participant::core::conclude_if_refused(std::uint64_t sequence) {
+void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
-  if (found == probes_.end() || !found->second.refused || !found->second.asked) {
-    return;
-  }
-  constexpr std::size_t asked_max = 16;  // in all, when those who were asked turn out to be gone themselves
-  const auto all_gone = [](const probe& of) {
-    return !of.relays.empty() &&
-           std::ranges::all_of(of.relays, [](const relay& one) { return one.said == relay::answer::gone; });
+  if (found == probes_.end() || !found->second.refused || !found->second.asked) return;
+  constexpr std::size_t asked_max = 16;  // in total, including replacements for dead relays
+  const auto all_gone = [](const probe& probe) {
+    return !probe.relays.empty() &&
+           std::ranges::all_of(probe.relays, [](const relay& relay) { return relay.said == relay::answer::gone; });
   };
-  if (probe& of = found->second; all_gone(of) && of.relays.size() < asked_max) {
-    const std::size_t before = of.relays.size();
-    of.asked = false;
-    ask_others(sequence);
-    if (of.relays.size() > before) {
-      return;
-    }
+  if (probe& pending = found->second; all_gone(pending) && pending.relays.size() < asked_max) {
+    const std::size_t before = pending.relays.size();
+    pending.asked = false;
+    probe_indirectly(sequence);
+    if (pending.relays.size() > before) return;
   }
-  const probe& of = found->second;
-  const bool everyone = std::ranges::all_of(of.relays, [](const relay& one) {
-    return one.said == relay::answer::refused || one.said == relay::answer::gone;
+  const probe& pending = found->second;
+  const bool everyone = std::ranges::all_of(pending.relays, [](const relay& relay) {
+    return relay.said == relay::answer::refused || relay.said == relay::answer::gone;
   });
-  if (!everyone) {
-    return;
-  }
-  const slot which = table_.find(*of.target);
+  if (!everyone) return;
+  const slot index = table_.find(*pending.target);
   end_probe(sequence);
-  if (which != none && lease_) {
-    lease_->set_stopped(which, seen_);
-  }
-  if (which != none && table_.at(which).standing != standing::unreachable) {
-    // No process listens there, as everyone has found who was asked: there is nothing to wait for.
-    table_.set_knows_us(which, false);
-    set_unreachable(which, table_.at(which).counter);
+  if (index != none && lease_) lease_->set_stopped(index, driver_now_);
+  if (index != none && table_.at(index).standing != standing::unreachable) {
+    // Every relay found that no process listens there, so skip the suspicion.
+    table_.set_knows_us(index, false);
+    set_unreachable(index, table_.at(index).counter);
   }
 }
 
-void participant::core::end_favour(std::uint64_t sequence, bool refused) {
-  const auto found = favours_.find(sequence);
-  if (found == favours_.end()) {
-    return;
-  }
-  const favour done = found->second;
-  favours_.erase(found);
+void participant::protocol::end_relayed_probe(std::uint64_t sequence, bool refused) {
+  const auto found = relayed_probes_.find(sequence);
+  if (found == relayed_probes_.end()) return;
+  const relayed_probe done = found->second;
+  relayed_probes_.erase(found);
   send(done.asker, nack{.sequence = done.asker_sequence, .refused = refused}, traffic::probe);
 }
 
-void participant::core::ask_challenged() {
-  constexpr std::size_t at_once = 16;  // a few each time, for after a long split there may be thousands
+void participant::protocol::ask_challenged() {
+  constexpr std::size_t at_once = 16;  // in batches: after a long split there may be thousands
   next_challenge_ = instant_never;
   for (std::size_t i = 0; i < at_once && !challenged_.empty(); ++i) {
-    const member_ptr who = std::move(challenged_.back());
+    const member_ptr member = std::move(challenged_.back());
     challenged_.pop_back();
-    if (const slot which = table_.find(*who); which != none && table_.at(which).standing == standing::alive) {
-      start_probe(which, false, true);
+    if (const slot index = table_.find(*member); index != none && table_.at(index).standing == standing::alive) {
+      start_probe(index, false, true);
     }
   }
-  if (!challenged_.empty()) {
-    next_challenge_ = now_ + how_.gossip_interval;
-  }
+  if (!challenged_.empty()) next_challenge_ = now_ + options_.gossip_interval;
 }
 
-void participant::core::handle_connection_lost(std::string_view address, instant now) {
+void participant::protocol::handle_connection_lost(std::string_view address, instant now) {
   advance(now);
   if (phase_ != phase::ended) {
-    const slot which = table_.find_address(address);
-    if (which != none && which != member_table::self && table_.at(which).standing != standing::unreachable) {
-      const auto running = probe_of_.find(table_.at(which).who.get());
-      if (running != probe_of_.end()) {
-        repeat_probe(running->second);
-      }
-      start_probe(which, true);
+    const slot index = table_.find_address(address);
+    if (index != none && index != member_table::self && table_.at(index).standing != standing::unreachable) {
+      const auto running = probe_of_.find(table_.at(index).member.get());
+      if (running != probe_of_.end()) repeat_probe(running->second);
+      start_probe(index, true);
     }
   }
   run_timers();
 }
 
-void participant::core::handle_connection_refused(std::string_view address, instant now) {
+void participant::protocol::handle_connection_refused(std::string_view address, instant now) {
   advance(now);
-  if (phase_ == phase::ended) {
-    return;
-  }
-  std::erase_if(farewells_, [&](const member_ptr& one) { return one->address == address; });
+  if (phase_ == phase::ended) return;
+  std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) { return member->address == address; });
   std::vector<std::uint64_t> done;
-  for (const auto& [sequence, one] : favours_) {
-    if (one.target->address == address) {
-      done.push_back(sequence);
-    }
+  for (const auto& [sequence, probe] : relayed_probes_) {
+    if (probe.target->address == address) done.push_back(sequence);
   }
   for (const std::uint64_t sequence : done) {
-    end_favour(sequence, true);
+    end_relayed_probe(sequence, true);
   }
 
-  if (const slot which = table_.find_address(address);
-      which != none && which != member_table::self &&
-      (table_.at(which).standing != standing::unreachable || (lease_ && !lease_->is_stopped(which)))) {
-    start_probe(which, true);
-    if (const auto probing = probe_of_.find(table_.at(which).who.get()); probing != probe_of_.end()) {
+  if (const slot index = table_.find_address(address);
+      index != none && index != member_table::self &&
+      (table_.at(index).standing != standing::unreachable || (lease_ && !lease_->is_stopped(index)))) {
+    start_probe(index, true);
+    if (const auto probing = probe_of_.find(table_.at(index).member.get()); probing != probe_of_.end()) {
       const std::uint64_t sequence = probing->second;
       probes_.at(sequence).refused = true;
-      ask_others(sequence);
+      probe_indirectly(sequence);
       conclude_if_refused(sequence);
     }
   }
 
   done.clear();
-  for (auto& [sequence, one] : probes_) {
-    for (relay& asked : one.relays) {
-      if (asked.who->address == address && asked.said == relay::answer::waiting) {
+  for (auto& [sequence, probe] : probes_) {
+    for (relay& asked : probe.relays) {
+      if (asked.member->address == address && asked.said == relay::answer::waiting) {
         asked.said = relay::answer::gone;
         done.push_back(sequence);
       }

@@ -13,63 +13,63 @@
 
 namespace muster::membership {
 
-/// What a message is for: the driver keeps probes apart from bulk, so that a big table delays no probe.
+/// The traffic class. The driver keeps probes apart from bulk data, so that a large table delays no probe.
 enum class traffic : std::uint8_t { probe, gossip, bulk };
 
 /// A message to send, at most once and without waiting. It may be dropped when the peer's queue is full.
 struct outgoing {
-  member_ptr to;        ///< none: whoever is at `address`
-  std::string address;  ///< set only if `to` is none
+  member_ptr to;        ///< if null, the message goes to `address`
+  std::string address;  ///< set only if `to` is null
   traffic kind{};
   bytes content;
 
   [[nodiscard]] const std::string& destination() const noexcept { return to ? to->address : address; }
 };
 
-/// A real change of the member list. For each incarnation: one `up`, then `unreachable` and `reachable` by turns, then
-/// one of `left` and `removed`, and nothing more.
+/// A change of the member list. Each incarnation gets one `up`, then alternately `unreachable` and `reachable`, and
+/// finally `left` or `removed`.
 struct event {
   event_kind kind{};
-  member_ptr who;
+  member_ptr member;
 
   friend bool operator==(const event&, const event&) = default;
 };
 
 /// This process was removed while it was alive. The owner makes a new participant with a higher incarnation than
-/// `above`; everybody forgets what the old one had said.
+/// `above`. The others forget the old incarnation's state.
 struct rejoin {
   incarnation above;
-  std::string invited_by;          ///< for the options of the next one; may be empty
-  std::vector<std::string> seeds;  ///< those of the options, and without `invited_by` some that answer now
-  std::string sentence;            ///< why, for the log
+  std::string invited_by;          ///< for the next participant's options; may be empty
+  std::vector<std::string> seeds;  ///< the configured seeds, plus live members if `invited_by` is empty
+  std::string sentence;            ///< the reason, for the log
 };
 
-/// One that was asked to let this process join has refused. Others are still asked, and it again now and then.
+/// A process has refused our join request. The participant keeps trying it and the other seeds.
 struct join_refusal {
   std::string address;
   refusal reason{};
-  std::string sentence;  ///< what, and what to do
+  std::string sentence;  ///< the problem and its remedy
 };
 
-/// What the driver has to do, in any order. `ended()` says that nothing more will come from this participant.
+/// The effects for the driver to carry out, in any order. If `ended()`, they are this participant's last.
 struct ready {
   std::vector<outgoing> messages;
   std::vector<event> events;
-  /// Take `participant::members()` anew if a snapshot is wanted; making one costs time only then.
+  /// `participant::members()` has changed. The snapshot is built only when it is requested.
   bool members_changed{false};
-  /// This process has found its cluster (or stands alone as it should). Once.
+  /// This process has joined its cluster or started a new one. Reported once.
   bool joined{false};
   std::vector<join_refusal> refusals;
-  /// keep_majority: whether this process may do what must not be done on two sides of a split. Set when it changes; a
-  /// participant serves until it says otherwise.
+  /// With keep_majority: whether this process may do work that only one side of a split may do. Set only on a change; a
+  /// participant starts out serving.
   std::optional<bool> serves;
-  /// Members that are unreachable and have certainly stopped serving: only now may others take over what they did. One
-  /// counts as silenced until it is reachable again, and while this process serves; it is named anew when this process
-  /// serves again. Without keep_majority: all that become unreachable, at once.
+  /// Unreachable members that have certainly stopped serving, so their work may be taken over. This holds until the
+  /// member is reachable again or this process stops serving. When serving resumes, they are reported again. Without
+  /// keep_majority every unreachable member is reported at once.
   std::vector<member_ptr> silenced;
   /// The graceful leave is done. Nothing follows.
   bool left{false};
-  /// Nothing follows, except from the new participant.
+  /// The owner must replace this participant. Nothing follows.
   std::optional<membership::rejoin> rejoin;
   /// keep_majority: this side must stop serving; the sentence says why. Nothing follows; the owner may come back as
   /// after `rejoin`.

@@ -1,25 +1,25 @@
 #include <utility>
 
-#include "muster/membership/core.hpp"
+#include "muster/membership/protocol.hpp"
 
 namespace muster::membership {
 
 namespace {
 
-/// Requests to probe that are served at one time; who asks for more gets no answer.
-constexpr std::size_t favours_max = 1024;
+/// The limit on concurrent probes for other members. Further requests get a `nack`.
+constexpr std::size_t relayed_probes_max = 1024;
 
 }  // namespace
 
-void participant::core::receive(const message& what) {
-  const header& from = what.from;
+void participant::protocol::receive(const message& message) {
+  const header& from = message.from;
   if (from.name == self_->name && from.incarnation == self_->incarnation) {
-    // Our own words, which are nobody's answer: another host may have the address of this one (172.17.0.1). If it was a
-    // seed's, it is our own under another spelling.
-    if (const auto* greeting = std::get_if<hello>(&what.what)) {
+    // Our own message came back. It must not count as an answer, since another host may use the same address
+    // (172.17.0.1). If it was sent to a seed, that seed is an alias of this process.
+    if (const auto* greeting = std::get_if<hello>(&message.body)) {
       if (const auto asked = questions_.find(greeting->sequence); asked != questions_.end()) {
-        for (seed& one : seeds_) {
-          one.is_self = one.is_self || one.address == asked->second.address;
+        for (seed& seed : seeds_) {
+          seed.is_self = seed.is_self || seed.address == asked->second.address;
         }
         questions_.erase(asked);
       }
@@ -30,98 +30,100 @@ void participant::core::receive(const message& what) {
     ++counters_.misdirected;
     return;
   }
-  if (from.to.value() == 0 && !std::holds_alternative<hello>(what.what)) {
+  if (from.to.value() == 0 && !std::holds_alternative<hello>(message.body)) {
     ++counters_.malformed;
     return;
   }
-  if (auto* removed = gone_.find(from.name, from.incarnation)) {
-    receive_from_removed(*removed, what);
+  if (auto* removed = departed_.find(from.name, from.incarnation)) {
+    receive_from_removed(*removed, message);
   } else if (const slot known = table_.find(from.name, from.incarnation); known != none) {
-    receive_from_member(known, what);
+    receive_from_member(known, message);
   } else {
-    receive_from_stranger(what);
+    receive_from_stranger(message);
   }
   accused_ = false;
   called_unreachable_ = false;
 }
 
-void participant::core::receive_from_removed(departed::record& from, const message& what) {
+void participant::protocol::receive_from_removed(departed::record& from, const message& message) {
   ++counters_.from_removed;
-  if (const auto* notice = std::get_if<removed_notice>(&what.what)) {
-    handle_removed_notice(what, *notice, true);
+  if (const auto* notice = std::get_if<removed_notice>(&message.body)) {
+    handle_removed_notice(message, *notice, true);
     return;
   }
-  // Nothing of what it says is merged: it would be the view of a side that this one has parted from.
-  std::string_view address = from.who->address;
-  if (const auto* greeting = std::get_if<hello>(&what.what)) {
-    if (greeting->who.cluster != how_.cluster) {
+  // Merge nothing from a removed member: it has the view of the other side of a split.
+  std::string_view address = from.member->address;
+  if (const auto* greeting = std::get_if<hello>(&message.body)) {
+    if (greeting->sender.cluster != options_.cluster) {
       ++counters_.other_cluster;
       return;
     }
-    address = greeting->who.address;
+    address = greeting->sender.address;
   }
-  tell_removed(from, address, false);
+  send_removed_notice(from, address, false);
 }
 
-void participant::core::receive_from_stranger(const message& what) {
-  if (const auto* greeting = std::get_if<hello>(&what.what)) {
-    handle_hello(what, *greeting);
-  } else if (const auto* no = std::get_if<refused>(&what.what)) {
+void participant::protocol::receive_from_stranger(const message& message) {
+  if (const auto* greeting = std::get_if<hello>(&message.body)) {
+    handle_hello(message, *greeting);
+  } else if (const auto* no = std::get_if<refused>(&message.body)) {
     handle_refused(*no);
-  } else if (const auto* theirs = std::get_if<digest>(&what.what); theirs && answers_question(theirs->sequence)) {
-    handle_digest(what, *theirs);
-  } else if (const auto* part = std::get_if<records>(&what.what); part && answers_question(part->sequence)) {
-    handle_records(what, *part);
-  } else if (const auto* notice = std::get_if<removed_notice>(&what.what)) {
-    handle_removed_notice(what, *notice, false);
+  } else if (const auto* theirs = std::get_if<digest>(&message.body); theirs && answers_question(theirs->sequence)) {
+    handle_digest(message, *theirs);
+  } else if (const auto* part = std::get_if<records>(&message.body); part && answers_question(part->sequence)) {
+    handle_records(message, *part);
+  } else if (const auto* notice = std::get_if<removed_notice>(&message.body)) {
+    handle_removed_notice(message, *notice, false);
   } else {
     ++counters_.from_strangers;
   }
 }
 
-void participant::core::receive_from_member(slot from, const message& what) {
-  // Held, because its own news may be that it leaves.
-  const member_ptr sender = table_.at(from).who;
-  if (what.from.to.value() != 0) {
+void participant::protocol::receive_from_member(slot from, const message& message) {
+  // A copy, because the news may remove the sender from the table.
+  const member_ptr sender = table_.at(from).member;
+  if (message.from.to.value() != 0) {
     table_.set_knows_us(from, true);
-    is_taken_in_ = is_taken_in_ || !may_come_from_stranger(what.what);
+    is_accepted_ = is_accepted_ || !may_come_from_stranger(message.body);
   }
-  table_.prefetch(what.news);
-  for (const claim& one : what.news) {
-    hear(one, heard::news);
-    if (phase_ == phase::ended) {
-      return;
-    }
+  table_.prefetch(message.news);
+  for (const claim& claim : message.news) {
+    merge_claim(claim, claim_source::news);
+    if (phase_ == phase::ended) return;
   }
   std::visit(
       [&](const auto& content) {
         using kind = std::decay_t<decltype(content)>;
         if constexpr (std::is_same_v<kind, hello>) {
-          handle_hello(what, content);
+          handle_hello(message, content);
         } else if constexpr (std::is_same_v<kind, refused>) {
           handle_refused(content);
         } else if constexpr (std::is_same_v<kind, digest>) {
-          handle_digest(what, content);
+          handle_digest(message, content);
         } else if constexpr (std::is_same_v<kind, records>) {
-          handle_records(what, content);
+          handle_records(message, content);
         } else if constexpr (std::is_same_v<kind, removed_notice>) {
-          handle_removed_notice(what, content, false);
+          handle_removed_notice(message, content, false);
+        } else if constexpr (std::is_same_v<kind, ping>) {
+          handle(sender, content, message.news);
         } else if constexpr (!std::is_same_v<kind, gossip>) {
           handle(sender, content);
         }
       },
-      what.what);
-  // The accuser may have missed an earlier refutation that nobody tells any more. A ping's answer has told it.
-  if (accused_ && phase_ != phase::ended && !std::holds_alternative<ping>(what.what)) {
-    send(sender, gossip{}, traffic::gossip, defence());
+      message.body);
+  // The accuser may have missed a refutation that is no longer gossiped. An `ack` to a ping already carries it.
+  if (accused_ && phase_ != phase::ended && !std::holds_alternative<ping>(message.body)) {
+    send(sender, gossip{}, traffic::gossip, refutation());
   }
 }
 
-void participant::core::handle(const member_ptr& from, const ping& what) {
-  send(from, ack{.sequence = what.sequence}, traffic::probe, accused_ ? std::optional{defence()} : std::nullopt);
+void participant::protocol::handle(const member_ptr& from, const ping& ping, std::span<const claim> news) {
+  const auto corrections = lease_ ? review_ping(*from, news) : std::vector<claim>{};
+  send(from, ack{.sequence = ping.sequence}, traffic::probe, accused_ ? std::optional{refutation()} : std::nullopt,
+       corrections);
 }
 
-claim participant::core::defence() const {
+claim participant::protocol::refutation() const {
   return {.standing = standing::alive,
           .name = self_->name,
           .incarnation = self_->incarnation,
@@ -130,73 +132,67 @@ claim participant::core::defence() const {
           .meta = self_->meta};
 }
 
-void participant::core::handle(const member_ptr& from, const ack& what) {
-  if (const slot which = table_.find(*from); lease_ && which != none) {
-    lease_->handle_answer(which, what.sequence, called_unreachable_, seen_);
+void participant::protocol::handle(const member_ptr& from, const ack& answer) {
+  if (const slot index = table_.find(*from); lease_ && index != none) {
+    lease_->handle_answer(index, answer.sequence, called_unreachable_, driver_now_);
   }
-  if (const auto served = favours_.find(what.sequence); served != favours_.end()) {
+  if (const auto served = relayed_probes_.find(answer.sequence); served != relayed_probes_.end()) {
     if (*served->second.target == *from) {
-      const favour done = served->second;
-      favours_.erase(served);
+      const relayed_probe done = served->second;
+      relayed_probes_.erase(served);
       send(done.asker, ack{.sequence = done.asker_sequence}, traffic::probe);
     }
     return;
   }
-  if (phase_ == phase::leaving && what.sequence >= farewells_from_) {
-    std::erase_if(farewells_, [&](const member_ptr& one) { return *one == *from; });
-    if (farewells_.empty()) {
-      continue_leave();
-    }
+  if (phase_ == phase::leaving && answer.sequence >= first_leave_sequence_) {
+    std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) { return *member == *from; });
+    if (leave_unconfirmed_.empty()) continue_leave();
     return;
   }
-  if (const auto found = probes_.find(what.sequence); found != probes_.end()) {
+  if (const auto found = probes_.find(answer.sequence); found != probes_.end()) {
     const member_ptr target = found->second.target;
     const bool introduced = found->second.introduced;
-    end_probe(what.sequence);
+    end_probe(answer.sequence);
     awareness_.better();
-    // A first contact told it nothing of what is held against it; a plain ping does.
-    if (const slot which = table_.find(*target);
-        introduced && which != none && table_.at(which).standing != standing::alive) {
-      start_probe(which, false);
+    // A `hello` does not carry the suspicion, so follow it with a ping.
+    if (const slot index = table_.find(*target);
+        introduced && index != none && table_.at(index).standing != standing::alive) {
+      start_probe(index, false);
     }
   }
 }
 
-void participant::core::handle(const member_ptr& from, const ping_request& what) {
-  if (what.name == self_->name && what.incarnation == self_->incarnation) {
-    send(from, ack{.sequence = what.sequence}, traffic::probe);
+void participant::protocol::handle(const member_ptr& from, const ping_request& request) {
+  if (request.name == self_->name && request.incarnation == self_->incarnation) {
+    send(from, ack{.sequence = request.sequence}, traffic::probe);
     return;
   }
-  const slot target = table_.find(what.name, what.incarnation);
-  if (target == none || favours_.size() >= favours_max) {
-    send(from, nack{.sequence = what.sequence, .refused = false}, traffic::probe);
+  const slot index = table_.find(request.name, request.incarnation);
+  if (index == none || relayed_probes_.size() >= relayed_probes_max) {
+    send(from, nack{.sequence = request.sequence, .refused = false}, traffic::probe);
     return;
   }
   const std::uint64_t sequence = ++sequence_;
-  const member_ptr whom = table_.at(target).who;
-  favours_.emplace(sequence, favour{.asker = from, .asker_sequence = what.sequence, .target = whom});
-  if (table_.at(target).knows_us) {
-    send(whom, ping{.sequence = sequence}, traffic::probe);
+  const member_ptr target = table_.at(index).member;
+  relayed_probes_.emplace(sequence, relayed_probe{.asker = from, .asker_sequence = request.sequence, .target = target});
+  if (table_.at(index).knows_us) {
+    send(target, ping{.sequence = sequence}, traffic::probe);
   } else {
-    send_handshake(whom, {}, whom->incarnation,
-                   hello{.purpose = hello_purpose::introduce, .sequence = sequence, .who = introduce()},
+    send_handshake(target, {}, target->incarnation,
+                   hello{.purpose = hello_purpose::introduce, .sequence = sequence, .sender = introduce()},
                    traffic::probe);
   }
-  // In time for the asker, who waits a whole probe_timeout (Lifeguard, section IV-A).
-  at(now_ + how_.probe_timeout * 4 / 5, timer_kind::relay_ends, sequence);
+  // Answer before the requester's probe_timeout expires (Lifeguard, section IV-A).
+  at(now_ + options_.probe_timeout * 4 / 5, timer_kind::relay_ends, sequence);
 }
 
-void participant::core::handle(const member_ptr& from, const nack& what) {
-  const auto found = probes_.find(what.sequence);
-  if (found == probes_.end()) {
-    return;
+void participant::protocol::handle(const member_ptr& from, const nack& nack) {
+  const auto found = probes_.find(nack.sequence);
+  if (found == probes_.end()) return;
+  for (relay& relay : found->second.relays) {
+    if (*relay.member == *from) relay.said = nack.refused ? relay::answer::refused : relay::answer::nacked;
   }
-  for (relay& one : found->second.relays) {
-    if (*one.who == *from) {
-      one.said = what.refused ? relay::answer::refused : relay::answer::nacked;
-    }
-  }
-  conclude_if_refused(what.sequence);
+  conclude_if_refused(nack.sequence);
 }
 
 }  // namespace muster::membership

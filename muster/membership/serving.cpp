@@ -1,48 +1,104 @@
+#include <chrono>
+#include <utility>
 #include <vector>
 
-#include "muster/membership/core.hpp"
+#include "muster/membership/protocol.hpp"
 
 namespace muster::membership {
 
-void participant::core::renew_lease() {
-  for (const slot which : lease_->due(seen_)) {
-    const auto& one = table_.at(which);
-    const std::uint64_t sequence = ++sequence_;
-    if (!one.knows_us) {
-      // It would drop a ping as a stranger's.
-      lease_->note_asked(which, sequence, false, seen_);
-      send_handshake(one.who, {}, one.who->incarnation,
-                     hello{.purpose = hello_purpose::introduce, .sequence = sequence, .who = introduce()},
-                     traffic::probe);
-      continue;
-    }
-    std::vector<claim> lost;
-    for (const slot other : lease_->missing_for(which, seen_)) {
-      if (const auto held = held_against(other)) {
-        lost.push_back(*held);
-      }
-    }
-    // With the present counter: whoever vouches for this participant then knows what it has refuted.
-    const claim own{.standing = standing::alive,
-                    .name = self_->name,
-                    .incarnation = self_->incarnation,
-                    .counter = table_.at(member_table::self).counter};
-    const bool tells = send(one.who, ping{.sequence = sequence}, traffic::probe, own, lost);
-    lease_->note_asked(which, sequence, tells, seen_);
-  }
+claim participant::protocol::claim_of(const vote_ledger::statement& stated) const {
+  using fact = vote_ledger::statement::fact;
+  const member& member = *stated.about;
+  if (stated.says == fact::removed) return final_claim(member, standing::removed);
+  return {.standing = stated.says == fact::unreachable ? standing::unreachable : standing::alive,
+          .name = member.name,
+          .incarnation = member.incarnation,
+          .counter = table_.at(table_.find(member)).counter,
+          .address = stated.with_address ? std::string_view{member.address} : std::string_view{},
+          .meta = stated.with_address ? byte_view{member.meta} : byte_view{}};
 }
 
-void participant::core::update_lease() {
-  if (!lease_ || phase_ == phase::leaving || phase_ == phase::ended) {
-    return;
+claim participant::protocol::final_claim(const member& member, standing state) const {
+  const auto horizon = std::chrono::duration_cast<std::chrono::seconds>(options_.removed_horizon);
+  return {.standing = state,
+          .name = member.name,
+          .incarnation = member.incarnation,
+          .remembered_s = static_cast<std::uint32_t>(horizon.count())};
+}
+
+void participant::protocol::ask_for_vote(slot index) {
+  const auto& voter = table_.at(index);
+  majority_lease::question asked{.sequence = ++sequence_, .at = driver_now_, .is_ping = voter.knows_us};
+  if (!asked.is_ping) {
+    // The voter may not know us yet and would drop a ping.
+    send_handshake(voter.member, {}, voter.member->incarnation,
+                   hello{.purpose = hello_purpose::introduce, .sequence = asked.sequence, .sender = introduce()},
+                   traffic::probe);
+    return lease_->note_asked(index, std::move(asked));
   }
-  renew_lease();
-  const auto news = lease_->update(seen_);
-  if (news.serves) {
-    out_.serves = news.serves;
+  // The present counter tells the voter which accusations this participant has refuted.
+  const claim own{.standing = standing::alive,
+                  .name = self_->name,
+                  .incarnation = self_->incarnation,
+                  .counter = table_.at(member_table::self).counter};
+  const auto held = accusation_of(index);
+  std::size_t space = news_bytes_max() - encoded_bytes(own) - (held ? encoded_bytes(*held) : 0);
+  std::vector<claim> claims;
+  for (auto& stated : lease_->votes().statements_for(*voter.member, driver_now_)) {
+    const claim next = claim_of(stated);
+    if (encoded_bytes(next) > space) {
+      asked.is_partial = true;
+      continue;
+    }
+    space -= encoded_bytes(next);
+    claims.push_back(next);
+    asked.stated.push_back(std::move(stated));
   }
-  for (const slot which : news.silenced) {
-    out_.silenced.push_back(table_.at(which).who);
+  send(voter.member, ping{.sequence = asked.sequence}, traffic::probe, own, claims);
+  lease_->note_asked(index, std::move(asked));
+}
+
+std::vector<claim> participant::protocol::review_ping(const member& from, std::span<const claim> news) {
+  std::vector<claim> corrections;
+  std::vector<std::uint64_t> mentioned;
+  for (const claim& claim : news) {
+    if (is_final(claim.standing)) continue;
+    if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
+      const auto& known = table_.at(index);
+      mentioned.push_back(known.member->key);
+      if (claim.standing == standing::unreachable && claim.counter < known.counter) {
+        corrections.push_back({.standing = known.standing == standing::suspect ? standing::alive : known.standing,
+                               .name = claim.name,
+                               .incarnation = claim.incarnation,
+                               .counter = known.counter});
+      }
+    } else if (const auto* gone = departed_.find(claim.name, claim.incarnation)) {
+      corrections.push_back(final_claim(*gone->member, gone->state));
+    }
+  }
+  if (table_.find(from) != none) lease_->votes().handle_ping(from, mentioned);
+  return corrections;
+}
+
+std::optional<claim> participant::protocol::refusal_of_support(const member& asker) const {
+  if (phase_ != phase::leaving && table_.find(asker) != none && lease_->may_support(asker, driver_now_)) {
+    return std::nullopt;
+  }
+  // With the lowest counter, so that the asker has to refute it once at most.
+  return claim{.standing = standing::unreachable, .name = asker.name, .incarnation = asker.incarnation, .counter = 0};
+}
+
+void participant::protocol::update_lease() {
+  if (!lease_ || phase_ == phase::ended) return;
+  const bool stays = phase_ != phase::leaving;
+  if (stays) {
+    for (const slot index : lease_->due(driver_now_)) ask_for_vote(index);
+  }
+  const auto news = lease_->update(driver_now_);
+  if (news.serves) out_.serves = news.serves;
+  for (const slot index : news.silenced) out_.silenced.push_back(table_.at(index).member);
+  if (news.must_rejoin && stays) {
+    request_rejoin(self_->incarnation, {}, "a removed member may have taken over the work of this incarnation");
   }
 }
 

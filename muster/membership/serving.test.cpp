@@ -15,9 +15,9 @@ options keeps_majority(const std::string& name, std::vector<std::string> seeds =
   return out;
 }
 
-class careful : public network {
+class majority_cluster : public network {
  public:
-  explicit careful(std::size_t count, std::uint64_t seed = 1) : network{seed}, all{names(count)} {
+  explicit majority_cluster(std::size_t count, std::uint64_t seed = 1) : network{seed}, all{names(count)} {
     for (const auto& name : all) {
       start(keeps_majority(name));
     }
@@ -27,19 +27,19 @@ class careful : public network {
 
   std::size_t serving() {
     return static_cast<std::size_t>(
-        std::ranges::count_if(all, [&](const auto& name) { return at(name).core && at(name).serves; }));
+        std::ranges::count_if(all, [&](const auto& name) { return at(name).participant && at(name).serves; }));
   }
-  bool has_silenced(const std::string& by, const std::string& whom) {
-    return at(by).silenced.contains({whom, at(whom).last_incarnation});
+  bool has_silenced(const std::string& by, const std::string& target) {
+    return at(by).silenced.contains({target, at(target).last_incarnation});
   }
 
   std::vector<std::string> all;
 };
 
 TEST(serving, stops_on_the_smaller_side_before_the_larger_one_may_take_over) {
-  careful net{5};
+  majority_cluster net{5};
   EXPECT_EQ(net.serving(), 5U);
-  net.comes_back = false;
+  net.auto_rejoin = false;
   net.split({"n00", "n01"});
   EXPECT_TRUE(net.run_until([&] { return !net.at("n00").serves && !net.at("n01").serves; }, seconds{5}));
   EXPECT_FALSE(net.has_silenced("n02", "n00"));
@@ -50,7 +50,7 @@ TEST(serving, stops_on_the_smaller_side_before_the_larger_one_may_take_over) {
 
 TEST(serving, of_a_killed_process_may_be_taken_over_at_once) {
   for (const std::size_t count : {2U, 3U, 10U}) {
-    careful net{count};
+    majority_cluster net{count};
     net.crash("n01");
     const auto everyone_knows = [&] {
       return std::ranges::all_of(net.running(), [&](const auto& name) { return net.has_silenced(name, "n01"); });
@@ -62,7 +62,7 @@ TEST(serving, of_a_killed_process_may_be_taken_over_at_once) {
 }
 
 TEST(serving, ends_in_the_first_turn_of_a_process_that_was_stopped_for_longer_than_the_lease) {
-  careful net{5};
+  majority_cluster net{5};
   net.pause("n01");
   net.run(seconds{12});
   net.resume("n01");
@@ -72,7 +72,7 @@ TEST(serving, ends_in_the_first_turn_of_a_process_that_was_stopped_for_longer_th
 }
 
 TEST(serving, goes_on_when_one_of_three_is_restarted_while_another_host_is_dead) {
-  careful net{3};
+  majority_cluster net{3};
   net.run(minutes{2});
   net.isolate("n02");
   net.run(seconds{12});
@@ -80,10 +80,80 @@ TEST(serving, goes_on_when_one_of_three_is_restarted_while_another_host_is_dead)
   net.run(seconds{7});
   EXPECT_TRUE(net.at("n00").serves);
   EXPECT_TRUE(net.at("n01").serves);
-  EXPECT_FALSE(net.at("n02").core && net.at("n02").serves);
+  EXPECT_FALSE(net.at("n02").participant && net.at("n02").serves);
 }
 
-TEST(serving, without_keep_majority_whoever_is_unreachable_may_be_followed_at_once) {
+TEST(serving, is_not_resumed_by_a_minority_whose_members_come_back_and_meet_each_other) {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    majority_cluster net{5, seed};
+    net.split({"n00", "n01"});
+    net.run(seconds{6});
+    EXPECT_FALSE(net.run_until([&] { return net.serving() != 3; }, seconds{90})) << "seed " << seed;
+    EXPECT_TRUE(net.at("n00").must_leave);
+    net.heal();
+    EXPECT_TRUE(net.run_until([&] { return net.serving() == 5; }, seconds{30})) << "seed " << seed;
+  }
+}
+
+TEST(serving, is_resumed_by_more_than_half_of_the_members_after_all_had_to_leave) {
+  majority_cluster net{5};
+  for (const auto& name : net.all) net.isolate(name);
+  net.run(minutes{2});
+  EXPECT_EQ(net.serving(), 0U);
+  net.heal();
+  net.split({"n03", "n04"});
+  EXPECT_TRUE(net.run_until([&] { return net.serving() == 3; }, seconds{30}));
+}
+
+TEST(serving, is_not_done_on_both_sides_when_one_gains_members_that_the_other_never_saw) {
+  majority_cluster net{4};
+  net.split({"x0", "x1"});
+  for (const auto* name : {"x0", "x1"}) net.start(keeps_majority(name, {"x0", "n03"}));
+  net.run(minutes{2});
+  net.start(keeps_majority("n02"));  // to a newcomer, x0 and x1 look like members from before the split
+  net.run(seconds{1});
+  net.heal();
+  net.split({"n00", "n01"});
+  ASSERT_TRUE(net.run_until([&] { return net.has_silenced("n00", "n02"); }, seconds{20}));
+  EXPECT_FALSE(net.run_until([&] { return net.at("n02").serves; }, seconds{30}));
+}
+
+TEST(serving, goes_on_without_a_gap_while_members_join_and_a_dead_host_is_removed) {
+  majority_cluster net{3};
+  const auto has_gap = [&] { return !net.at("n01").serves || !net.at("n02").serves; };
+  net.isolate("n00");
+  net.pause("n00");
+  EXPECT_FALSE(net.run_until(has_gap, seconds{20}));
+  net.start(keeps_majority("n03"));
+  EXPECT_FALSE(net.run_until(has_gap, seconds{90}));
+  EXPECT_TRUE(net.at("n03").serves);
+  EXPECT_EQ(net.at("n01").rejoins, 0U);
+}
+
+TEST(serving, is_taken_over_when_the_lost_members_do_not_fit_into_one_ping) {
+  network net;
+  std::vector<std::string> all = names(13);
+  for (auto& name : all) {
+    name.resize(name_bytes_max, '-');
+    options settings = keeps_majority(name, {all.front()});
+    settings.message_bytes_max = 1024;
+    net.start(settings);
+  }
+  net.run(seconds{15});
+  net.split({all.begin(), all.begin() + 6});
+  EXPECT_TRUE(net.run_until([&] { return net.at(all.back()).silenced.size() == 6; }, seconds{30}));
+}
+
+TEST(serving, leaves_no_deadline_in_the_past_while_a_leave_is_unconfirmed) {
+  majority_cluster net{3};
+  net.isolate("n01");
+  net.leave("n01");
+  participant& leaving = *net.at("n01").participant;
+  for (instant now = net.now(); !leaving.poll_ready(now).ended(); now = leaving.next_deadline())
+    ASSERT_GT(leaving.next_deadline(), now);
+}
+
+TEST(serving, without_keep_majority_an_unreachable_member_is_silenced_at_once) {
   network net;
   net.start_all(names(3));
   net.run(seconds{10});
@@ -93,28 +163,28 @@ TEST(serving, without_keep_majority_whoever_is_unreachable_may_be_followed_at_on
   EXPECT_TRUE(net.at("n01").serves);
 }
 
-/// Splits of every shape, lost directions, pauses, deaths and restarts. The network checks at every change that nobody
-/// serves whom a serving one has for silenced.
-class turmoil {
+/// Random splits, one-way losses, pauses, crashes and restarts. At every change the network checks that no serving
+/// member has been silenced by another serving member.
+class random_faults {
  public:
-  explicit turmoil(std::uint64_t seed) : net_{2 + seed % 14, seed}, seed_{seed} {}
+  explicit random_faults(std::uint64_t seed) : net_{2 + seed % 14, seed}, seed_{seed} {}
 
   void run() {
     for (int round = 0; round < 12 && !::testing::Test::HasFailure(); ++round) {
       prng& random = net_.random();
-      net_.weather = {.lost_percent = random.chance(1, 3) ? random.below(30) : 0,
-                      .doubled_percent = random.below(5),
-                      .delay_min = std::chrono::microseconds{100},
-                      .delay_max = milliseconds{random.chance(1, 4) ? 1 + random.below(300) : 1 + random.below(5)}};
+      net_.link_faults = {.lost_percent = random.chance(1, 3) ? random.below(30) : 0,
+                          .doubled_percent = random.below(5),
+                          .delay_min = std::chrono::microseconds{100},
+                          .delay_max = milliseconds{random.chance(1, 4) ? 1 + random.below(300) : 1 + random.below(5)}};
       act();
       net_.run(milliseconds{random.below(random.chance(1, 6) ? 90'000 : random.chance(1, 2) ? 15'000 : 2'000)});
     }
-    net_.mend();
-    net_.weather = {};
+    net_.heal();
+    net_.link_faults = {};
     for (const auto& name : net_.all) net_.resume(name);
     net_.run(seconds{5});
     for (const auto& name : net_.all) {
-      if (!net_.at(name).core) net_.start(keeps_majority(name));
+      if (!net_.at(name).participant) net_.start(keeps_majority(name));
     }
     EXPECT_TRUE(net_.run_until([&] { return net_.serving() == net_.all.size() && net_.agree(net_.all); }, minutes{4}))
         << "seed " << seed_ << ": " << net_.serving() << " of " << net_.all.size() << " serve";
@@ -130,15 +200,15 @@ class turmoil {
       case 0:
       case 1:
       case 2: {
-        if (random.chance(1, 2)) net_.mend();
+        if (random.chance(1, 2)) net_.heal();
         std::vector<std::string> side;
-        for (const auto& one : net_.all) {
-          if (random.chance(1, 2)) side.push_back(one);
+        for (const auto& item : net_.all) {
+          if (random.chance(1, 2)) side.push_back(item);
         }
         net_.split(side);
         break;
       }
-      case 3: net_.mend(); break;
+      case 3: net_.heal(); break;
       case 4:
         for (const auto& other : net_.all) {
           if (random.chance(1, 2)) net_.cut_one_way(name, other);
@@ -151,27 +221,25 @@ class turmoil {
         break;
       case 6: net_.pause(name); break;
       case 7:
-        for (const auto& one : net_.all) net_.resume(one);
+        for (const auto& item : net_.all) net_.resume(item);
         break;
       case 8: net_.crash(name, random.chance(1, 2)); break;
       case 9: net_.start(keeps_majority(name, {"n00", any(), any()})); break;
     }
   }
 
-  careful net_;
+  majority_cluster net_;
   std::uint64_t seed_;
 };
 
 TEST(serving, is_never_done_on_two_sides_of_a_split) {
-  const char* const one = std::getenv("MUSTER_SEED");
+  const char* const item = std::getenv("MUSTER_SEED");
   const char* const many = std::getenv("MUSTER_SEEDS");
-  const std::uint64_t first = one != nullptr ? std::stoull(one) : 1;
-  const std::uint64_t count = many != nullptr ? std::stoull(many) : one != nullptr ? 1 : tests::sanitized ? 3 : 30;
+  const std::uint64_t first = item != nullptr ? std::stoull(item) : 1;
+  const std::uint64_t count = many != nullptr ? std::stoull(many) : item != nullptr ? 1 : tests::sanitized ? 3 : 30;
   for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
-    turmoil{seed}.run();
-    if (HasFailure()) {
-      std::cout << "replay with MUSTER_SEED=" << seed << "\n";
-    }
+    random_faults{seed}.run();
+    if (HasFailure()) std::cout << "replay with MUSTER_SEED=" << seed << "\n";
   }
 }
 

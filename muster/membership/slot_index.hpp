@@ -12,58 +12,52 @@
 
 namespace muster::membership {
 
-/// Finds slots of a table by a 64-bit key that the table can compute from a slot: four bytes a cell, nothing else,
-/// since a simulation holds one for each of 10,000 participants. Eight bits of a cell are of the key, so that the table
-/// is rarely asked about a slot that is not the one. Open addressing with linear probing; erasing moves later cells
-/// back (Knuth, The Art of Computer Programming, volume 3, section 6.4, algorithm R), so nothing is left behind.
+/// A hash index from 64-bit keys to the slots of a table. It stores no keys; the table computes them from slots. A cell
+/// takes four bytes, because a simulation has indexes for 10,000 participants. Eight of its bits come from the key and
+/// filter out most mismatches.
+///
+/// Uses linear probing. Erasing moves later cells back, so there are no tombstones (Knuth, The Art of Computer
+/// Programming, volume 3, section 6.4, algorithm R).
 class slot_index {
  public:
   using slot = std::uint32_t;
   static constexpr slot none = 0xffffffffU;
-  /// Slots are below it.
+  /// An exclusive bound.
   static constexpr slot slots_max = 0x00ffffffU;
 
-  /// The slot with this key for which `is_it(slot)` is true, or `none`.
-  template <typename IsIt>
-  [[nodiscard]] slot find(std::uint64_t key, const IsIt& is_it) const {
-    if (cells_.empty()) {
-      return none;
-    }
+  /// The slot with this key for which `matches(slot)` is true, or `none`.
+  template <typename Matches>
+  [[nodiscard]] slot find(std::uint64_t key, const Matches& matches) const {
+    if (cells_.empty()) return none;
     const std::uint32_t tag = tag_of(key);
     for (std::size_t at = home(key); cells_[at] != none; at = next(at)) {
-      if ((cells_[at] & tag_mask) == tag && is_it(slot_of(cells_[at]))) {
-        return slot_of(cells_[at]);
-      }
+      if ((cells_[at] & tag_mask) == tag && matches(slot_of(cells_[at]))) return slot_of(cells_[at]);
     }
     return none;
   }
 
-  /// For those who are going to look for many: has the memory fetched that `find` will read.
+  /// Prefetches the memory that `find` will read. For batches of lookups.
   void prefetch(std::uint64_t key) const noexcept {
-    if (!cells_.empty()) {
-      __builtin_prefetch(&cells_[home(key)]);
-    }
+    if (!cells_.empty()) __builtin_prefetch(&cells_[home(key)]);
   }
-  /// What `find` will most likely ask about first, or `none`.
+  /// The first candidate that `find` would test, or `none`.
   [[nodiscard]] slot guess(std::uint64_t key) const noexcept {
     return find(key, [](slot) { return true; });
   }
 
-  /// `key_of(slot)` gives the key of any slot that is in here.
+  /// `key_of(slot)` returns the key of any indexed slot.
   template <typename KeyOf>
-  void insert(slot which, const KeyOf& key_of) {
-    MUSTER_INVARIANT(which < slots_max, "a cell has 24 bits for the slot");
-    if (4 * (used_ + 1) > 3 * cells_.size()) {
-      grow(key_of);
-    }
-    place(which, key_of(which));
+  void insert(slot index, const KeyOf& key_of) {
+    MUSTER_INVARIANT(index < slots_max, "a cell has 24 bits for the slot");
+    if (4 * (used_ + 1) > 3 * cells_.size()) grow(key_of);
+    place(index, key_of(index));
     ++used_;
   }
 
   template <typename KeyOf>
-  void erase(slot which, const KeyOf& key_of) {
-    std::size_t hole = home(key_of(which));
-    while (slot_of(cells_[hole]) != which) {
+  void erase(slot index, const KeyOf& key_of) {
+    std::size_t hole = home(key_of(index));
+    while (slot_of(cells_[hole]) != index) {
       hole = next(hole);
     }
     for (std::size_t at = next(hole); cells_[at] != none; at = next(at)) {
@@ -88,29 +82,27 @@ class slot_index {
   using cell = std::uint32_t;
   static constexpr cell tag_mask = 0xff000000U;
 
-  /// The upper bits: the lower ones say where its home is.
+  /// Uses the key's upper bits, because the lower ones select the home cell.
   [[nodiscard]] static cell tag_of(std::uint64_t key) noexcept { return static_cast<cell>(key >> 32U) & tag_mask; }
-  [[nodiscard]] static slot slot_of(cell of) noexcept { return of & ~tag_mask; }
+  [[nodiscard]] static slot slot_of(cell value) noexcept { return value & ~tag_mask; }
   [[nodiscard]] std::size_t mask() const noexcept { return cells_.size() - 1; }
   [[nodiscard]] std::size_t home(std::uint64_t key) const noexcept { return static_cast<std::size_t>(key) & mask(); }
   [[nodiscard]] std::size_t next(std::size_t at) const noexcept { return (at + 1) & mask(); }
 
-  void place(slot which, std::uint64_t key) {
+  void place(slot index, std::uint64_t key) {
     std::size_t at = home(key);
     while (cells_[at] != none) {
       at = next(at);
     }
-    cells_[at] = tag_of(key) | which;
+    cells_[at] = tag_of(key) | index;
   }
 
   template <typename KeyOf>
   void grow(const KeyOf& key_of) {
     const std::vector<cell> old = std::exchange(cells_, {});
     cells_.assign(std::max<std::size_t>(8, 2 * old.size()), none);
-    for (const cell one : old) {
-      if (one != none) {
-        place(slot_of(one), key_of(slot_of(one)));
-      }
+    for (const cell value : old) {
+      if (value != none) place(slot_of(value), key_of(slot_of(value)));
     }
   }
 

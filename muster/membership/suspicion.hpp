@@ -9,14 +9,14 @@
 
 namespace muster::membership {
 
-/// One suspected member, and how long it has left to refute: longest while one process suspects it, shorter with each
-/// further one that finds out for itself (Lifeguard, section IV-B). Inside the folder only.
+/// The time that a suspect has left to refute. It shrinks with each independent confirmation (Lifeguard, section IV-B).
+/// Internal to this folder.
 class suspicion {
  public:
-  /// `members` is the size of the cluster. With so few that nobody could confirm, the time is the shortest at once.
-  suspicion(const options& how, std::size_t members, incarnation first_accuser, instant now);
+  /// `members` is the size of the cluster. If no other member could confirm, the minimum timeout applies.
+  suspicion(const options& options, std::size_t members, incarnation first_accuser, instant now);
 
-  /// True if this accuser is new and counts: then the news is worth telling on.
+  /// Returns true if the accuser is new and still counts. The confirmation is then worth gossiping.
   bool confirm(incarnation accuser);
   [[nodiscard]] instant deadline() const;
 

@@ -27,29 +27,29 @@ using std::chrono::milliseconds;
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-/// Processes under virtual time on a network that can be told to misbehave. What must hold at every moment is checked
-/// whenever one of them hands out effects. The same seed and the same calls give the same run.
+/// Runs participants in virtual time on a network with injectable faults, and checks the invariants on all their
+/// effects. The same seed and calls give the same run.
 class network {
  public:
   struct process {
-    std::string name;  ///< that of its options, unless it was started beside another process of that name
-    options how;
-    // One life:
+    std::string name;  ///< the name in its options, or the alias passed to `start`
+    options settings;
+    // Per run:
     std::unique_ptr<prng> random;
-    std::unique_ptr<participant> core;
-    std::uint64_t life{0};  ///< counts the lives; what was meant for an earlier one is lost
+    std::unique_ptr<membership::participant> participant;
+    std::uint64_t life{0};  ///< counts the runs; events for an earlier run are dropped
     bool paused{false};
     std::vector<std::function<void()>> missed;
     instant wakes_at{instant_never};
-    struct chapter {
+    struct last_event {
       event_kind last{};
       instant when;
     };
-    std::map<std::pair<std::string, incarnation>, chapter> story;  ///< the last event of each incarnation
+    std::map<std::pair<std::string, incarnation>, last_event> history;  ///< the last event of each incarnation
     std::vector<event> events;
     bool joined{false};
     std::vector<join_refusal> refusals;
-    // Over all lives:
+    // Across runs:
     incarnation last_incarnation;
     std::size_t rejoins{0};
     std::optional<std::string> must_leave;
@@ -57,7 +57,7 @@ class network {
     bool left{false};
     // With keep_majority:
     bool serves{true};
-    bool has_slept{false};  ///< it has had no turn since it was resumed, so it has done nothing yet
+    bool just_resumed{false};  ///< resumed, but has not had a turn yet
     std::set<std::pair<std::string, incarnation>> silenced;
   };
 
@@ -68,12 +68,12 @@ class network {
     duration delay_max{milliseconds{1}};
   };
 
-  faults weather;
-  /// Whether each event and list is checked; a cluster of many hundreds does without.
+  faults link_faults;
+  /// Whether to check every event and member list. Too slow for hundreds of members.
   bool checks{true};
   /// Whether a process that gets `must_leave` or `rejoin` comes back by itself.
-  bool comes_back{true};
-  std::function<void(const process& from, const outgoing& what)> on_send = [](const auto&, const auto&) {};
+  bool auto_rejoin{true};
+  std::function<void(const process& from, const outgoing& message)> on_send = [](const auto&, const auto&) {};
 
   explicit network(std::uint64_t seed = 1) : random_{seed} {}
 
@@ -95,43 +95,42 @@ class network {
     return out;
   }
 
-  /// Starts a process, with a new incarnation; one that runs under this name is killed first. `known_as`: in the calls
-  /// of this network, so that two processes can claim one name.
-  void start(options how, incarnation above = incarnation{0}, std::string known_as = {}) {
-    process& one = processes_[known_as.empty() ? how.name : known_as];
-    one.name = known_as.empty() ? how.name : known_as;
-    if (one.core) {
-      crash(one.name);
-    }
-    ++one.life;
-    one.how = how;
-    one.random = std::make_unique<prng>(random_());
-    if (how.incarnation.value() == 0) {
+  /// Starts a new incarnation, after killing any process with this name. `known_as` is an alias within this network, so
+  /// that two processes can claim the same name.
+  void start(options settings, incarnation above = incarnation{0}, std::string known_as = {}) {
+    process& process = processes_[known_as.empty() ? settings.name : known_as];
+    process.name = known_as.empty() ? settings.name : known_as;
+    if (process.participant) crash(process.name);
+    ++process.life;
+    process.settings = settings;
+    process.random = std::make_unique<prng>(random_());
+    if (settings.incarnation.value() == 0) {
       const auto wall = std::chrono::duration_cast<milliseconds>(now_.time_since_epoch()).count() + 1'000'000;
-      how.incarnation = make_incarnation(static_cast<std::uint64_t>(wall), *one.random,
-                                         incarnation{std::max(above.value(), one.last_incarnation.value()) + 1});
+      settings.incarnation =
+          make_incarnation(static_cast<std::uint64_t>(wall), *process.random,
+                           incarnation{std::max(above.value(), process.last_incarnation.value()) + 1});
     }
-    one.last_incarnation = how.incarnation;
-    one.paused = false;
-    one.missed.clear();
-    one.story.clear();
-    one.events.clear();
-    one.refusals.clear();
-    one.joined = false;
-    one.left = false;
-    one.serves = true;
-    one.has_slept = false;
-    one.silenced.clear();
-    by_address_[how.address] = one.name;
-    auto made = participant::make(std::move(how), *one.random, now_);
+    process.last_incarnation = settings.incarnation;
+    process.paused = false;
+    process.missed.clear();
+    process.history.clear();
+    process.events.clear();
+    process.refusals.clear();
+    process.joined = false;
+    process.left = false;
+    process.serves = true;
+    process.just_resumed = false;
+    process.silenced.clear();
+    by_address_[settings.address] = process.name;
+    auto made = participant::make(std::move(settings), *process.random, now_);
     ASSERT_TRUE(made) << made.error().message;
-    one.core = *std::move(made);
-    pump(one);
+    process.participant = *std::move(made);
+    pump(process);
   }
 
   void start(const std::string& name, std::vector<std::string> seeds = {}) { start(defaults(name, std::move(seeds))); }
 
-  /// As many processes as names; each has the first as its seed.
+  /// Starts a process for each name, with the first as the seed.
   void start_all(const std::vector<std::string>& names) {
     for (const auto& name : names) {
       start(name, {names.front()});
@@ -140,77 +139,70 @@ class network {
 
   /// kill -9. Its host still answers: connections to it break, unless `quietly`, and new ones are refused.
   void crash(const std::string& name, bool quietly = false) {
-    process& one = processes_.at(name);
-    if (!one.core) {
-      return;
-    }
-    stop(one);
+    process& host = processes_.at(name);
+    if (!host.participant) return;
+    stop(host);
     if (!quietly) {
-      const std::string address = one.how.address;
+      const std::string address = host.settings.address;
       for (auto& [other_name, other] : processes_) {
-        if (other.core && other.core->find_at(address) && !is_cut(name, other_name)) {
-          later(some_delay(), other, [this, address](process& to) { to.core->handle_connection_lost(address, now_); });
+        if (other.participant && other.participant->find_at(address) && !is_cut(name, other_name)) {
+          later(some_delay(), other,
+                [this, address](process& to) { to.participant->handle_connection_lost(address, now_); });
         }
       }
     }
   }
 
-  /// Likewise, but its sockets are closed one after the other: the one that listens still takes a connection from each
-  /// of the others, which breaks when it is closed as well.
+  /// Like `crash`, but the listening socket closes last. It accepts one more connection from each peer, which then
+  /// breaks.
   void crash_slowly(const std::string& name) {
-    for (const auto& [other, one] : processes_) {
-      last_connections_.insert({other, processes_.at(name).how.address});
+    for (const auto& [other, process] : processes_) {
+      last_connections_.insert({other, processes_.at(name).settings.address});
     }
     crash(name);
   }
 
-  /// SIGSTOP and SIGCONT. What comes meanwhile waits.
+  /// SIGSTOP and SIGCONT. Inputs are queued meanwhile.
   void pause(const std::string& name) { processes_.at(name).paused = true; }
   void resume(const std::string& name) {
-    process& one = processes_.at(name);
-    if (!one.paused) {
-      return;
-    }
-    one.paused = false;
-    one.has_slept = true;
-    for (auto& missed : std::exchange(one.missed, {})) {
+    process& process = processes_.at(name);
+    if (!process.paused) return;
+    process.paused = false;
+    process.just_resumed = true;
+    for (auto& missed : std::exchange(process.missed, {})) {
       missed();
     }
-    wake(one);
+    wake(process);
   }
 
-  /// Nothing gets through between the two, in either direction, and nobody is told.
+  /// Silently drops all messages between the two processes.
   void cut(const std::string& left, const std::string& right) {
     cuts_.insert({left, right});
     cuts_.insert({right, left});
   }
-  /// Only what `from` sends to `to` is lost.
+  /// Drops only the messages from `from` to `to`.
   void cut_one_way(const std::string& from, const std::string& to) { cuts_.insert({from, to}); }
   void isolate(const std::string& name) {
-    for (const auto& [other, one] : processes_) {
-      if (other != name) {
-        cut(name, other);
-      }
+    for (const auto& [other, process] : processes_) {
+      if (other != name) cut(name, other);
     }
   }
   void split(const std::vector<std::string>& side) {
-    for (const auto& [name, one] : processes_) {
+    for (const auto& [name, process] : processes_) {
       for (const auto& other : side) {
-        if (std::ranges::find(side, name) == side.end()) {
-          cut(name, other);
-        }
+        if (std::ranges::find(side, name) == side.end()) cut(name, other);
       }
     }
   }
-  void mend() { cuts_.clear(); }
+  void heal() { cuts_.clear(); }
   /// From now on this address leads every process to itself, as 172.17.0.1 does on hosts with containers.
-  void lead_home(const std::string& address) { leading_home_.insert(address); }
+  void loop_back(const std::string& address) { looped_back_.insert(address); }
   [[nodiscard]] bool is_cut(const std::string& from, const std::string& to) const { return cuts_.contains({from, to}); }
 
   void leave(const std::string& name) {
-    process& one = processes_.at(name);
-    one.core->handle_leave(now_);
-    pump(one);
+    process& process = processes_.at(name);
+    process.participant->handle_leave(now_);
+    pump(process);
   }
 
   void run(duration time) {
@@ -221,7 +213,7 @@ class network {
     now_ = end;
   }
 
-  /// False if it does not come true in time.
+  /// Returns false on timeout.
   bool run_until(const std::function<bool()>& done, duration at_most) {
     const instant end = now_ + at_most;
     while (!done()) {
@@ -234,54 +226,50 @@ class network {
     return true;
   }
 
-  /// Bytes that somebody at `address` may have sent.
+  /// Delivers raw bytes to a process.
   void inject(const std::string& to, const bytes& content, const std::string& authenticated_name = {}) {
-    process& one = processes_.at(to);
-    one.core->handle_message(content, authenticated_name, now_);
-    pump(one);
+    process& process = processes_.at(to);
+    process.participant->handle_message(content, authenticated_name, now_);
+    pump(process);
   }
 
-  void pump(process& one) {
-    while (one.core) {
-      ready effects = one.core->poll_ready(now_);
-      if (effects.empty()) {
-        break;
-      }
-      take(one, effects);
+  void pump(process& process) {
+    while (process.participant) {
+      ready effects = process.participant->poll_ready(now_);
+      if (effects.empty()) break;
+      take(process, effects);
     }
-    one.has_slept = false;
-    wake(one);
+    process.just_resumed = false;
+    wake(process);
   }
 
   [[nodiscard]] std::vector<std::string> running() const {
     std::vector<std::string> out;
-    for (const auto& [name, one] : processes_) {
-      if (one.core) {
-        out.push_back(name);
-      }
+    for (const auto& [name, process] : processes_) {
+      if (process.participant) out.push_back(name);
     }
     return out;
   }
 
-  /// What `name` believes: its members with their incarnations, an unreachable one with a '?'.
+  /// The member list of `name`, with incarnations. A '?' marks an unreachable member.
   [[nodiscard]] std::string view(const std::string& name) {
     std::string out;
-    for (const auto& one : processes_.at(name).core->members()->members) {
-      out += fmt::format("{}#{}{} ", one.who->name, one.who->incarnation,
-                         one.state == member_state::unreachable ? "?" : "");
+    for (const auto& entry : processes_.at(name).participant->members()->members) {
+      out += fmt::format("{}#{}{} ", entry.member->name, entry.member->incarnation,
+                         entry.state == member_state::unreachable ? "?" : "");
     }
     return out;
   }
 
-  /// The view that all of these must have when all of them run and reach each other.
+  /// The expected view when all these processes run and reach each other.
   [[nodiscard]] std::string truth(const std::vector<std::string>& names) {
     std::map<std::string, incarnation> sorted;
     for (const auto& name : names) {
       sorted[name] = processes_.at(name).last_incarnation;
     }
     std::string out;
-    for (const auto& [name, of] : sorted) {
-      out += fmt::format("{}#{} ", name, of);
+    for (const auto& [name, number] : sorted) {
+      out += fmt::format("{}#{} ", name, number);
     }
     return out;
   }
@@ -289,213 +277,204 @@ class network {
   [[nodiscard]] bool agree(const std::vector<std::string>& names) {
     const std::string expected = truth(names);
     return std::ranges::all_of(names, [&](const auto& name) {
-      return processes_.at(name).core != nullptr && !processes_.at(name).paused && view(name) == expected;
+      return processes_.at(name).participant != nullptr && !processes_.at(name).paused && view(name) == expected;
     });
   }
   [[nodiscard]] bool agree() { return agree(running()); }
 
   [[nodiscard]] std::optional<member_state> state(const std::string& seen_by, const std::string& name) {
-    const process& one = processes_.at(name);
-    return processes_.at(seen_by).core->state_of(name, one.last_incarnation);
+    const process& process = processes_.at(name);
+    return processes_.at(seen_by).participant->state_of(name, process.last_incarnation);
   }
 
   [[nodiscard]] std::size_t count(const std::string& seen_by, event_kind kind, const std::string& name) {
-    return static_cast<std::size_t>(std::ranges::count_if(
-        processes_.at(seen_by).events, [&](const event& one) { return one.kind == kind && one.who->name == name; }));
+    return static_cast<std::size_t>(std::ranges::count_if(processes_.at(seen_by).events, [&](const event& event) {
+      return event.kind == kind && event.member->name == name;
+    }));
   }
 
  private:
-  struct happening {
+  struct scheduled_action {
     instant when;
     std::uint64_t order{0};
-    std::function<void()> what;
+    std::function<void()> action;
 
-    friend bool operator>(const happening& left, const happening& right) {
+    friend bool operator>(const scheduled_action& left, const scheduled_action& right) {
       return std::pair{left.when, left.order} > std::pair{right.when, right.order};
     }
   };
 
   duration some_delay() {
-    const auto span = static_cast<std::uint64_t>((weather.delay_max - weather.delay_min).count());
-    return weather.delay_min + duration{static_cast<duration::rep>(random_.below(span + 1))};
+    const auto span = static_cast<std::uint64_t>((link_faults.delay_max - link_faults.delay_min).count());
+    return link_faults.delay_min + duration{static_cast<duration::rep>(random_.below(span + 1))};
   }
 
-  void schedule(instant when, std::function<void()> what) { queue_.push({when, ++order_, std::move(what)}); }
+  void schedule(instant when, std::function<void()> callback) { queue_.push({when, ++order_, std::move(callback)}); }
 
-  /// Does something to this life of a process, when it is not paused.
-  void later(duration delay, process& to, std::function<void(process&)> what) {
-    schedule(now_ + delay, [this, &to, life = to.life, what = std::move(what)] { reach(to, life, what); });
+  /// Schedules an action for the current run of a process. A pause delays it.
+  void later(duration delay, process& to, std::function<void(process&)> callback) {
+    schedule(now_ + delay, [this, &to, life = to.life, callback = std::move(callback)] { reach(to, life, callback); });
   }
 
-  void reach(process& to, std::uint64_t life, const std::function<void(process&)>& what) {
-    if (!to.core || to.life != life) {
-      return;
-    }
+  void reach(process& to, std::uint64_t life, const std::function<void(process&)>& callback) {
+    if (!to.participant || to.life != life) return;
     if (to.paused) {
-      to.missed.push_back([this, &to, life, what] { reach(to, life, what); });
+      to.missed.push_back([this, &to, life, callback] { reach(to, life, callback); });
       return;
     }
-    what(to);
+    callback(to);
     pump(to);
   }
 
-  void stop(process& one) {
-    one.core.reset();
-    ++one.life;
-    one.wakes_at = instant_never;
-    if (const auto here = by_address_.find(one.how.address); here != by_address_.end() && here->second == one.name) {
+  void stop(process& process) {
+    process.participant.reset();
+    ++process.life;
+    process.wakes_at = instant_never;
+    if (const auto here = by_address_.find(process.settings.address);
+        here != by_address_.end() && here->second == process.name) {
       by_address_.erase(here);
     }
   }
 
-  void wake(process& one) {
-    if (!one.core || one.paused) {
-      return;
+  void wake(process& process) {
+    if (!process.participant || process.paused) return;
+    const instant due = std::max(process.participant->next_deadline(), now_);
+    if (due >= process.wakes_at && process.wakes_at > now_) {
+      return;  // an earlier wake-up is scheduled and will reschedule
     }
-    const instant due = std::max(one.core->next_deadline(), now_);
-    if (due >= one.wakes_at && one.wakes_at > now_) {
-      return;  // an earlier wake-up is on its way, and asks again
-    }
-    one.wakes_at = due;
+    process.wakes_at = due;
     if (due != instant_never) {
-      schedule(due, [this, &one, life = one.life] {
-        if (one.core && one.life == life && !one.paused) {
-          one.wakes_at = instant_never;
-          one.core->handle_tick(now_);
-          pump(one);
+      schedule(due, [this, &process, life = process.life, due] {
+        if (process.participant && process.life == life && !process.paused && process.wakes_at == due) {
+          process.wakes_at = instant_never;
+          process.participant->handle_tick(now_);
+          pump(process);
         }
       });
     }
   }
 
   void step() {
-    const happening next = queue_.top();
+    const scheduled_action next = queue_.top();
     queue_.pop();
     now_ = std::max(now_, next.when);
-    next.what();
+    next.action();
   }
 
-  void take(process& one, ready& effects) {
+  void take(process& process, ready& effects) {
     for (auto& message : effects.messages) {
-      on_send(one, message);
-      const std::size_t bound = message.kind == traffic::bulk ? one.how.chunk_bytes_max : one.how.message_bytes_max;
+      on_send(process, message);
+      const std::size_t bound =
+          message.kind == traffic::bulk ? process.settings.chunk_bytes_max : process.settings.message_bytes_max;
       EXPECT_LE(message.content.size(), bound);
-      carry(one, message);
+      carry(process, message);
     }
     for (auto& happened : effects.events) {
       if (checks) {
-        check(one, happened);
-        one.events.push_back(happened);
+        check(process, happened);
+        process.events.push_back(happened);
       }
     }
-    one.joined = one.joined || effects.joined;
+    process.joined = process.joined || effects.joined;
     for (auto& refusal : effects.refusals) {
-      one.refusals.push_back(refusal);
+      process.refusals.push_back(refusal);
     }
-    if (effects.members_changed && checks) {
-      check_members(one);
-    }
-    take_serving(one, effects);
-    if (effects.ended()) {
-      finish(one, effects);
-    }
+    if (effects.members_changed && checks) check_members(process);
+    take_serving(process, effects);
+    if (effects.ended()) finish(process, effects);
   }
 
-  void take_serving(process& one, const ready& effects) {
-    const auto life_of = [](const member& who) { return std::pair{who.name, who.incarnation}; };
+  void take_serving(process& process, const ready& effects) {
+    const auto incarnation_of = [](const member& member) { return std::pair{member.name, member.incarnation}; };
     for (const auto& happened : effects.events) {
-      if (happened.kind == event_kind::reachable) {
-        one.silenced.erase(life_of(*happened.who));
-      }
+      if (happened.kind == event_kind::reachable) process.silenced.erase(incarnation_of(*happened.member));
     }
-    for (const auto& who : effects.silenced) {
-      one.silenced.insert(life_of(*who));
+    for (const auto& peer : effects.silenced) {
+      process.silenced.insert(incarnation_of(*peer));
     }
-    one.serves = effects.serves.value_or(one.serves);
-    if (one.how.keep_majority && checks && (effects.serves || !effects.silenced.empty()) && !effects.ended()) {
+    process.serves = effects.serves.value_or(process.serves);
+    if (process.settings.keep_majority && checks && (effects.serves || !effects.silenced.empty()) && !effects.ended()) {
       check_serving();
     }
   }
 
-  /// Nobody serves whose work another one that serves may have taken over.
+  /// No serving member may be silenced by another serving member.
   void check_serving() {
-    const auto may_act = [](const process& who) { return who.core && !who.paused && !who.has_slept && who.serves; };
-    for (const auto& [name, one] : processes_) {
+    const auto may_act = [](const process& process) {
+      return process.participant && !process.paused && !process.just_resumed && process.serves;
+    };
+    for (const auto& [name, host] : processes_) {
       for (const auto& [other_name, other] : processes_) {
-        if (may_act(one) && may_act(other)) {
-          EXPECT_FALSE(one.silenced.contains({other.how.name, other.last_incarnation}))
-              << other_name << " serves, and " << name << " has it for silenced, at "
+        if (may_act(host) && may_act(other)) {
+          EXPECT_FALSE(host.silenced.contains({other.settings.name, other.last_incarnation}))
+              << other_name << " serves, and " << name << " has silenced it, at "
               << std::chrono::duration_cast<milliseconds>(now_.time_since_epoch()).count() << " ms";
         }
       }
     }
   }
 
-  void finish(process& one, const ready& effects) {
-    options how = one.how;
-    how.incarnation = incarnation{0};
-    stop(one);
-    one.left = effects.left;
-    if (effects.must_leave) {
-      one.must_leave = effects.must_leave;
-    }
-    if (effects.replaced) {
-      one.replaced = effects.replaced;
-    }
+  void finish(process& process, const ready& effects) {
+    options settings = process.settings;
+    settings.incarnation = incarnation{0};
+    settings.former_size = process.participant->status().size_to_remember;
+    stop(process);
+    process.left = effects.left;
+    if (effects.must_leave) process.must_leave = effects.must_leave;
+    if (effects.replaced) process.replaced = effects.replaced;
     if (effects.rejoin) {
-      ++one.rejoins;
-      if (comes_back) {
-        how.seeds = effects.rejoin->seeds;
-        how.invited_by = effects.rejoin->invited_by;
-        how.has_just_started = false;
-        start(how, effects.rejoin->above, one.name);
+      ++process.rejoins;
+      if (auto_rejoin) {
+        settings.seeds = effects.rejoin->seeds;
+        settings.invited_by = effects.rejoin->invited_by;
+        settings.has_just_started = false;
+        start(settings, effects.rejoin->above, process.name);
       }
     }
-    if (effects.must_leave && comes_back) {
-      how.has_just_started = false;
-      start(how, incarnation{0}, one.name);
+    if (effects.must_leave && auto_rejoin) {
+      settings.has_just_started = false;
+      start(settings, incarnation{0}, process.name);
     }
   }
 
   void carry(process& from, const outgoing& message) {
     const std::string to_address = message.destination();
-    const auto here = by_address_.find(leading_home_.contains(to_address) ? from.how.address : to_address);
+    const auto here = by_address_.find(looped_back_.contains(to_address) ? from.settings.address : to_address);
     if (here == by_address_.end()) {
-      // Nobody listens there. A host that was never there is silent; one whose process is gone refuses.
-      const auto owner =
-          std::ranges::find_if(processes_, [&](const auto& one) { return one.second.how.address == to_address; });
+      // No process listens there. An unknown host is silent; the host of a dead process refuses.
+      const auto owner = std::ranges::find_if(
+          processes_, [&](const auto& entry) { return entry.second.settings.address == to_address; });
       if (owner != processes_.end() && !is_cut(from.name, owner->first) && !is_cut(owner->first, from.name)) {
         if (last_connections_.contains({from.name, to_address})) {
           later(some_delay(), from, [this, to_address](process& to) {
             if (last_connections_.erase({to.name, to_address}) != 0) {
-              to.core->handle_connection_lost(to_address, now_);  // with all that was sent over it
+              to.participant->handle_connection_lost(to_address, now_);  // the messages on it are lost
             }
           });
           return;
         }
         later(some_delay(), from,
-              [this, to_address](process& to) { to.core->handle_connection_refused(to_address, now_); });
+              [this, to_address](process& to) { to.participant->handle_connection_refused(to_address, now_); });
       }
       return;
     }
     process& to = processes_.at(here->second);
-    const int copies = random_.below(100) < weather.doubled_percent ? 2 : 1;
+    const int copies = random_.below(100) < link_faults.doubled_percent ? 2 : 1;
     for (int i = 0; i < copies; ++i) {
-      if (is_cut(from.name, to.name) || random_.below(100) < weather.lost_percent) {
-        continue;
-      }
-      later(some_delay(), to, [this, content = message.content, sender = from.how.name](process& receiver) {
-        receiver.core->handle_message(content, sender, now_);
+      if (is_cut(from.name, to.name) || random_.below(100) < link_faults.lost_percent) continue;
+      later(some_delay(), to, [this, content = message.content, sender = from.settings.name](process& receiver) {
+        receiver.participant->handle_message(content, sender, now_);
       });
     }
   }
 
-  void check(process& one, const event& happened) {
-    const auto key = std::pair{happened.who->name, happened.who->incarnation};
-    const auto before = one.story.find(key);
-    // What was removed longer ago than anybody remembers may be met again, after a split as long.
-    const bool begins = before == one.story.end() ||
-                        (is_last(before->second.last) && now_ - before->second.when >= one.how.removed_horizon);
+  void check(process& process, const event& happened) {
+    const auto key = std::pair{happened.member->name, happened.member->incarnation};
+    const auto before = process.history.find(key);
+    // After a split longer than the horizon, a removed member may reappear.
+    const bool begins =
+        before == process.history.end() ||
+        (is_last(before->second.last) && now_ - before->second.when >= process.settings.removed_horizon);
     const auto follows = [&](std::initializer_list<event_kind> those) {
       return !begins && std::ranges::find(those, before->second.last) != those.end();
     };
@@ -509,31 +488,29 @@ class network {
         right = follows({event_kind::up, event_kind::reachable, event_kind::unreachable});
         break;
     }
-    EXPECT_TRUE(right) << one.name << " sees " << happened.who->name << " " << to_string(happened.kind)
+    EXPECT_TRUE(right) << process.name << " sees " << happened.member->name << " " << to_string(happened.kind)
                        << (begins ? "" : fmt::format(" after {}", to_string(before->second.last)));
-    one.story[key] = {happened.kind, now_};
+    process.history[key] = {happened.kind, now_};
   }
 
   static bool is_last(event_kind kind) { return kind == event_kind::left || kind == event_kind::removed; }
 
-  /// The list is what the events told, and nobody shares a name or an address.
-  void check_members(process& one) {
+  /// The list must match the events, and names and addresses must be unique.
+  void check_members(process& process) {
     std::set<std::string> addresses;
     std::map<std::pair<std::string, incarnation>, bool> listed;
-    const auto list = one.core->members();
-    for (const auto& member : list->members) {
-      EXPECT_TRUE(addresses.insert(member.who->address).second) << one.name << ": " << member.who->address;
-      if (!(*member.who == *one.core->self())) {
-        listed[{member.who->name, member.who->incarnation}] = member.state == member_state::up;
+    const auto list = process.participant->members();
+    for (const auto& entry : list->members) {
+      EXPECT_TRUE(addresses.insert(entry.member->address).second) << process.name << ": " << entry.member->address;
+      if (!(*entry.member == *process.participant->self())) {
+        listed[{entry.member->name, entry.member->incarnation}] = entry.state == member_state::up;
       }
     }
     std::map<std::pair<std::string, incarnation>, bool> told;
-    for (const auto& [key, known] : one.story) {
-      if (!is_last(known.last)) {
-        told[key] = known.last != event_kind::unreachable;
-      }
+    for (const auto& [key, known] : process.history) {
+      if (!is_last(known.last)) told[key] = known.last != event_kind::unreachable;
     }
-    EXPECT_EQ(listed, told) << one.name;
+    EXPECT_EQ(listed, told) << process.name;
   }
 
   prng random_;
@@ -541,9 +518,9 @@ class network {
   std::map<std::string, process> processes_;
   std::map<std::string, std::string> by_address_;
   std::set<std::pair<std::string, std::string>> cuts_;
-  std::set<std::string> leading_home_;
-  std::set<std::pair<std::string, std::string>> last_connections_;  ///< by whom, to the address of who dies
-  std::priority_queue<happening, std::vector<happening>, std::greater<>> queue_;
+  std::set<std::string> looped_back_;
+  std::set<std::pair<std::string, std::string>> last_connections_;  ///< (sender, address of the dying process)
+  std::priority_queue<scheduled_action, std::vector<scheduled_action>, std::greater<>> queue_;
   std::uint64_t order_{0};
 };
 

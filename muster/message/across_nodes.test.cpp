@@ -1,4 +1,4 @@
-// Actors of two systems that are nodes of one cluster: nothing is listed, what is told arrives.
+// Messages between actors on two nodes of a cluster, without any manual registration of their types.
 
 #include <MusterTest/parts.h>
 #include <gtest/gtest.h>
@@ -35,7 +35,7 @@ using account_message = std::variant<credit, query>;
 struct parcel {
   static constexpr std::string_view message_name = "across.parcel";
   std::string label;
-  actor_ref<credit> whom;
+  actor_ref<credit> payee;
   any_ref sender;
   actor_ref<parcel> back;
 };
@@ -47,7 +47,7 @@ struct unsendable {
   int x{0};
 };
 
-/// Another program's idea of a message of that name.
+/// A different layout under the same message name.
 struct forged {
   static constexpr std::string_view message_name = "across.credit";
   std::string text;
@@ -60,12 +60,12 @@ struct unheard_of {
   static constexpr std::string_view message_name = "across.unheard_of";
 };
 
-struct furnished {
+struct with_instance {
   static constexpr std::string_view message_name = "across.furnished";
   std::shared_ptr<MusterTest::Room> room;
 };
 
-/// Has no communicator to make them by.
+/// Counts requests for streams, and has none to give.
 class counting_streams final : public ice_streams {
  public:
   [[nodiscard]] std::unique_ptr<Ice::InputStream> over(byte_view) const override {
@@ -75,12 +75,12 @@ class counting_streams final : public ice_streams {
   mutable int asked{0};
 };
 
-/// What a service key does; that it is never called makes no difference.
+/// Registers the types as a service key would. It works without being called.
 [[maybe_unused]] void never_called() {
   learn<account_message>();
   learn<parcel>();
   learn<choice>();
-  learn<furnished>();
+  learn<with_instance>();
 }
 
 class two_nodes : public ::testing::Test {
@@ -88,11 +88,11 @@ class two_nodes : public ::testing::Test {
   struct process {
     process(const std::string& name, two_nodes& in)
         : system{name, {.runs_on = in.executor_, .log = &log, .shutdown_timeout = 10s}} {
-      cluster::options how;
-      how.name = name;
-      how.cluster = "shop";
-      how.seeds = {"at-a"};
-      node = cluster::join(system, how,
+      cluster::options settings;
+      settings.name = name;
+      settings.cluster = "shop";
+      settings.seeds = {"at-a"};
+      node = cluster::join(system, settings,
                            {.over = in.network_.make_transport("at-" + name, name),
                             .codecs = inbound_messages(in.streams_),
                             .wall_clock_ms = 1'000'000,
@@ -112,13 +112,13 @@ class two_nodes : public ::testing::Test {
 
   bool run_until(const std::function<bool()>& done) { return executor_->run_until(done, executor_->now() + 20s); }
   template <typename T>
-  bool comes(std::future<T>& what) {
-    return run_until([&] { return what.wait_for(0s) == std::future_status::ready; });
+  bool comes(std::future<T>& future) {
+    return run_until([&] { return future.wait_for(0s) == std::future_status::ready; });
   }
   /// The ref that A has of an actor on B.
   template <typename M>
   actor_ref<M> far(const any_ref& on_b) {
-    return remote_ref_of<M>(a_.system.core(), on_b.address());
+    return remote_ref_of<M>(a_.system.kernel(), on_b.address());
   }
   actor_ref<account_message> start_account() {
     return b_.system.spawn<account_message>("account", [this](const account_message& message) {
@@ -148,7 +148,7 @@ TEST_F(two_nodes, ask_each_other) {
 
 TEST_F(two_nodes, answer_with_one_of_several_messages) {
   const auto chooser =
-      b_.system.spawn<choice>("chooser", [](const choice& what) { what.reply_to.tell(std::string{"both"}); });
+      b_.system.spawn<choice>("chooser", [](const choice& received) { received.reply_to.tell(std::string{"both"}); });
   using answer = std::variant<std::int32_t, std::string>;
   auto got = a_.system.ask<answer>(
       far<choice>(chooser), [](auto reply_to) { return choice{reply_to}; }, 5s);
@@ -164,12 +164,12 @@ TEST_F(two_nodes, send_refs_that_can_be_told_watched_and_compared) {
   ASSERT_TRUE(run_until([&] { return !receiver.messages().empty(); }));
   const parcel got = receiver.messages().front();
   EXPECT_EQ(got.label, "x");
-  EXPECT_EQ(got.whom.address(), payee.ref().address());
-  EXPECT_TRUE(got.whom.is_remote());
+  EXPECT_EQ(got.payee.address(), payee.ref().address());
+  EXPECT_TRUE(got.payee.is_remote());
   EXPECT_EQ(got.sender.address(), sender.ref().address());
   EXPECT_EQ(got.back, receiver.ref()) << "a ref that comes home is that of the actor itself";
   EXPECT_FALSE(got.back.is_remote());
-  got.whom.tell({7});
+  got.payee.tell({7});
   EXPECT_TRUE(run_until([&] { return !payee.messages().empty(); }));
   EXPECT_EQ(payee.messages().front().amount, 7);
 
@@ -177,8 +177,8 @@ TEST_F(two_nodes, send_refs_that_can_be_told_watched_and_compared) {
   b_.system
       .spawn<std::variant<int, terminated>>(
           "w",
-          [whom = got.sender, ended](auto& self, const std::variant<int, terminated>& message) {
-            if (message.index() == 0) self.watch(whom);
+          [target = got.sender, ended](auto& self, const std::variant<int, terminated>& message) {
+            if (message.index() == 0) self.watch(target);
             *ended = message.index() == 1;
           })
       .tell(0);
@@ -191,11 +191,11 @@ TEST_F(two_nodes, send_null_refs_as_such) {
   probe<parcel> receiver{b_.system, {.name = "receiver"}};
   far<parcel>(receiver.ref()).tell({"nobody", {}, {}, {}});
   ASSERT_TRUE(run_until([&] { return !receiver.messages().empty(); }));
-  EXPECT_FALSE(receiver.messages().front().whom);
+  EXPECT_FALSE(receiver.messages().front().payee);
   EXPECT_FALSE(receiver.messages().front().sender);
 }
 
-TEST_F(two_nodes, keep_what_cannot_leave_a_process) {
+TEST_F(two_nodes, do_not_send_unsendable_messages) {
   probe<std::variant<credit, unsendable>> receiver{b_.system, {.name = "receiver"}};
   const auto there = far<std::variant<credit, unsendable>>(receiver.ref());
   there.tell(unsendable{});
@@ -222,20 +222,20 @@ TEST_F(two_nodes, drop_what_is_malformed_and_say_so_to_the_sender) {
   EXPECT_EQ(undelivered, 3U);
   account.tell(credit{5});
   executor_->run();
-  EXPECT_EQ(balance_, 5) << "nobody was taken down";
+  EXPECT_EQ(balance_, 5) << "the actor still works";
 }
 
 TEST_F(two_nodes, read_instances_of_classes_by_the_streams_that_they_were_given) {
-  probe<furnished> receiver{b_.system, {.name = "receiver"}};
-  far<furnished>(receiver.ref()).tell({std::make_shared<MusterTest::Room>()});
+  probe<with_instance> receiver{b_.system, {.name = "receiver"}};
+  far<with_instance>(receiver.ref()).tell({std::make_shared<MusterTest::Room>()});
   ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 1; })) << "nor was there one to be had";
   EXPECT_EQ(streams_->asked, 1);
   EXPECT_TRUE(receiver.messages().empty());
 }
 
-TEST_F(two_nodes, take_no_ref_for_what_its_actor_does_not_take) {
+TEST_F(two_nodes, reject_a_ref_with_the_wrong_message_type) {
   const auto account = start_account();
-  // The receiver's own actor, said to take what it does not.
+  // A ref to an actor of the receiver, with a message type that the actor does not accept.
   far<forged_query>(account).tell({far<std::string>(account)});
   EXPECT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 1; }));
 }
@@ -247,7 +247,7 @@ TEST(inbound_messages_of_a_process, are_known_before_anything_is_called) {
   EXPECT_EQ(find_inbound("across.unheard_of"), nullptr);
 }
 
-TEST(inbound_messages_of_a_process, of_two_types_with_one_name_end_it_at_once) {
+TEST(inbound_messages_of_a_process, abort_when_two_types_share_a_name) {
   EXPECT_DEATH(add_inbound({message_name<forged>, actor_kernel::compiler_name<forged>(), &hand_over<forged>}),
                "two types of messages have the name 'across.credit'.*credit.*forged");
 }

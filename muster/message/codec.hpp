@@ -7,31 +7,30 @@
 
 namespace muster {
 
-/// How values of type T are written and read, where its members do not say so by themselves: a type with invariants, a
-/// handle, a type of another library. Specialized beside T, before any use:
+/// Specialise this to serialise a type that cannot be written member by member, such as a type with invariants, a
+/// handle, or a type of another library. Put the specialisation beside T, before its first use:
 ///
 ///     template <>
 ///     struct muster::codec<money> {
-///       static void write(const money& what, muster::message::writer& into) { into.u64(what.cents()); }
+///       static void write(const money& value, muster::message::writer& into) { into.u64(value.cents()); }
 ///       static money read(muster::message::reader& from) { return money{from.u64()}; }
 ///     };
 ///
-/// `read` may give anything once `from` has failed, and says `from.set_failed()` of what cannot be. What it leaves
-/// unread is passed over, and a later build may write more at the end: `from.at_end()` tells the reader whether there
-/// is. Within it `message::write(into, member)` and `message::read<Member>(from)` write and read what has a codec
-/// already.
+/// `read` rejects invalid input with `from.set_failed()`, and may then return any value. Bytes that it leaves unread
+/// are skipped, so a later build can append fields; `from.at_end()` tells whether more follow. For members that are
+/// already serialisable, use `message::write(into, member)` and `message::read<Member>(from)`.
 template <typename T>
 struct codec;
 
 namespace message {
 
-/// Somebody has specialized `codec` for it.
+/// True if `codec` is specialised for T.
 template <typename T>
 concept given_codec = requires {
   sizeof(codec<T>);
 };
 
-/// What such a specialization has to have.
+/// The functions that a specialisation must have.
 template <typename T>
 concept sound_codec = requires(const T& value, writer& into, reader& from) {
   codec<T>::write(value, into);

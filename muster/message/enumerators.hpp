@@ -14,14 +14,14 @@ template <typename E>
 concept has_fixed_range = std::is_enum_v<E> && requires {
   E{0};
 };
-/// Values are made of others, so few are enumerators.
+/// An enum with `operator|`, whose values need not be enumerators.
 template <typename E>
 concept bit_set = std::is_enum_v<E> && requires(E a, E b) {
   { a | b } -> std::same_as<E>;
 };
 
-/// The enumerators of E among 256 values, found in how the compiler spells these: an enumerator by its name, any other
-/// value as a cast number.
+/// Finds the enumerators of E among 256 values at compile time. The compiler prints an enumerator as a name, and any
+/// other value as a cast number.
 template <typename E>
 class enumerators {
  public:
@@ -29,8 +29,8 @@ class enumerators {
   static constexpr std::size_t count = 256;
   static constexpr std::int64_t first = std::is_signed_v<number> ? (sizeof(number) == 1 ? -128 : -16) : 0;
 
-  /// Not every value need be an enumerator: E may name none, as a strong integer, or be a set of bits, or have
-  /// enumerators so large that they are not looked at.
+  /// True if the value is valid for E. Besides enumerators, this accepts any value of a bit set. For an enum with a
+  /// fixed underlying type it also accepts values outside the scanned range, and all values if there is no enumerator.
   [[nodiscard]] static constexpr bool contains(std::int64_t value) noexcept {
     if constexpr (bit_set<E>) {
       return true;
@@ -51,7 +51,7 @@ class enumerators {
     return __PRETTY_FUNCTION__;
   }
 
-  // An enum without a type of its own has no such values; it is only asked what they are called.
+  // These values may be out of range for an enum without a fixed underlying type. Only their spelling is used.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
 #ifdef __clang__

@@ -41,7 +41,7 @@ struct order {
 };
 struct grown {
   static constexpr std::string_view message_name = "test.grows";
-  std::string what{"nothing"};
+  std::string product{"nothing"};
 };
 
 }  // namespace after
@@ -56,7 +56,7 @@ TEST(message_of_a_later_build, is_read_without_the_members_that_were_added) {
   EXPECT_EQ(read->after_items, 7);
 }
 
-TEST(message_of_an_earlier_build, leaves_added_members_as_a_new_value_has_them) {
+TEST(message_of_an_earlier_build, leaves_added_members_at_their_defaults) {
   const before::order sent{"ann", {{"tea"}, {"cake"}}, 7};
   const auto read = message_of<after::order>(content_of(sent));
   ASSERT_TRUE(read);
@@ -74,7 +74,7 @@ TEST(message_of_an_earlier_build, leaves_added_members_as_a_new_value_has_them) 
 TEST(message_of_an_earlier_build, may_have_had_no_members_at_all) {
   const auto read = message_of<after::grown>(content_of(before::empty{}));
   ASSERT_TRUE(read);
-  EXPECT_EQ(read->what, "nothing");
+  EXPECT_EQ(read->product, "nothing");
   EXPECT_TRUE(message_of<before::empty>(content_of(after::grown{"more"})));
 }
 

@@ -10,8 +10,8 @@ class InputStream;
 
 namespace muster::message {
 
-/// Port: makes Ice's streams for a reader, by a communicator, which proxies and instances of Slice classes cannot be
-/// read without. A node has one (`cluster::join`); a reader without one fails where it would need it.
+/// Port: creates Ice input streams with a communicator, which is needed to read proxies and Slice class instances.
+/// `cluster::join` provides one. A reader without it fails on such values.
 class ice_streams {
  public:
   ice_streams() = default;
@@ -19,8 +19,8 @@ class ice_streams {
   ice_streams& operator=(const ice_streams&) = delete;
   virtual ~ice_streams() = default;
 
-  /// A stream of the encoding 1.1 that reads these bytes; they outlive it, and so do the streams' maker. Null where
-  /// there is no communicator to be had. Any thread.
+  /// Returns a stream over `content` in encoding 1.1, or null if no communicator is available. The bytes and this
+  /// object must outlive the stream. Any thread.
   [[nodiscard]] virtual std::unique_ptr<Ice::InputStream> over(byte_view content) const = 0;
 };
 

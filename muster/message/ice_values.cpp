@@ -18,36 +18,35 @@
 namespace muster::message {
 namespace {
 
-/// Of a proxy, and of each of its endpoints, in memory: somewhat more than Ice takes.
+/// Upper estimates of the memory that Ice uses for a proxy and for each endpoint.
 constexpr std::size_t proxy_memory_bytes = 1024;
 constexpr std::size_t endpoint_memory_bytes = 512;
-/// A type, and an encapsulation that holds nothing.
+/// The smallest endpoint: a type and an empty encapsulation.
 constexpr std::size_t endpoint_bytes_min = 8;
 constexpr std::uint32_t encapsulation_bytes_min = 6;
 
-/// Members of structs and classes, items of sequences and dictionaries: Ice takes no more than so much for each byte.
-/// It is a string-keyed dictionary of sequences that comes near.
+/// The most memory that Ice uses for one byte of structs, sequences and dictionaries. A dictionary from strings to
+/// sequences comes close.
 constexpr std::size_t memory_bytes_for_each = 64;
-/// Of an instance, which may be three bytes in a message, with what Ice notes of it while it reads.
+/// The memory of one instance, with Ice's bookkeeping. On the wire an instance can be as small as three bytes.
 constexpr std::size_t instance_memory_bytes = 1024;
-/// In one block. They may hang on each other in a chain that is not nested in the message, and then one destroys the
-/// next. And Ice bounds the depth of instances that it knows (Ice.ClassGraphDepthMax), but what hangs on those that it
-/// passes over it reads one within the other, and counts nothing.
+/// The most instances in one block. This limits recursion in two places that Ice.ClassGraphDepthMax does not cover:
+/// destroying a long chain of instances, and reading the instances that skipped slices refer to.
 constexpr std::size_t instances_max = 5'000;
 
 struct refused_instance final : std::exception {
   [[nodiscard]] const char* what() const noexcept override { return "too many instances"; }
 };
 
-/// Ice asks it for a factory before it makes an instance, or passes over a slice of one. It has none, so Ice takes
-/// those of the generated code.
+/// Counts instances. Ice asks it for a factory before it creates an instance or skips a slice. It creates nothing, so
+/// Ice falls back to the generated factories.
 class instance_counter final : public Ice::ValueFactoryManager {
  public:
   explicit instance_counter(reader& from) : from_{from} {}
 
   void add(Ice::ValueFactory, const std::string&) override {}
   [[nodiscard]] Ice::ValueFactory find(const std::string& id) const noexcept override {
-    // This may not throw; the factory for all types may, which Ice asks for next.
+    // `find` must not throw, so count in the default factory, which Ice asks for next.
     if (!id.empty()) return {};
     return [this](const std::string&) {
       count();
@@ -62,7 +61,7 @@ class instance_counter final : public Ice::ValueFactoryManager {
     }
     if (from_.failed() || counted_ > instances_max) throw refused_instance{};
   }
-  /// The same ones come once more.
+  /// Prepares for a second pass over the same instances, whose memory is already charged.
   void begin_again() { counted_ = 0; }
 
  private:
@@ -71,22 +70,23 @@ class instance_counter final : public Ice::ValueFactoryManager {
   mutable std::size_t kept_{0};
 };
 
-/// How many instances may stand in a block of which others hang, and whose class Ice does not ask for: of these the
-/// counter would hear too late. Other bytes may look like one, but not that many in what anybody means to send.
+/// An upper bound on the instances that have an indirection table but no type name. Ice asks for no factory before it
+/// recurses into these, so `instance_counter` would see them too late. Other bytes can match by chance, but too rarely
+/// to affect a real message.
 std::size_t nameless_instances(byte_view content) noexcept {
   constexpr unsigned with_table_and_size = 0x18;
-  constexpr unsigned name = 3;  // of the flags: none, a string, the index of one before, a number
+  constexpr unsigned name = 3;  // mask for the kind of type id: none, string, index or compact id
   std::size_t out = 0;
   for (std::size_t at = 1; at < content.size(); ++at) {
     const unsigned flags = content[at];
-    // An instance begins with 1. In a table Ice takes 0 for one, too.
+    // An instance begins with the marker 1. In an indirection table Ice also accepts 0.
     if (content[at - 1] > 1 || (flags & with_table_and_size) != with_table_and_size || (flags & name) == 3) continue;
     byte_view rest = content.subspan(at + 1);
     if ((flags & name) != 0) {
       if (rest.empty()) break;
       const bool is_long = rest.front() == 255;
       const std::size_t size = is_long ? 5 : 1;
-      // Ice asks for one that has a name.
+      // An instance with a type name is seen by `instance_counter`.
       if (((flags & name) == 1 && rest.front() != 0 && !is_long) || rest.size() < size) continue;
       rest = rest.subspan(size);
     }
@@ -97,9 +97,9 @@ std::size_t nameless_instances(byte_view content) noexcept {
   return out;
 }
 
-/// False for a null proxy. The encoding 1.1 of Ice has: identity, facet path, mode, whether it is secure, versions of
-/// protocol and encoding, endpoints; without these an adapter's id.
-bool pass_over_proxy(reader& from) {
+/// Skips a proxy and returns false if it is null. Encoding 1.1 has: identity, facet path, mode, secure flag, protocol
+/// and encoding versions, then endpoints or an adapter id.
+bool skip_proxy(reader& from) {
   const bool has_name = !from.string().empty();
   const bool has_category = !from.string().empty();
   if (!has_name) {
@@ -127,16 +127,16 @@ bool pass_over_proxy(reader& from) {
   return true;
 }
 
-/// By a stream over `content`; fails without streams, and if `what` throws.
+/// Calls `read` with an Ice stream over `content`. Fails the reader if there are no streams or the call throws.
 template <typename Reading>
-void read_by_ice(reader& from, byte_view content, Reading&& what) {
+void read_by_ice(reader& from, byte_view content, Reading&& read) {
   if (from.failed()) return;
   try {
     const auto stream = from.streams() == nullptr ? nullptr : from.streams()->over(content);
     if (stream == nullptr) return from.set_failed();
-    what(*stream);
+    read(*stream);
   } catch (...) {
-    // Of Ice, of the counter above, of an instance's own code, or for lack of memory.
+    // Thrown by Ice, by `instance_counter`, by an instance's own code, or by an allocation.
     from.set_failed();
   }
 }
@@ -158,7 +158,7 @@ void write_by_ice(writer& into, const void* value, ice_writing write) {
 
 void read_proxy(reader& from, void* value, ice_reading read) {
   const byte_view whole = from.rest();
-  if (!pass_over_proxy(from)) return;
+  if (!skip_proxy(from)) return;
   const byte_view content = whole.first(whole.size() - from.rest().size());
   read_by_ice(from, content, [&](Ice::InputStream& stream) {
     read(stream, value);
@@ -172,7 +172,7 @@ void read_graph(reader& from, void* value, ice_reading read) {
   const auto counter = std::make_shared<instance_counter>(from);
   const auto read_all = [&](Ice::InputStream& stream) {
     stream.setValueFactoryManager(counter);
-    // A class may have a number for a name; one that is not known is asked for here only.
+    // An unknown compact type id reaches only this resolver, so count here too.
     stream.setCompactIdResolver([counter](int) {
       counter->count();
       return std::string{};
@@ -190,7 +190,7 @@ void read_graph(reader& from, void* value, ice_reading read) {
     }
   });
   if (from.failed() || !has_unknown) return;
-  // Of a later build, perhaps: slices are passed over only where it is seen to be safe.
+  // The unknown classes may come from a later build. Read again, skipping their slices, if that is safe.
   if (nameless_instances(content) > instances_max) return from.set_failed();
   counter->begin_again();
   read_by_ice(from, content, read_all);

@@ -13,8 +13,8 @@ class OutputStream;
 class Value;
 }  // namespace Ice
 
-/// What only Ice's own streams can write and read: proxies, and instances of Slice classes with all that hangs on them.
-/// No header of Ice is included here: who has such types has those that are generated for them.
+/// Values that only Ice's streams can serialise: proxies and graphs of Slice class instances. This file includes no Ice
+/// header, because code that uses such types already has their generated headers.
 namespace muster::message {
 
 template <typename T, typename = void>
@@ -25,18 +25,19 @@ inline constexpr bool is_complete<T, std::void_t<decltype(sizeof(T))>> = true;
 template <typename Base, typename T>
 [[nodiscard]] consteval bool is_derived_from() {
   if constexpr (std::is_class_v<T> && !std::is_const_v<T>) {
-    if constexpr (std::is_same_v<Base, T>)
+    if constexpr (std::is_same_v<Base, T>) {
       return true;
-    else if constexpr (is_complete<T>)
+    } else if constexpr (is_complete<T>) {
       return std::is_base_of_v<Base, T>;
-    else
+    } else {
       return false;
+    }
   } else {
     return false;
   }
 }
 
-/// `std::shared_ptr<XPrx>`, of whatever interface.
+/// True for `std::shared_ptr<XPrx>` of any interface.
 template <typename T>
 inline constexpr bool is_proxy = false;
 template <typename T>
@@ -50,16 +51,16 @@ inline constexpr bool is_instance<std::shared_ptr<T>> = is_derived_from<Ice::Val
 using ice_writing = void (*)(Ice::OutputStream& into, const void* value);
 using ice_reading = void (*)(Ice::InputStream& from, void* value);
 
-/// What `write` writes into a stream of the encoding 1.1, with slices that can be passed over. Fails if it throws.
+/// Calls `write` with a stream in encoding 1.1 and the sliced format, and appends the bytes. Fails if `write` throws.
 void write_by_ice(writer& into, const void* value, ice_writing write);
 
-/// A proxy is looked at before Ice reads it: where it ends, and that its endpoints are there. A null one leaves `value`
-/// as it is, and needs no streams.
+/// Checks a proxy's length and endpoints, then lets Ice read it. A null proxy leaves `value` unchanged and needs no
+/// streams.
 void read_proxy(reader& from, void* value, ice_reading read);
 
-/// Reads all that is left, of which a part may be left over. `read` is called once more where there are classes that
-/// are not known. Instances are counted as they are made, and fail where there are too many, where they are nested too
-/// deeply or take far more memory than bytes. docs/protocols/messages.md has the bounds, and what Ice checks.
+/// Reads a graph of instances from the rest of the block, ignoring trailing bytes. Calls `read` a second time if there
+/// are unknown classes. Fails if the instances are too many, too deeply nested, or need far more memory than their
+/// bytes. docs/protocols/messages.md has the limits.
 void read_graph(reader& from, void* value, ice_reading read);
 
 }  // namespace muster::message

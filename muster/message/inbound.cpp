@@ -14,7 +14,7 @@ namespace {
 using table = actor_kernel::guarded<std::map<std::string_view, inbound_type>>;
 
 table& all_inbound() {
-  // Made by whoever comes first while the program is loaded, and never destroyed: actors may outlive static objects.
+  // Created on first use, during static initialisation. Never destroyed, because actors may outlive static objects.
   static table& all = *new table;
   return all;
 }
@@ -25,22 +25,23 @@ bool is_of_one_source(std::string_view type) {
 
 }  // namespace
 
-void add_inbound(const inbound_type& what) {
-  const auto known = all_inbound().with([&](auto& all) { return all.emplace(what.name, what).first->second; });
-  // The same type in a library and in what loads it may be two objects, but has one spelling; so have two types of one
-  // name in the unnamed namespaces of two sources, which are read by two functions.
-  const bool is_same = known.type == what.type && (known.hand_over == what.hand_over || !is_of_one_source(what.type));
+void add_inbound(const inbound_type& entry) {
+  const auto known = all_inbound().with([&](auto& all) { return all.emplace(entry.name, entry).first->second; });
+  // A shared library and its program may both register one type, so compare the C++ names. Types in the unnamed
+  // namespaces of two sources can share a C++ name, so for those compare the functions too.
+  const bool is_same =
+      known.type == entry.type && (known.hand_over == entry.hand_over || !is_of_one_source(entry.type));
   if (is_same) return;
   const auto sentence =
       fmt::format("two types of messages have the name '{}': {} and {}; give one of them another message_name",
-                  what.name, known.type, what.type);
+                  entry.name, known.type, entry.type);
   MUSTER_INVARIANT(is_same, sentence);
 }
 
 const inbound_type* find_inbound(std::string_view name) {
   return all_inbound().with([&](const auto& all) -> const inbound_type* {
     const auto found = all.find(name);
-    // Entries are never taken out, so this one stays.
+    // Entries are never removed, so the pointer stays valid.
     return found == all.end() ? nullptr : &found->second;
   });
 }
@@ -50,9 +51,10 @@ std::shared_ptr<const cluster::inbound_codecs> inbound_messages(std::shared_ptr<
   out->look_up_others([streams = std::move(streams)](std::string_view name) -> cluster::inbound_codecs::hand_over {
     const inbound_type* const known = find_inbound(name);
     if (known == nullptr) return {};
-    // Two pointers need no memory for each message; the codecs, which have the streams, are there while it is read.
-    return [how = known->hand_over, by = streams.get()](const actor_system& system, const actor_address& to,
-                                                        byte_view content) { return how(system, to, content, by); };
+    // Capturing only two pointers avoids an allocation per message. The codecs keep the streams alive.
+    return
+        [decode = known->hand_over, by = streams.get()](const actor_system& system, const actor_address& to,
+                                                        byte_view content) { return decode(system, to, content, by); };
   });
   return out;
 }

@@ -8,7 +8,7 @@
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/base/bytes.hpp"
-#include "muster/cluster/actor_messages.hpp"
+#include "muster/cluster/fate.hpp"
 #include "muster/message/ice_streams.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/message/sendable.hpp"
@@ -17,53 +17,53 @@ namespace muster::cluster {
 class inbound_codecs;
 }
 
-/// What this process can read. There is one table in a process, and it fills itself: a program that has a service key
-/// of some message, or writes or reads a message with a ref in it, knows those messages before `main` begins.
+/// The process-wide table of message types that can be decoded. It is filled before `main` with the type of every
+/// service key in the program, and of every ref inside a serialised message.
 namespace muster::message {
 
-/// How one type of messages is read and handed over. Nothing when that was done.
+/// Decodes and delivers one message type. `hand_over` returns nullopt on success, or else the reason for the failure.
 struct inbound_type {
   std::string_view name;
-  std::string_view type;  ///< what the compiler calls it
+  std::string_view type;  ///< the C++ name
   std::optional<cluster::fate> (*hand_over)(const actor_system&, const actor_address&, byte_view content,
                                             const ice_streams* streams);
 };
 
-/// Into the table of the process. Any thread; twice does no harm. Two types of one name end the process at once, naming
-/// both: bytes of one would be taken for the other.
-void add_inbound(const inbound_type& what);
+/// Adds a type to the table. Any thread; adding it twice is harmless. Aborts if two different types have the same name,
+/// because one would be decoded as the other.
+void add_inbound(const inbound_type& entry);
 /// Null for a name that the process does not know.
 [[nodiscard]] const inbound_type* find_inbound(std::string_view name);
 
-/// For `cluster::attachment`: all that the process knows, whenever it has come to know it. Without streams a message
-/// with a proxy or an instance of a Slice class in it is undecodable.
+/// Returns codecs for `cluster::attachment` that cover the whole table, including types added later. Without streams,
+/// messages that hold a proxy or a Slice class instance cannot be decoded.
 [[nodiscard]] std::shared_ptr<const cluster::inbound_codecs> inbound_messages(
     std::shared_ptr<const ice_streams> streams = {});
 
 template <sendable A>
 [[nodiscard]] std::optional<cluster::fate> hand_over(const actor_system& system, const actor_address& to,
                                                      byte_view content, const ice_streams* streams) {
-  const auto whom = system.resolve<A>(to);
-  if (!whom) return whom.error().code == errc::incompatible ? cluster::fate::unhandled : cluster::fate::stopped;
+  const auto target = system.resolve<A>(to);
+  if (!target) return target.error().code == errc::incompatible ? cluster::fate::unhandled : cluster::fate::stopped;
   reader from{content, &system, streams};
-  // Also for an actor that has stopped: a `reply_to` in it is let go of then, which tells the asker.
+  // Decode even for a stopped actor: dropping a `reply_to` in the message notifies the asker.
   std::optional<A> message = content_codec<A>::read(from);
-  if (whom->is_stopped()) return cluster::fate::stopped;
+  if (target->is_stopped()) return cluster::fate::stopped;
   if (!message) return cluster::fate::undecodable;
-  if (const auto told = whom->try_tell(*std::move(message)); !told) {
+  if (const auto told = target->try_tell(*std::move(message)); !told) {
     return told.error().code == errc::limit_exceeded ? cluster::fate::full : cluster::fate::stopped;
   }
   return std::nullopt;
 }
 
-/// Likewise without streams: for `cluster::inbound_codecs::add`.
+/// `hand_over` without streams, for `cluster::inbound_codecs::add`.
 template <sendable A>
 [[nodiscard]] std::optional<cluster::fate> deliver(const actor_system& system, const actor_address& to,
                                                    byte_view content) {
   return hand_over<A>(system, to, content, nullptr);
 }
 
-/// Whoever names `is_known` has the type in the table: it is added while the program is loaded.
+/// Any use of `is_known` adds the type to the table during static initialisation.
 template <sendable A>
 struct known {
   static inline const bool is_known =
@@ -74,7 +74,7 @@ template <typename M>
 void learn() noexcept {
   const auto name = []<typename A>(std::type_identity<A>) {
     if constexpr (sendable<A>) {
-      // To take the address is to use it, so it is there and has been set.
+      // Taking the address instantiates the variable, and with it its initialiser.
       static_cast<void>(&known<A>::is_known);
     }
   };

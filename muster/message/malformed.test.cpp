@@ -1,4 +1,4 @@
-// Whatever comes from the wire is taken whole or not at all, within bounds.
+// Input from the wire is accepted whole or rejected, with bounded memory.
 
 #include <gtest/gtest.h>
 
@@ -26,7 +26,7 @@ struct counting_allocator {
     allocated_bytes += count * sizeof(T);
     return std::allocator<T>{}.allocate(count);
   }
-  void deallocate(T* what, std::size_t count) { std::allocator<T>{}.deallocate(what, count); }
+  void deallocate(T* memory, std::size_t count) { std::allocator<T>{}.deallocate(memory, count); }
   friend bool operator==(const counting_allocator&, const counting_allocator&) { return true; }
 };
 template <typename T>
@@ -35,16 +35,16 @@ using counted = std::vector<T, counting_allocator<T>>;
 struct large {
   std::array<std::int64_t, 128> many{};
 };
-struct hoard {
-  static constexpr std::string_view message_name = "test.hoard";
+struct large_containers {
+  static constexpr std::string_view message_name = "test.large_containers";
   counted<std::int64_t> longs;
   counted<large> larges;
 };
 
-TEST(malformed_content, claims_a_count_in_vain) {
+TEST(malformed_content, with_a_forged_count_is_rejected_before_allocating) {
   allocated_bytes = 0;
   // 2^31 - 1 numbers of 8 bytes in a message of 10 bytes.
-  EXPECT_FALSE(message_of<hoard>(from_hex("01 08 ff ff ff ff 7f 01 02 03")));
+  EXPECT_FALSE(message_of<large_containers>(from_hex("01 08 ff ff ff ff 7f 01 02 03")));
   EXPECT_EQ(allocated_bytes, 0U);
 }
 
@@ -59,12 +59,12 @@ TEST(malformed_content, of_many_empty_items_gets_memory_in_proportion) {
   bytes content{content_version};
   content.insert(content.end(), block.written().begin(), block.written().end());
   allocated_bytes = 0;
-  EXPECT_FALSE(message_of<hoard>(content));
+  EXPECT_FALSE(message_of<large_containers>(content));
   EXPECT_LT(allocated_bytes, 4 * content.size() * reader::memory_factor_max) << "with what a vector leaves as it grows";
 }
 
-struct choosy {
-  static constexpr std::string_view message_name = "test.choosy";
+struct constrained {
+  static constexpr std::string_view message_name = "test.constrained";
   bool yes{false};
   colour paint{colour::red};
   std::variant<std::int32_t, std::string> either;
@@ -76,28 +76,28 @@ struct choosy {
   std::set<std::int8_t> set;
 };
 
-bytes choosy_content(std::size_t at, std::uint8_t value) {
+bytes constrained_content(std::size_t at, std::uint8_t value) {
   // Block; bool; enum; variant 0 and 4 bytes; no optional; 4 bytes of plain; 8 of handle; 2 of rights; two entries; two
   // items.
-  bytes content = content_of(choosy{true, colour::blue, 5, {}, two, {}, {}, {{1, 1}, {2, 2}}, {{1, 2}}});
+  bytes content = content_of(constrained{true, colour::blue, 5, {}, two, {}, {}, {{1, 1}, {2, 2}}, {{1, 2}}});
   content.at(at) = value;
   return content;
 }
 
-TEST(malformed_content, has_values_that_cannot_be) {
-  EXPECT_TRUE(message_of<choosy>(choosy_content(2, 1)));
-  EXPECT_FALSE(message_of<choosy>(choosy_content(2, 2))) << "no bool";
-  EXPECT_TRUE(message_of<choosy>(choosy_content(3, 3)));
-  EXPECT_FALSE(message_of<choosy>(choosy_content(3, 1))) << "between the enumerators";
-  EXPECT_FALSE(message_of<choosy>(choosy_content(3, 5))) << "beyond the enumerators";
-  EXPECT_FALSE(message_of<choosy>(choosy_content(4, 2))) << "no such alternative";
-  EXPECT_FALSE(message_of<choosy>(choosy_content(9, 7))) << "neither there nor not";
-  EXPECT_FALSE(message_of<choosy>(choosy_content(10, 3))) << "beyond an enum without a type";
-  EXPECT_FALSE(message_of<choosy>(choosy_content(13, 0xff))) << "far beyond";
-  EXPECT_TRUE(message_of<choosy>(choosy_content(14, 77))) << "an enum without enumerators is a number";
-  EXPECT_TRUE(message_of<choosy>(choosy_content(22, 7))) << "a set of bits may be any";
-  EXPECT_FALSE(message_of<choosy>(choosy_content(27, 1))) << "a key twice";
-  EXPECT_FALSE(message_of<choosy>(choosy_content(31, 1))) << "an item twice";
+TEST(malformed_content, with_invalid_values_is_rejected) {
+  EXPECT_TRUE(message_of<constrained>(constrained_content(2, 1)));
+  EXPECT_FALSE(message_of<constrained>(constrained_content(2, 2))) << "no bool";
+  EXPECT_TRUE(message_of<constrained>(constrained_content(3, 3)));
+  EXPECT_FALSE(message_of<constrained>(constrained_content(3, 1))) << "between the enumerators";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(3, 5))) << "beyond the enumerators";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(4, 2))) << "no such alternative";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(9, 7))) << "neither there nor not";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(10, 3))) << "beyond an enum without a type";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(13, 0xff))) << "far beyond";
+  EXPECT_TRUE(message_of<constrained>(constrained_content(14, 77))) << "an enum without enumerators is a number";
+  EXPECT_TRUE(message_of<constrained>(constrained_content(22, 7))) << "a set of bits may be any";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(27, 1))) << "a key twice";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(31, 1))) << "an item twice";
 }
 
 TEST(malformed_content, has_sizes_that_ice_would_not_write) {
@@ -117,7 +117,7 @@ TEST(malformed_content, is_nested_too_deeply) {
     return out;
   };
   EXPECT_TRUE(message_of<deep>(content_of(nested(nesting_max - 2))));
-  EXPECT_EQ(hex(content_of(nested(nesting_max))), "00") << "a content of a version that nobody reads";
+  EXPECT_EQ(hex(content_of(nested(nesting_max))), "00") << "the invalid version 0";
   EXPECT_FALSE(message_of<deep>(content_of(nested(nesting_max))));
 
   // As another program may write it.
@@ -151,7 +151,7 @@ TEST(malformed_content, cut_short_at_each_byte_is_not_taken) {
   const bytes content = content_of(message);
   ASSERT_TRUE(message_of<sample>(content));
   for (std::size_t size = 0; size < content.size(); ++size) {
-    // Of exactly that size, so that a sanitizer sees a step beyond.
+    // An exact-size copy, so that a sanitizer detects a read past the end.
     const bytes cut(content.begin(), content.begin() + static_cast<std::ptrdiff_t>(size));
     ASSERT_FALSE(message_of<sample>(cut)) << size;
   }
@@ -173,7 +173,7 @@ TEST(malformed_content, at_random_does_no_harm) {
     if (random.below(4) == 0) content.resize(random.below(content.size()));
     const auto read = message_of<sample>(content);
     taken += read ? 1U : 0U;
-    // What was taken is a message like any other.
+    // An accepted message must behave like any other.
     ASSERT_TRUE(!read || message_of<sample>(content_of(*read)).has_value());
   }
   EXPECT_GT(taken, 0U);

@@ -8,17 +8,17 @@
 
 #include <boost/pfr/core.hpp>
 
-/// The members of an aggregate, by Boost.PFR.
+/// Access to the members of an aggregate, through Boost.PFR.
 namespace muster::message {
 
-/// Stands for any base class of T, and for nothing else.
+/// Converts to any base class of T, and to nothing else.
 template <typename T>
 struct some_base_of {
   template <typename Base>
   requires(std::is_base_of_v<Base, T> && !std::same_as<Base, T>) operator Base() const;
 };
 
-/// Initialises a member of whatever type.
+/// Converts to any member type.
 struct some_lvalue {
   std::size_t number;
   template <typename Member>
@@ -30,7 +30,7 @@ struct some_rvalue {
   operator Member() const noexcept;
 };
 
-/// What can be taken apart. C arrays cannot be seen in it: with one a message does not compile.
+/// An aggregate whose members can be enumerated. This cannot detect C array members, which fail to compile later.
 template <typename T>
 concept plain_aggregate = std::is_class_v<T> && std::is_aggregate_v<T> && !std::is_polymorphic_v<T> &&
                           std::default_initializable<T> && std::movable<T> && !requires {
@@ -39,7 +39,7 @@ concept plain_aggregate = std::is_class_v<T> && std::is_aggregate_v<T> && !std::
 
 namespace members_kernel {
 
-inline constexpr std::size_t members_max = 100;  // as Boost.PFR has it
+inline constexpr std::size_t members_max = 100;  // the limit of Boost.PFR
 
 template <typename T, typename Some, std::size_t... Numbers>
 [[nodiscard]] consteval bool takes(std::index_sequence<Numbers...>) {
@@ -57,12 +57,12 @@ template <typename T, typename Some, std::size_t Count = 0>
 
 }  // namespace members_kernel
 
-/// Counted here: what Boost.PFR counts with makes g++ 12 fail where a member has an initialiser such as `{"a", "b"}`.
+/// Boost.PFR's own count is not used, because it breaks g++ 12 if a member has an initialiser such as `{"a", "b"}`.
 template <plain_aggregate T>
 inline constexpr std::size_t member_count =
     members_kernel::count<T, std::conditional_t<std::copy_constructible<T>, some_lvalue, some_rvalue>>();
 
-/// References to them, in order.
+/// Returns references to the members, in order.
 template <typename T>
 [[nodiscard]] constexpr auto members_of(T& value) noexcept {
   namespace pfr = boost::pfr::detail;

@@ -50,7 +50,7 @@ std::size_t reader::size() noexcept {
   const std::uint8_t first = u8();
   if (first != long_size) return first;
   const std::uint32_t value = u32();
-  // Ice writes the shortest form, so that equal messages are equal bytes.
+  // Accept only the shortest form, which Ice writes, so that equal messages have equal bytes.
   if (value < long_size || value > 0x7fffffffU) {
     set_failed();
     return 0;
@@ -94,7 +94,7 @@ bool read_content(reader& from, void* value, void (*read)(reader& from, void* va
   try {
     read(from, value);
   } catch (...) {
-    // Of a user's codec, of a member's constructor, or for lack of memory: the message is not taken.
+    // A user's codec, a constructor or an allocation threw. Reject the message.
     return false;
   }
   return !from.failed() && from.at_end();

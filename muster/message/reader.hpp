@@ -14,19 +14,18 @@ namespace muster::message {
 
 class ice_streams;
 
-/// Reads what a `writer` wrote, and is safe for any bytes. Every read is checked: after the first one that does not
-/// fit, the reader stays failed, is at its end, and every further read gives an empty value; so one may read a whole
-/// value and ask once. Memory is taken for what has been read, not for what a count claims, and no more of it than the
-/// input allows.
+/// Reads the output of a `writer`, and is safe for any input. After one read fails, the reader is at its end and
+/// returns empty values, so a caller can read a whole value and check once. It allocates only for items that it has
+/// read, within a budget proportional to the input.
 class reader {
  public:
-  /// Items of containers take memory where they are read, though they may take a byte of the input only: so many bytes
-  /// for each byte of the input, and some more.
+  /// The memory budget is `memory_factor_max` bytes per input byte, plus `memory_bytes_min`. It is needed because a
+  /// large container item can be encoded in one byte.
   static constexpr std::size_t memory_factor_max = 256;
   static constexpr std::size_t memory_bytes_min = 65'536;
 
-  /// The system makes refs of the addresses in a message, and Ice's streams read proxies and instances of classes;
-  /// where there are none, these fail.
+  /// Reading refs needs `system`, and reading proxies or class instances needs `streams`. Without them those reads
+  /// fail.
   explicit reader(byte_view input, const actor_system* system = nullptr, const ice_streams* streams = nullptr) noexcept
       : rest_{input},
         memory_left_{input.size() * memory_factor_max + memory_bytes_min},
@@ -44,16 +43,17 @@ class reader {
   [[nodiscard]] float f32() noexcept;
   [[nodiscard]] double f64() noexcept;
   [[nodiscard]] std::size_t size() noexcept;
-  /// A count of items that take at least so many bytes each, which must not be 0: fails when the rest cannot hold them.
+  /// Reads a count of items of at least `item_bytes_min` (above 0) bytes each. Fails if the input is too short for
+  /// them.
   [[nodiscard]] std::size_t count(std::size_t item_bytes_min) noexcept;
-  /// Accounts for an item of that size that is about to be kept; fails when there are too many.
+  /// Charges an item to the memory budget, and fails if the budget is exceeded.
   void keep(std::size_t item_memory_bytes) noexcept;
-  /// Views into the input: they live as long as it does.
+  /// These two return views into the input.
   [[nodiscard]] std::string_view string() noexcept;
   [[nodiscard]] byte_view raw(std::size_t wanted) noexcept;
 
-  /// As long as it lives the reader is at its end where the block ends; then it goes on after the block, whatever was
-  /// left of it: members that a later build has added.
+  /// Limits the reader to a length-prefixed block. The destructor skips the unread rest, such as members that a later
+  /// build has added.
   class block {
    public:
     explicit block(reader& from) noexcept;
@@ -66,9 +66,9 @@ class reader {
     byte_view after_;
   };
 
-  /// Of the input, or of the block: what an earlier build wrote ends here.
+  /// True at the end of the input or of the current block. Use it to detect fields that an earlier build did not write.
   [[nodiscard]] bool at_end() const noexcept { return rest_.empty(); }
-  /// What is left, of the input or of the block.
+  /// The unread bytes of the input or of the current block.
   [[nodiscard]] byte_view rest() const noexcept { return rest_; }
   void set_failed() noexcept;
   [[nodiscard]] bool failed() const noexcept { return failed_; }
@@ -87,8 +87,8 @@ class reader {
   bool failed_{false};
 };
 
-/// Reads the whole content of a message: false, whatever `read` has made of `value`, unless the version is known,
-/// `read` did not fail and nothing is left. Exceptions of `read` count as failures.
+/// Reads the whole content of a message. Returns false if the version is unknown, `read` fails or throws, or bytes
+/// remain. The caller must then discard `value`.
 [[nodiscard]] bool read_content(reader& from, void* value, void (*read)(reader& from, void* value)) noexcept;
 
 }  // namespace muster::message

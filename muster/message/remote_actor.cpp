@@ -5,14 +5,14 @@
 namespace muster::message {
 namespace {
 
-// As a node's frames have them (docs/protocols/cluster.md).
+// The same limits as in cluster frames (docs/protocols/cluster.md).
 constexpr std::size_t node_name_bytes_max = 255;
 constexpr std::size_t path_bytes_max = 4096;
 
-/// An actor of another node of which is not known what it takes.
+/// A remote actor whose message type is unknown.
 class untyped_actor final : public actor_kernel::remote_target {
  public:
-  untyped_actor(const std::shared_ptr<actor_kernel::system_core>& system, const actor_address& of)
+  untyped_actor(const std::shared_ptr<actor_kernel::kernel_state>& system, const actor_address& of)
       : remote_target{system, of} {}
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(const actor_kernel::message_type&) const noexcept override {
     return nullptr;
@@ -21,10 +21,10 @@ class untyped_actor final : public actor_kernel::remote_target {
 
 }  // namespace
 
-void write_ref(writer& into, const any_ref& what) {
-  if (!what) return into.string({});
-  actor_kernel::refs::target(what)->handle_sent_away();
-  const actor_address address = what.address();
+void write_ref(writer& into, const any_ref& ref) {
+  if (!ref) return into.string({});
+  actor_kernel::refs::target(ref)->handle_sent_away();
+  const actor_address address = ref.address();
   into.string(address.path);
   into.u64(address.incarnation.value());
   into.string(address.node.name);
@@ -57,7 +57,7 @@ any_ref read_any_ref(reader& from) {
   const actor_system* const system = system_of(from);
   if (system == nullptr) return {};
   if (address.node != system->node()) {
-    return actor_kernel::refs::any(actor_kernel::endpoint_ptr{new untyped_actor{system->core(), address}});
+    return actor_kernel::refs::any(actor_kernel::endpoint_ptr{new untyped_actor{system->kernel(), address}});
   }
   const auto own = system->resolve(address);
   if (!own) from.set_failed();

@@ -7,7 +7,7 @@
 
 #include "muster/message/sendable.hpp"
 
-/// Tells a programmer, while the program is compiled, why a type cannot be a message between nodes.
+/// Compile-time errors that explain why a type cannot be sent between nodes.
 namespace muster::message {
 
 namespace required_kernel {
@@ -21,7 +21,7 @@ template <typename T>
 extern const sample<T> sample_of;
 
 #if defined(__clang__) && __clang_major__ < 18
-/// This compiler cannot name the member, but counts it, from 0, and shows its type.
+/// This compiler cannot print the member's name, so the error shows its index, from 0.
 template <typename T, std::size_t Number>
 inline constexpr std::size_t member = Number;
 #else
@@ -30,7 +30,7 @@ inline constexpr auto member =
     &boost::pfr::detail::sequence_tuple::get<Number>(members_of(sample_of<std::remove_const_t<T>>.value));
 #endif
 
-/// The compiler's error shows what it is made with: the message, the member and its type.
+/// The compiler's error prints the template arguments: the message, the member and its type.
 template <typename Message, auto Member, typename Type>
 struct member_that_cannot_be_sent {
   static_assert(
@@ -44,9 +44,7 @@ constexpr void check_members() {
   [&]<std::size_t... Number>(std::index_sequence<Number...>) {
     const auto check = []<std::size_t One>(std::integral_constant<std::size_t, One>) {
       using type = member_type<One, T>;
-      if constexpr (!can_be_written<type, T>()) {
-        (void)sizeof(member_that_cannot_be_sent<T, member<T, One>, type>);
-      }
+      if constexpr (!can_be_written<type, T>()) (void)sizeof(member_that_cannot_be_sent<T, member<T, One>, type>);
     };
     (check(std::integral_constant<std::size_t, Number>{}), ...);
   }

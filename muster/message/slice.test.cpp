@@ -1,5 +1,5 @@
-// Types of Slice as messages, and Ice's own streams as the judge of what is written. What can be read by a communicator
-// only is read in muster/ice/message_streams.test.cpp.
+// Slice types as messages, compared with the output of Ice's own streams. Values that need a communicator are read in
+// muster/ice/cluster/message_streams.test.cpp.
 
 #include <Ice/Identity.h>
 #include <Ice/InputStream.h>

@@ -11,7 +11,7 @@
 
 namespace muster::message::testing {
 
-/// The content of a message as it stands between nodes.
+/// Encodes a message as for another node.
 template <sendable T>
 [[nodiscard]] bytes content_of(const T& message) {
   byte_writer into;
@@ -32,7 +32,7 @@ template <sendable T>
   return out;
 }
 
-/// "01 2f": the other way round.
+/// The inverse of `hex`: parses "01 2f".
 [[nodiscard]] inline bytes from_hex(const std::string& text) {
   bytes out;
   for (std::size_t i = 0; i + 1 < text.size(); i += 3) {

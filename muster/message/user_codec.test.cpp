@@ -26,9 +26,9 @@ class money {
 template <>
 struct muster::codec<muster::message::testing::money> {
   using money = muster::message::testing::money;
-  static void write(const money& what, muster::message::writer& into) {
-    into.u64(static_cast<std::uint64_t>(what.cents_));
-    muster::message::write(into, what.currency_);
+  static void write(const money& amount, muster::message::writer& into) {
+    into.u64(static_cast<std::uint64_t>(amount.cents_));
+    muster::message::write(into, amount.currency_);
   }
   static money read(muster::message::reader& from) {
     const auto cents = static_cast<std::int64_t>(from.u64());

@@ -18,15 +18,15 @@
 #include "muster/message/reader.hpp"
 #include "muster/message/writer.hpp"
 
-/// Writes and reads values of all kinds. Members of an aggregate stand in a block: a reader passes over those that it
-/// does not know, and members that an earlier build did not write keep what a new value has there.
+/// Writes and reads values of all kinds. An aggregate is a length-prefixed block, so that builds can differ: a reader
+/// skips extra members at the end, and missing members keep their default values.
 namespace muster::message {
 
-void write_ref(writer& into, const any_ref& what);
+void write_ref(writer& into, const any_ref& ref);
 [[nodiscard]] any_ref read_any_ref(reader& from);
 template <typename M>
 [[nodiscard]] actor_ref<M> read_ref(reader& from);
-/// This process reads messages of that type from now on.
+/// Adds M to the table of message types that this process can decode.
 template <typename M>
 void learn() noexcept;
 
@@ -52,35 +52,38 @@ template <place In, typename T>
 
 template <typename Number>
 void put_number(writer& into, Number value) {
-  if constexpr (sizeof(Number) == 1)
+  if constexpr (sizeof(Number) == 1) {
     into.u8(static_cast<std::uint8_t>(value));
-  else if constexpr (sizeof(Number) == 2)
+  } else if constexpr (sizeof(Number) == 2) {
     into.u16(static_cast<std::uint16_t>(value));
-  else if constexpr (sizeof(Number) == 4)
+  } else if constexpr (sizeof(Number) == 4) {
     into.u32(static_cast<std::uint32_t>(value));
-  else
+  } else {
     into.u64(static_cast<std::uint64_t>(value));
+  }
 }
 
 template <typename Number>
 [[nodiscard]] Number take_number(reader& from) {
-  if constexpr (sizeof(Number) == 1)
+  if constexpr (sizeof(Number) == 1) {
     return static_cast<Number>(from.u8());
-  else if constexpr (sizeof(Number) == 2)
+  } else if constexpr (sizeof(Number) == 2) {
     return static_cast<Number>(from.u16());
-  else if constexpr (sizeof(Number) == 4)
+  } else if constexpr (sizeof(Number) == 4) {
     return static_cast<Number>(from.u32());
-  else
+  } else {
     return static_cast<Number>(from.u64());
+  }
 }
 
 template <place In, typename E>
 void put_enumerator(writer& into, E value) {
   const auto number = static_cast<std::underlying_type_t<E>>(value);
-  if constexpr (In == place::slice)
+  if constexpr (In == place::slice) {
     into.size(static_cast<std::size_t>(number));
-  else
+  } else {
     put_number(into, number);
+  }
 }
 
 template <place In, typename E>
@@ -96,7 +99,7 @@ template <place In, typename E>
   } else {
     value = take_number<number>(from);
   }
-  // Unsigned numbers of 64 bits that do not fit are far beyond the enumerators that are looked at.
+  // Values above INT64_MAX are outside the range that `enumerators` scans, so they pass.
   if (static_cast<std::uint64_t>(value) <= INT64_MAX || std::is_signed_v<number>) {
     if (!enumerators<E>::contains(static_cast<std::int64_t>(value))) from.set_failed();
   }
@@ -106,10 +109,11 @@ template <place In, typename E>
 /// Ticks of a duration: 64 bits, or a double.
 template <typename Rep>
 void put_ticks(writer& into, Rep ticks) {
-  if constexpr (std::is_floating_point_v<Rep>)
+  if constexpr (std::is_floating_point_v<Rep>) {
     into.f64(static_cast<double>(ticks));
-  else
+  } else {
     into.u64(static_cast<std::uint64_t>(static_cast<std::int64_t>(ticks)));
+  }
 }
 
 template <typename Rep>
@@ -124,9 +128,9 @@ template <typename Rep>
   }
 }
 
-// --- what is made of others ---
+// --- composite values ---
 
-/// Numbers that stand in memory as they stand in a message.
+/// A container of numbers whose memory layout equals their encoding.
 template <typename T>
 concept packed_numbers = std::endian::native == std::endian::little&& requires(T& value) {
   { value.data() } -> std::same_as<typename T::value_type*>;
@@ -143,7 +147,7 @@ void get_sequence(reader& from, T& value) {
     const byte_view all = from.raw(value.size() * sizeof(item));
     if (!all.empty()) std::memcpy(value.data(), all.data(), all.size());
   } else {
-    // One by one: memory is taken for what is there, not for what is claimed.
+    // Grow item by item, so that a forged count cannot cause a large allocation.
     for (std::size_t left = from.count(bytes_min<In, item>()); left != 0 && !from.failed(); --left) {
       from.keep(sizeof(item));
       value.push_back(take<In, item>(from));
@@ -157,11 +161,11 @@ void get_map(reader& from, T& value) {
   value.clear();
   for (std::size_t left = from.count(bytes_min<In, key>()); left != 0 && !from.failed(); --left) {
     from.keep(sizeof(typename T::value_type));
-    // In this order.
+    // A separate statement, so that the key is read before the value.
     key under = take<In, key>(from);
     auto put_in = value.emplace(std::move(under), take<In, typename T::mapped_type>(from));
     if constexpr (requires { put_in.second; }) {
-      if (!put_in.second) from.set_failed();  // a map has no key twice
+      if (!put_in.second) from.set_failed();  // duplicate key
     }
   }
 }
@@ -189,7 +193,7 @@ void get_variant(reader& from, std::variant<Alternatives...>& value) {
   if (!is_known) from.set_failed();
 }
 
-/// The members stand in a block of their own; of a Slice struct within another they do not.
+/// Writes a Slice struct as a block, unless it is inside another Slice struct.
 template <place In, typename T>
 void put_slice(writer& into, const T& value) {
   const auto members = [&] {
@@ -205,7 +209,7 @@ void put_slice(writer& into, const T& value) {
 
 template <place In, typename T>
 void get_slice(reader& from, T& value) {
-  // The tuple promises not to change what it refers to; the value itself is not constant.
+  // `ice_tuple` returns const references, but `value` is not const, so the cast is safe.
   const auto one = [&]<typename Member>(const Member& member) {
     if (In == place::slice || !from.at_end()) get<place::slice>(from, const_cast<Member&>(member));
   };
@@ -218,16 +222,16 @@ void get_slice(reader& from, T& value) {
   }
 }
 
-// --- what Ice's streams write and read ---
+// --- values that need Ice's streams ---
 
-// These are complete only where such a type is, so nothing below looks at them before it knows the type.
+// Ice's stream types are incomplete here. Generic lambdas defer their use until T is known.
 
 template <typename T>
 void put_by_ice(writer& into, const T& value) {
-  write_by_ice(into, &value, [](auto& stream, const void* what) { stream.write(*static_cast<const T*>(what)); });
+  write_by_ice(into, &value, [](auto& stream, const void* erased) { stream.write(*static_cast<const T*>(erased)); });
 }
 
-/// A block of its own; within a Slice struct it stands as Ice has it.
+/// Writes a proxy as a block, unless it is inside a Slice struct.
 template <place In, typename T>
 void put_proxy(writer& into, const T& value) {
   if constexpr (In == place::slice) {
@@ -258,11 +262,11 @@ void get_graph(reader& from, T& value) {
   };
   const reader::block own{from};
   attempt into{value, value};
-  read_graph(from, &into, [](auto& stream, void* what) {
-    T& out = static_cast<attempt*>(what)->value;
-    out = static_cast<attempt*>(what)->before;
+  read_graph(from, &into, [](auto& stream, void* erased) {
+    T& out = static_cast<attempt*>(erased)->value;
+    out = static_cast<attempt*>(erased)->before;
     if constexpr (slice_struct<T>) {
-      // As of all structs: members at its end that an earlier build did not write keep what a new value has.
+      // As in other structs, trailing members that an earlier build did not write keep their defaults.
       const auto one = [&](const auto& member) {
         if (stream.pos() < stream.b.size()) stream.read(const_cast<std::decay_t<decltype(member)>&>(member));
       };
@@ -273,77 +277,78 @@ void get_graph(reader& from, T& value) {
   });
 }
 
-// --- all of them ---
+// --- dispatch by kind ---
 
 template <place In, typename T>
 void put(writer& into, const T& value) {
-  constexpr kind what = kind_of<T>();
-  static_assert(what != kind::none,
+  constexpr kind value_kind = kind_of<T>();
+  static_assert(value_kind != kind::none,
                 "this type cannot be written: give it a muster::codec, or make it an aggregate of types that can be "
                 "(docs/guide-messages.md lists them; no pointers, views, steady times or C arrays)");
-  if constexpr (what == kind::coded) {
+  if constexpr (value_kind == kind::coded) {
     static_assert(sound_codec<T>, "codec<T> has `write(const T&, writer&)` and `T read(reader&)`");
     const writer::block own{into};
     codec<T>::write(value, into);
-  } else if constexpr (what == kind::boolean) {
+  } else if constexpr (value_kind == kind::boolean) {
     into.boolean(value);
-  } else if constexpr (what == kind::number) {
+  } else if constexpr (value_kind == kind::number) {
     put_number(into, value);
-  } else if constexpr (what == kind::real) {
-    if constexpr (sizeof(T) == 4)
+  } else if constexpr (value_kind == kind::real) {
+    if constexpr (sizeof(T) == 4) {
       into.f32(value);
-    else
+    } else {
       into.f64(value);
-  } else if constexpr (what == kind::enumerator) {
+    }
+  } else if constexpr (value_kind == kind::enumerator) {
     put_enumerator<In>(into, value);
-  } else if constexpr (what == kind::text) {
+  } else if constexpr (value_kind == kind::text) {
     into.string(value);
-  } else if constexpr (what == kind::duration) {
+  } else if constexpr (value_kind == kind::duration) {
     put_ticks(into, value.count());
-  } else if constexpr (what == kind::time_point) {
+  } else if constexpr (value_kind == kind::time_point) {
     put_ticks(into, value.time_since_epoch().count());
-  } else if constexpr (what == kind::optional) {
+  } else if constexpr (value_kind == kind::optional) {
     into.boolean(value.has_value());
     if (value) put<In, typename T::value_type>(into, *value);
-  } else if constexpr (what == kind::variant) {
+  } else if constexpr (value_kind == kind::variant) {
     if (value.valueless_by_exception()) return into.set_failed();
     into.size(value.index());
     std::visit([&](const auto& held) { put<In>(into, held); }, value);
-  } else if constexpr (what == kind::array) {
+  } else if constexpr (value_kind == kind::array) {
     for (const auto& item : value) put<In>(into, item);
-  } else if constexpr (what == kind::tuple) {
+  } else if constexpr (value_kind == kind::tuple) {
     std::apply([&](const auto&... all) { (put<In>(into, all), ...); }, value);
-  } else if constexpr (what == kind::sequence) {
+  } else if constexpr (value_kind == kind::sequence) {
     into.size(value.size());
     if constexpr (packed_numbers<T>) {
       into.raw({reinterpret_cast<const std::uint8_t*>(value.data()), value.size() * sizeof(typename T::value_type)});
     } else {
       for (const auto& item : value) put<In, typename T::value_type>(into, item);
     }
-  } else if constexpr (what == kind::set) {
+  } else if constexpr (value_kind == kind::set) {
     into.size(value.size());
     for (const auto& item : value) put<In>(into, item);
-  } else if constexpr (what == kind::map) {
+  } else if constexpr (value_kind == kind::map) {
     into.size(value.size());
     for (const auto& [key, item] : value) {
       put<In>(into, key);
       put<In>(into, item);
     }
-  } else if constexpr (what == kind::strong) {
+  } else if constexpr (value_kind == kind::strong) {
     put<In>(into, value.value());
-  } else if constexpr (what == kind::actor_ref) {
+  } else if constexpr (value_kind == kind::actor_ref) {
     learn<typename T::message_type>();
     write_ref(into, value);
-  } else if constexpr (what == kind::any_ref) {
+  } else if constexpr (value_kind == kind::any_ref) {
     write_ref(into, value);
-  } else if constexpr (what == kind::slice) {
+  } else if constexpr (value_kind == kind::slice) {
     put_slice<In>(into, value);
-  } else if constexpr (what == kind::proxy) {
+  } else if constexpr (value_kind == kind::proxy) {
     put_proxy<In>(into, value);
-  } else if constexpr (what == kind::graph) {
+  } else if constexpr (value_kind == kind::graph) {
     const writer::block own{into};
     put_by_ice(into, value);
-  } else if constexpr (what == kind::aggregate) {
+  } else if constexpr (value_kind == kind::aggregate) {
     const writer::block own{into};
     for_each_member(value, [&](const auto& member) { put<In>(into, member); });
   }
@@ -351,56 +356,57 @@ void put(writer& into, const T& value) {
 
 template <place In, typename T>
 void get(reader& from, T& value) {
-  constexpr kind what = kind_of<T>();
-  static_assert(what != kind::none, "this type cannot be read: see docs/guide-messages.md");
-  if constexpr (what == kind::coded) {
+  constexpr kind value_kind = kind_of<T>();
+  static_assert(value_kind != kind::none, "this type cannot be read: see docs/guide-messages.md");
+  if constexpr (value_kind == kind::coded) {
     value = take<In, T>(from);
-  } else if constexpr (what == kind::boolean) {
+  } else if constexpr (value_kind == kind::boolean) {
     value = from.boolean();
-  } else if constexpr (what == kind::number) {
+  } else if constexpr (value_kind == kind::number) {
     value = take_number<T>(from);
-  } else if constexpr (what == kind::real) {
-    if constexpr (sizeof(T) == 4)
+  } else if constexpr (value_kind == kind::real) {
+    if constexpr (sizeof(T) == 4) {
       value = from.f32();
-    else
+    } else {
       value = from.f64();
-  } else if constexpr (what == kind::enumerator) {
+    }
+  } else if constexpr (value_kind == kind::enumerator) {
     value = take_enumerator<In, T>(from);
-  } else if constexpr (what == kind::text) {
+  } else if constexpr (value_kind == kind::text) {
     value = from.string();
-  } else if constexpr (what == kind::duration) {
+  } else if constexpr (value_kind == kind::duration) {
     value = T{take_ticks<typename T::rep>(from)};
-  } else if constexpr (what == kind::time_point) {
+  } else if constexpr (value_kind == kind::time_point) {
     value = T{typename T::duration{take_ticks<typename T::rep>(from)}};
-  } else if constexpr (what == kind::optional) {
+  } else if constexpr (value_kind == kind::optional) {
     value.reset();
     if (from.boolean()) value.emplace(take<In, typename T::value_type>(from));
-  } else if constexpr (what == kind::variant) {
+  } else if constexpr (value_kind == kind::variant) {
     get_variant<In>(from, value);
-  } else if constexpr (what == kind::array) {
+  } else if constexpr (value_kind == kind::array) {
     for (auto& item : value) get<In>(from, item);
-  } else if constexpr (what == kind::tuple) {
+  } else if constexpr (value_kind == kind::tuple) {
     std::apply([&](auto&... all) { (get<In>(from, all), ...); }, value);
-  } else if constexpr (what == kind::sequence) {
+  } else if constexpr (value_kind == kind::sequence) {
     get_sequence<In>(from, value);
-  } else if constexpr (what == kind::set) {
+  } else if constexpr (value_kind == kind::set) {
     get_set<In>(from, value);
-  } else if constexpr (what == kind::map) {
+  } else if constexpr (value_kind == kind::map) {
     get_map<In>(from, value);
-  } else if constexpr (what == kind::strong) {
+  } else if constexpr (value_kind == kind::strong) {
     value = T{take<In, typename T::value_type>(from)};
-  } else if constexpr (what == kind::actor_ref) {
+  } else if constexpr (value_kind == kind::actor_ref) {
     learn<typename T::message_type>();
     value = read_ref<typename T::message_type>(from);
-  } else if constexpr (what == kind::any_ref) {
+  } else if constexpr (value_kind == kind::any_ref) {
     value = read_any_ref(from);
-  } else if constexpr (what == kind::slice) {
+  } else if constexpr (value_kind == kind::slice) {
     get_slice<In>(from, value);
-  } else if constexpr (what == kind::proxy) {
+  } else if constexpr (value_kind == kind::proxy) {
     get_proxy<In>(from, value);
-  } else if constexpr (what == kind::graph) {
+  } else if constexpr (value_kind == kind::graph) {
     get_graph(from, value);
-  } else if constexpr (what == kind::aggregate) {
+  } else if constexpr (value_kind == kind::aggregate) {
     const reader::block own{from};
     for_each_member(value, [&](auto& member) {
       if (!from.at_end()) get<In>(from, member);
@@ -408,7 +414,7 @@ void get(reader& from, T& value) {
   }
 }
 
-/// For a user's codec: a value within another one.
+/// For use in a `codec`: writes a member.
 template <serialisable T>
 void write(writer& into, const T& value) {
   put<place::message>(into, value);

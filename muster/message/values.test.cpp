@@ -90,7 +90,7 @@ RC_GTEST_PROP(message_content, of_every_kind_is_read_as_it_was_written, ()) {
   const auto read = message_of<sample>(content_of(sent));
   RC_ASSERT(read.has_value());
   RC_ASSERT(*read == sent);
-  // Of equal messages the bytes are equal, but for the order of what has none.
+  // Equal messages have equal bytes, except for the order in unordered containers.
   RC_ASSERT(content_of(*read).size() == content_of(sent).size());
 }
 
@@ -163,7 +163,7 @@ struct pointing {
 };
 struct viewing {
   static constexpr std::string_view message_name = "test.viewing";
-  std::string_view what;
+  std::string_view text;
 };
 struct steady {
   static constexpr std::string_view message_name = "test.steady";
@@ -175,7 +175,7 @@ struct deriving : point {
 };
 struct calling {
   static constexpr std::string_view message_name = "test.calling";
-  std::function<void()> what;
+  std::function<void()> callback;
 };
 struct failing {
   static constexpr std::string_view message_name = "test.failing";

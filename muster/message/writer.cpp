@@ -47,7 +47,7 @@ void writer::string(std::string_view text) {
 void writer::raw(byte_view content) { out_.insert(out_.end(), content.begin(), content.end()); }
 
 writer::block::block(writer& into) : into_{into}, begin_{into.out_.size()} {
-  // Most are short, so room is left for a short size.
+  // Most blocks are short, so reserve one byte for the size.
   into_.u8(0);
   if (++into_.depth_ > nesting_max) into_.set_failed();
 }
@@ -70,7 +70,7 @@ void write_content(byte_writer& into, const void* value, void (*write)(writer& i
   writer out;
   out.u8(content_version);
   write(out, value);
-  // No version is 0.
+  // Version 0 is invalid, so the receiver rejects the message.
   if (out.failed()) return into.u8(0);
   into.raw(out.written());
 }

@@ -12,11 +12,11 @@ namespace muster::message {
 
 /// The first byte of every message's content.
 inline constexpr std::uint8_t content_version = 1;
-/// Aggregates within aggregates: what is nested deeper is neither written nor read.
+/// The deepest nesting of blocks that can be written or read.
 inline constexpr std::size_t nesting_max = 100;
 
-/// Writes a message's content in the encoding 1.1 of Ice: little-endian fixed numbers, sizes of one byte or of 255 and
-/// four. docs/protocols/messages.md says how each kind of value is made of these.
+/// Writes a message's content in Ice's encoding 1.1. Numbers are little-endian with a fixed width. A size is one byte,
+/// or the byte 255 and four more. docs/protocols/messages.md describes each kind of value.
 class writer {
  public:
   void boolean(bool value) { u8(value ? 1 : 0); }
@@ -29,10 +29,10 @@ class writer {
   /// A count or a size; more than 2^31 - 1 fails.
   void size(std::size_t value);
   void string(std::string_view text);
-  /// Bytes as they are, without their size.
+  /// Appends bytes without a length prefix.
   void raw(byte_view content);
 
-  /// What is written as long as it lives is preceded by its size, so that a reader can pass over what it does not know.
+  /// Prefixes everything written during its lifetime with the length, so that a reader can skip unknown parts.
   class block {
    public:
     explicit block(writer& into);
@@ -45,7 +45,7 @@ class writer {
     const std::size_t begin_;
   };
 
-  /// Makes a content of it that no reader takes: the sender then hears that it was not delivered.
+  /// Marks the content as invalid. The receiver rejects it, and the sender gets a dead letter.
   void set_failed() noexcept { failed_ = true; }
   [[nodiscard]] bool failed() const noexcept { return failed_; }
   [[nodiscard]] const bytes& written() const noexcept { return out_; }
@@ -56,7 +56,7 @@ class writer {
   bool failed_{false};
 };
 
-/// The whole content of a message: its version, then what `write` writes of `value`.
+/// Writes a message's whole content: the version, then the output of `write` for `value`.
 void write_content(byte_writer& into, const void* value, void (*write)(writer& into, const void* value));
 
 }  // namespace muster::message

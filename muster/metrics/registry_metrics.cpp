@@ -21,6 +21,12 @@ std::vector<std::uint64_t> latency_bounds_ns() {
           500 * millisecond_ns, 1 * second_ns,         2500 * millisecond_ns, 5 * second_ns};
 }
 
+// From a trivial server to the default activation timeout.
+std::vector<std::uint64_t> activation_bounds_ns() {
+  return {10 * millisecond_ns, 30 * millisecond_ns, 100 * millisecond_ns, 300 * millisecond_ns, 1 * second_ns,
+          3 * second_ns,       10 * second_ns,      30 * second_ns,       60 * second_ns};
+}
+
 using labels = std::vector<prometheus::ClientMetric::Label>;
 
 /// Collects the families in the order in which they are shown.
@@ -104,9 +110,14 @@ void collect_requests(const registry_metrics& from, exposition& out) {
   out.begin("muster_sessions", "Open client and administrative sessions, by kind.", prometheus::MetricType::Gauge);
   each<session_kind>(from.sessions.size(),
                      [&](session_kind kind) { out.sample(from.sessions[kind].value(), {named("kind", kind)}); });
+  out.level("muster_allocated_objects", "Objects that client sessions hold.", from.allocated_objects);
+  out.level("muster_allocations_waiting", "Requests that wait for an object to be released.", from.allocations_waiting);
 }
 
 void collect_changes(const registry_metrics& from, exposition& out) {
+  out.level("muster_observers", "Observers of administrative sessions, up to five for each.", from.observers);
+  out.count("muster_observers_dropped_total", "Observers that failed or did not keep up.", from.observers_dropped);
+  out.count("muster_events_lost_total", "Events that could not be written to the event log.", from.events_lost);
   out.count("muster_changes_committed_total", "Changes made durable by this replica.", from.changes_committed);
   out.begin("muster_changes_refused_total", "Changes refused, by reason.", prometheus::MetricType::Counter);
   each<errc>(from.changes_refused.size(), [&](errc code) {
@@ -129,6 +140,20 @@ void collect_state(const registry_metrics& from, exposition& out) {
   out.level("muster_database_map_limit_bytes", "Size to which the LMDB map may grow.", from.map_limit_bytes);
   out.level("muster_log_entries", "Changes kept for the catch-up of slaves.", from.log_entries);
   out.level("muster_log_bytes", "Bytes of the changes kept for the catch-up of slaves.", from.log_bytes);
+}
+
+void collect_nodes(const registry_metrics& from, exposition& out) {
+  out.level("muster_active_nodes", "Nodes that have a session with this replica.", from.active_nodes);
+  out.count("muster_node_sessions_ended_total", "Sessions of nodes that have ended.", from.node_sessions_ended);
+  out.count("muster_nodes_refused_total", "Nodes refused for their name, their version or a limit.",
+            from.nodes_refused);
+  out.level("muster_active_adapters", "Registered adapters of enabled servers on active nodes.", from.active_adapters);
+  out.level("muster_disabled_servers", "Disabled servers on active nodes.", from.disabled_servers);
+  out.level("muster_locates_waiting", "Locate requests that wait for a server or a node.", from.locates_waiting);
+  out.distribution("muster_activation_seconds",
+                   "From the start of an activation on demand until the adapter is active.", from.activation_latency,
+                   1e9);
+  out.count("muster_activations_failed_total", "Activations on demand that have failed.", from.activations_failed);
 }
 
 void collect_replication(const registry_metrics& from, exposition& out) {
@@ -231,7 +256,8 @@ std::string_view to_string(drop_reason reason) noexcept {
 registry_metrics::registry_metrics()
     : batch_changes{{1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024}},
       commit_latency{latency_bounds_ns()},
-      answer_latency{latency_bounds_ns()} {}
+      answer_latency{latency_bounds_ns()},
+      activation_latency{activation_bounds_ns()} {}
 
 void registry_metrics::set_slave(const std::string& name, std::uint64_t lag_changes, bool active) {
   const std::lock_guard guard{slaves_mutex_};
@@ -250,6 +276,7 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
   collect_requests(*this, out);
   collect_changes(*this, out);
   collect_state(*this, out);
+  collect_nodes(*this, out);
   collect_replication(*this, out);
 
   const std::lock_guard guard{slaves_mutex_};

@@ -67,6 +67,8 @@ class registry_metrics {
   by<counter, query_kind, 5> queries;
   by<by<counter, registration_outcome, 4>, registration_kind, 3> registrations;
   by<gauge, session_kind, 2> sessions;
+  gauge allocated_objects;
+  gauge allocations_waiting;
 
   // Changes, counted by the strand.
   counter changes_committed;
@@ -87,6 +89,21 @@ class registry_metrics {
   gauge objects;
   gauge adapters;
   gauge applications;
+
+  // Nodes.
+  gauge active_nodes;
+  gauge active_adapters;
+  gauge disabled_servers;
+  gauge locates_waiting;
+  counter node_sessions_ended;
+  counter nodes_refused;
+  counter activations_failed;
+  histogram activation_latency;  ///< of successful activations, in nanoseconds
+
+  // Observers and the event log.
+  gauge observers;
+  counter observers_dropped;
+  counter events_lost;
 
   // Replication.
   gauge role;  ///< set by set_role

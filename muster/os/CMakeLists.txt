@@ -1,1 +1,1 @@
-muster_rooms(os base store http daemon)
+muster_subfolders(os base store http daemon processes)

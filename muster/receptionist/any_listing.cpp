@@ -1,24 +1,25 @@
 #include "muster/receptionist/any_listing.hpp"
 
 #include "muster/actor/departed.hpp"
+#include "muster/actor/kernel_state.hpp"
 #include "muster/message/remote_actor.hpp"
-#include "muster/receptionist/scene.hpp"
+#include "muster/receptionist/row_resolver.hpp"
 
 namespace muster {
 
 namespace {
 
-/// What actors are taken for whose messages are not known here: nobody has one to tell.
+/// The placeholder message type of actors whose real type is unknown. Users cannot send it.
 struct no_message {};
 
 any_ref ref_of(const receptionist::row& one) {
-  const receptionist::scene& in = *one.origin->in;
-  if (!one.origin->is_own) return message::remote_ref_of<no_message>(in.system(), in.address_of(one));
+  const receptionist::row_resolver& resolver = *one.origin->resolver;
+  if (!one.origin->is_own) return message::remote_ref_of<no_message>(resolver.system(), resolver.address_of(one));
   using namespace actor_kernel;
-  if (endpoint_ptr found = in.system()->find(one.path.view(), actor_incarnation{one.incarnation})) {
+  if (endpoint_ptr found = resolver.system()->find(one.path.view(), actor_incarnation{one.incarnation})) {
     return refs::any(std::move(found));
   }
-  return refs::any(endpoint_ptr{new departed<no_message>{in.system(), in.address_of(one)}});
+  return refs::any(endpoint_ptr{new departed<no_message>{resolver.system(), resolver.address_of(one)}});
 }
 
 }  // namespace

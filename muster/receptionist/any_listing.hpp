@@ -12,17 +12,16 @@
 
 namespace muster {
 
-/// All registrations under one key at one moment, whatever messages their actors take: for tools that look into a
-/// cluster and know few of its types. The actors can be compared, printed, watched and stopped, but not told anything;
-/// who has messages for them knows their type, and asks for a `listing`. A value that never changes: cheap to copy, on
-/// any thread.
+/// A snapshot of all registrations under a key, of any message type. It is meant for tools that inspect a cluster. Its
+/// refs can be compared, printed, watched and stopped; to send messages, use a typed `listing`. It is immutable and
+/// cheap to copy, on any thread.
 class any_listing {
  public:
   struct entry {
     any_ref ref;
-    /// The name of its messages (`message_name`); empty where they have none, and so stay on their node.
+    /// The `message_name` of its messages. Empty for an unnamed type, which cannot leave its node.
     std::string type;
-    /// False: on a node that does not answer now but is not given up.
+    /// False if its node is unreachable but not yet removed.
     bool is_reachable{true};
 
     friend bool operator==(const entry&, const entry&) = default;
@@ -33,12 +32,11 @@ class any_listing {
 
   [[nodiscard]] bool empty() const noexcept { return rows_ == nullptr; }
   [[nodiscard]] std::size_t size() const noexcept { return rows_ ? rows_->size() : 0; }
-  /// In the order of all listings: by node, then path. An actor that is registered with several types has one of each.
-  /// Made anew by each call.
+  /// Builds the entries, ordered by node and then path. An actor that is registered with several types appears once for
+  /// each.
   [[nodiscard]] std::vector<entry> entries() const;
 
-  /// Those of the same moment whose actors take messages of type T. What that leaves out is logged and counted, as it
-  /// is for whoever asks for a `listing<T>`.
+  /// Returns the typed listing of the same snapshot. Registrations of other types are left out, logged and counted.
   template <typename T>
   [[nodiscard]] listing<T> as() const {
     return listing<T>{key, rows_};

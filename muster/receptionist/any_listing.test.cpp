@@ -23,9 +23,9 @@ const any_key every_type{"api-service"};
 using all_news = std::variant<any_listing, any_subscribe_rejected, listing<api_message>, terminated>;
 
 /// `n2/user/x:test.api`, and `-` before it where that cannot be reached.
-std::vector<std::string> all_shown(const any_listing& what) {
+std::vector<std::string> all_shown(const any_listing& listed) {
   std::vector<std::string> out;
-  for (const auto& one : what.entries()) {
+  for (const auto& one : listed.entries()) {
     out.push_back((one.is_reachable ? "" : "-") + (one.ref.is_remote() ? one.ref.address().node.name : "") +
                   one.ref.path() + ":" + one.type);
   }
@@ -48,7 +48,7 @@ class an_any_listing : public ::testing::Test {
   using lines = std::vector<std::vector<std::string>>;
 
   test_system t_;
-  std::shared_ptr<told_directory> cluster_{std::make_shared<told_directory>()};
+  std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
   handle receptionist_{start(t_.system, cluster_, options{}.max_subscribers_per_key(2))};
   probe<all_news> operator_{t_.system, {.name = "operator"}};
 };
@@ -70,10 +70,10 @@ TEST_F(an_any_listing, has_registrations_of_every_type_in_the_order_of_all_listi
   EXPECT_EQ(entries[0].ref.address(), (actor_address{{"n2", node_incarnation{1}}, "/user/x", actor_incarnation{5}}));
   EXPECT_EQ(entries[1].ref, api);
   EXPECT_EQ(entries[2].ref, odd);
-  EXPECT_EQ(receptionist_.counters().mismatched_types, 0U) << "it leaves nobody out";
+  EXPECT_EQ(receptionist_.counters().mismatched_types, 0U) << "it omits no actor";
 }
 
-TEST_F(an_any_listing, of_a_key_that_nobody_has_is_empty) {
+TEST_F(an_any_listing, of_an_unused_key_is_empty) {
   const auto found = receptionist_.lookup(any_key{"nobody"});
   EXPECT_TRUE(found.empty());
   EXPECT_EQ(found.size(), 0U);
@@ -81,7 +81,7 @@ TEST_F(an_any_listing, of_a_key_that_nobody_has_is_empty) {
   EXPECT_TRUE(any_listing{}.entries().empty());
 }
 
-TEST_F(an_any_listing, says_who_cannot_be_reached_and_who_has_stopped) {
+TEST_F(an_any_listing, marks_unreachable_and_stopped_actors) {
   const auto gone = spawn<api_message>("gone");
   receptionist_.tell(register_{api_key, gone});
   cluster_->tell("api-service", "n2", "/user/x");
@@ -104,7 +104,7 @@ TEST_F(an_any_listing, has_the_typed_listing_of_its_moment_in_it) {
   t_.run();
   EXPECT_EQ(testing::shown(found.as<api_message>().refs), paths{"/user/api"});
   EXPECT_EQ(testing::shown(found.as<odd_message>().all_refs), paths{"/user/odd"});
-  EXPECT_EQ(receptionist_.counters().mismatched_types, 2U) << "as for whoever asks for a typed listing";
+  EXPECT_EQ(receptionist_.counters().mismatched_types, 2U) << "as for a typed lookup";
 }
 
 TEST_F(an_any_listing, lets_its_actors_be_watched) {
@@ -113,7 +113,7 @@ TEST_F(an_any_listing, lets_its_actors_be_watched) {
   t_.run();
   const auto watcher = t_.system.spawn<std::variant<any_ref, terminated>>(
       "watcher", [to = operator_.ref()](auto& self, const std::variant<any_ref, terminated>& message) {
-        if (const auto* whom = std::get_if<any_ref>(&message)) return self.watch(*whom);
+        if (const auto* target = std::get_if<any_ref>(&message)) return self.watch(*target);
         to.tell(all_news{std::get<terminated>(message)});
       });
   watcher.tell(receptionist_.lookup(every_type).entries()[0].ref);
@@ -142,7 +142,7 @@ TEST_F(an_any_listing, is_for_those_who_ask_for_it_and_a_typed_key_asks_for_its_
   EXPECT_TRUE(std::get<listing<api_message>>(operator_.messages()[0]).refs.empty());
 }
 
-TEST_F(an_any_listing, comes_at_each_change_whatever_its_type_and_at_none_that_is_none) {
+TEST_F(an_any_listing, is_sent_for_each_real_change_of_any_type) {
   const auto odd = spawn<odd_message>("odd");
   receptionist_.tell(subscribe{every_type, operator_.ref()});
   t_.run();

@@ -21,50 +21,50 @@ reachability::state state_of(cluster::registration_news::reach now) noexcept {
 
 }  // namespace
 
-/// Hears on turns of the node what is told on to the receptionist, until that wants no more.
+/// Runs on the node's turns and forwards its news to the receptionist.
 class cluster_directory::listener final : public cluster::registration_observer {
  public:
   explicit listener(gossip::node_id self) noexcept : self_{std::move(self)} {}
 
-  using way = std::shared_ptr<const std::function<void(directory_news)>>;
+  using callback = std::shared_ptr<const std::function<void(directory_news)>>;
 
-  /// Null: nobody wants to hear any more.
-  void set_way(way next) {
-    to_.with([&](way& present) { present.swap(next); });
+  /// Null stops the forwarding.
+  void set_callback(callback next) {
+    to_.with([&](callback& present) { present.swap(next); });
   }
 
-  void handle_news(const cluster::registration_news& what) override {
+  void handle_news(const cluster::registration_news& news) override {
     directory_news out;
-    for (const gossip::change& one : what.changes) {
+    for (const gossip::change& one : news.changes) {
       if (one.origin.node != self_) out.changes.push_back(one);
     }
-    for (const auto& one : what.nodes) out.reach.push_back({cluster::to_origin(one.node), state_of(one.now)});
-    // A new incarnation of this node is news for others only: here its registrations have no incarnation.
-    if (what.serves) {
+    for (const auto& one : news.nodes) out.reach.push_back({cluster::to_origin(one.node), state_of(one.now)});
+    // The receptionist always lists its own node under incarnation 0, so a new incarnation changes nothing here.
+    if (news.serves) {
       out.reach.push_back({{self_, gossip::incarnation{0}},
-                           *what.serves ? reachability::state::reachable : reachability::state::unreachable});
+                           *news.serves ? reachability::state::reachable : reachability::state::unreachable});
     }
-    if (what.closed) out.closed = directory_news::closing{what.closed->why, what.closed->is_failure};
-    out.reopened = what.reopened;
+    if (news.closed) out.closed = directory_news::closing{news.closed->why, news.closed->is_failure};
+    out.reopened = news.reopened;
     if (!out.changes.empty() || !out.reach.empty() || out.closed || out.reopened) tell(std::move(out));
   }
 
-  void tell(directory_news what) const {
-    if (const way to = to_.with([](const way& present) { return present; })) (*to)(std::move(what));
+  void tell(directory_news news) const {
+    if (const callback to = to_.with([](const callback& present) { return present; })) (*to)(std::move(news));
   }
 
  private:
   const gossip::node_id self_;
-  actor_kernel::guarded<way> to_;
+  actor_kernel::guarded<callback> to_;
 };
 
 cluster_directory::cluster_directory(std::shared_ptr<cluster::node> of)
     : node_{std::move(of)},
       self_{node_->self().name},
       listener_{std::make_shared<listener>(self_)},
-      own_{node_, [to = listener_](const gossip::registration& what, const error& why) {
+      own_{node_, [to = listener_](const gossip::registration& registration, const error& why) {
              directory_news out;
-             out.refused.push_back({what, why.message});
+             out.refused.push_back({registration, why.message});
              to->tell(std::move(out));
            }} {}
 
@@ -81,16 +81,16 @@ bool cluster_directory::is_open() const {
 }
 
 void cluster_directory::attach(std::function<void(directory_news)> tell) {
-  listener_->set_way(std::make_shared<const std::function<void(directory_news)>>(std::move(tell)));
+  listener_->set_callback(std::make_shared<const std::function<void(directory_news)>>(std::move(tell)));
   node_->post([to = listener_](cluster::registrations& all) {
-    // What another writer left behind, and nobody would take back.
+    // Remove any registrations that an earlier receptionist left behind.
     all.withdraw_own();
     all.observe(to);
   });
 }
 
 void cluster_directory::detach() {
-  listener_->set_way(nullptr);
+  listener_->set_callback(nullptr);
   node_->post([from = listener_](cluster::registrations& all) {
     all.stop_observing(*from);
     all.withdraw_own();

@@ -9,12 +9,11 @@
 
 namespace muster::receptionist {
 
-/// The directory of a node in a cluster: what is registered here is told to all other nodes within the turn of the
-/// node, and what they have registered comes from there. It serves before the node has joined, too.
+/// The directory of a cluster node. It passes local registrations to the node, which sends them to its peers, and
+/// reports those of other nodes. It works before the node has joined.
 ///
-/// The node has no other writer. What it has registered is withdrawn when it is detached. When the node comes back
-/// under another incarnation, its registrations go with it: nothing changes for the receptionist, to which they are
-/// this node's own.
+/// It must be the node's only writer. `detach` withdraws its registrations. If the node rejoins under a new
+/// incarnation, the registrations carry over and the receptionist sees no change.
 class cluster_directory final : public directory {
  public:
   explicit cluster_directory(std::shared_ptr<cluster::node> of);
@@ -31,10 +30,10 @@ class cluster_directory final : public directory {
 
   void attach(std::function<void(directory_news)> tell) override;
   void detach() override;
-  [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& what) override {
-    return own_.add(key, what);
+  [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry) override {
+    return own_.add(key, entry);
   }
-  void remove(const gossip::shared_text& key, const gossip::entry& what) override { own_.remove(key, what); }
+  void remove(const gossip::shared_text& key, const gossip::entry& entry) override { own_.remove(key, entry); }
   [[nodiscard]] bool is_open() const override;
   void forget_own() override { own_.forget(); }
   void commit() override { own_.commit(); }

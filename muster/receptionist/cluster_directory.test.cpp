@@ -78,9 +78,9 @@ TEST(refs_of_a_remote_listing, can_be_told_and_watched) {
   ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
   const auto far = r.at("B").lookup(word_key).refs[0];
   std::vector<std::string> heard;
-  const auto watching = r.c.system("B").spawn<word>("watcher", [&](actor_context<word>& self, const word& what) {
-    heard.push_back(what.text);
-    if (what.text == "go") self.watch(far, word{"ended"});
+  const auto watching = r.c.system("B").spawn<word>("watcher", [&](actor_context<word>& self, const word& sent) {
+    heard.push_back(sent.text);
+    if (sent.text == "go") self.watch(far, word{"ended"});
   });
   watching.tell(word{"go"});
   far.tell(word{"hello"});
@@ -91,7 +91,7 @@ TEST(refs_of_a_remote_listing, can_be_told_and_watched) {
   EXPECT_TRUE(r.c.run_until([&] { return heard == paths{"go", "ended"}; }, seconds{1}));
   r.c.run(seconds{3});
   EXPECT_EQ(heard, (paths{"go", "ended"})) << "once";
-  EXPECT_EQ(r.refs("B"), paths{"A/user/one"}) << "whoever is not watched stays registered";
+  EXPECT_EQ(r.refs("B"), paths{"A/user/one"}) << "an unwatched actor stays registered";
 }
 
 TEST(refs_of_a_remote_listing, equal_those_that_come_with_a_message) {
@@ -99,7 +99,7 @@ TEST(refs_of_a_remote_listing, equal_those_that_come_with_a_message) {
   r.start_all(2);
   probe<word>& one = r.add("A", "one");
   ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
-  const auto came = muster::message::remote_ref_of<word>(r.c.system("B").core(), one.ref().address());
+  const auto came = muster::message::remote_ref_of<word>(r.c.system("B").kernel(), one.ref().address());
   EXPECT_EQ(any_ref{r.at("B").lookup(word_key).refs[0]}, any_ref{came});
 }
 
@@ -117,7 +117,7 @@ TEST(a_node_that_is_removed, leaves_a_smaller_listing) {
   r.c.run(milliseconds{1});
   (void)r.told("B");
   EXPECT_TRUE(r.c.run_until([&] { return r.all_refs("B").size() == 1 && r.all_refs("A").size() == 1; },
-                            r.c.how.membership.removal_timeout + seconds{5}));
+                            r.c.settings.membership.removal_timeout + seconds{5}));
   r.c.run(milliseconds{1});
   const auto news = r.told("B");
   ASSERT_EQ(news.size(), 1U);
@@ -143,7 +143,7 @@ TEST(a_node_that_cannot_be_reached, leaves_refs_stays_in_all_refs_and_comes_back
   r.c.split({"C"});
   ASSERT_TRUE(r.become("A", {}, seconds{3}));
   EXPECT_EQ(r.all_refs("A"), paths{"C/user/far"});
-  r.c.network.mend_all();
+  r.c.network.heal_all();
   EXPECT_TRUE(r.become("A", {"C/user/far"}, seconds{8}));
   r.c.run(seconds{3});
   const auto news = r.told("A");
@@ -163,7 +163,7 @@ TEST(a_link_that_flaps, makes_no_storm_of_listings) {
     r.c.network.break_connection("at-A", "at-C");
     r.c.network.cut("at-A", "at-C");
     r.c.run(milliseconds{50});
-    r.c.network.mend_all();
+    r.c.network.heal_all();
     r.c.run(milliseconds{50});
   }
   r.c.run(seconds{5});
@@ -248,10 +248,10 @@ TEST(a_node_that_comes_back_under_a_new_incarnation, changes_nothing_for_its_own
   ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
   const auto before = r.c.at("C").handle->self();
   r.c.split({"C"});
-  r.c.run(r.c.how.membership.removal_timeout + seconds{8});
+  r.c.run(r.c.settings.membership.removal_timeout + seconds{8});
   ASSERT_TRUE(r.all_refs("A").empty());
   (void)r.told("C");
-  r.c.network.mend_all();
+  r.c.network.heal_all();
   ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1) && r.c.all_met(); }, minutes{1}));
   r.c.run(seconds{2});
   const auto after = r.c.at("C").handle->self();
@@ -263,13 +263,14 @@ TEST(a_node_that_comes_back_under_a_new_incarnation, changes_nothing_for_its_own
 
 // --- histories ---
 
-/// Registers and deregisters on all nodes, on a network that loses, doubles and reorders, with nodes that stop for a
-/// while: no subscriber sees an entry come back after it went, and in the end all see the truth.
+/// Registers and deregisters on all nodes, while the network loses, duplicates and reorders frames and nodes pause. No
+/// subscriber may see a removed entry return, and all must converge.
 TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     receptionists r{seed};
     r.start_all(3);
-    r.c.network.weather = {.lost_percent = 10, .doubled_percent = 10, .delay_max = milliseconds{30}, .in_order = false};
+    r.c.network.link_faults = {
+        .lost_percent = 10, .doubled_percent = 10, .delay_max = milliseconds{30}, .in_order = false};
     std::map<std::string, std::set<std::string>> present;
     std::map<std::string, std::set<std::string>> gone;
     const auto look = [&] {
@@ -300,7 +301,7 @@ TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
       r.c.run(duration{static_cast<duration::rep>(r.c.random().below(60'000'000))});
       look();
     }
-    r.c.network.weather = {};
+    r.c.network.link_faults = {};
     std::set<std::string> truth;
     for (const auto& [on, one] : listed) truth.insert(fmt::format("{}", one.address()));
     EXPECT_TRUE(r.c.run_until(
@@ -432,7 +433,7 @@ TEST(the_gossip_interval, of_the_receptionist_is_the_one_of_the_node) {
 
 TEST(the_gossip_interval, that_contradicts_the_node_is_refused) {
   test_cluster c;
-  c.how.gossip.gossip_interval = milliseconds{250};
+  c.settings.gossip.gossip_interval = milliseconds{250};
   c.start("A");
   const auto refused = try_start(c.system("A"), c.at("A").handle, options{}.gossip_interval(seconds{2}));
   ASSERT_FALSE(refused);
@@ -443,7 +444,7 @@ TEST(the_gossip_interval, that_contradicts_the_node_is_refused) {
       "two only");
   const auto silent = try_start(c.system("A"), c.at("A").handle);
   ASSERT_TRUE(silent);
-  EXPECT_EQ(silent->settings().gossip_interval, milliseconds{250}) << "who says none has the node's";
+  EXPECT_EQ(silent->settings().gossip_interval, milliseconds{250}) << "the default is the node's interval";
 }
 
 TEST(the_gossip_interval, too_long_for_what_the_node_remembers_is_refused) {
@@ -460,7 +461,7 @@ TEST(the_gossip_interval, too_long_for_what_the_node_remembers_is_refused) {
 TEST(the_gossip_interval, may_be_as_long_as_the_settings_page_says) {
   test_cluster c;
   const auto takes = [&](const std::string& name, duration horizon, duration interval) {
-    c.how.membership.removed_horizon = horizon;
+    c.settings.membership.removed_horizon = horizon;
     c.start(name);
     return try_start(c.system(name), c.at(name).handle, options{}.gossip_interval(interval)).has_value();
   };
@@ -476,7 +477,7 @@ TEST(the_gossip_interval, may_be_as_long_as_the_settings_page_says) {
 TEST(group_routers_by_hash, choose_alike_on_all_nodes) {
   receptionists r;
   r.start_all(3);
-  const auto by_text = group_router<word>::by_hash([](const word& what) { return what.text; });
+  const auto by_text = group_router<word>::by_hash([](const word& sent) { return sent.text; });
   // The nodes come to know them in different orders, and some have seen one more.
   for (const std::string name : {"C", "A", "B"}) {
     (void)r.add(name, "one");
@@ -489,11 +490,11 @@ TEST(group_routers_by_hash, choose_alike_on_all_nodes) {
   ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(6); }, seconds{20}));
   std::set<actor_address> used;
   for (int i = 0; i < 300; ++i) {
-    const word what{std::to_string(i)};
-    const auto chosen = group_router<word>{r.at("A"), word_key, by_text}.pick(what).address();
+    const word sent{std::to_string(i)};
+    const auto chosen = group_router<word>{r.at("A"), word_key, by_text}.pick(sent).address();
     used.insert(chosen);
     for (const std::string other : {"B", "C", "D"}) {
-      EXPECT_EQ(group_router<word>(r.at(other), word_key, by_text).pick(what).address(), chosen) << other << ", " << i;
+      EXPECT_EQ(group_router<word>(r.at(other), word_key, by_text).pick(sent).address(), chosen) << other << ", " << i;
     }
   }
   EXPECT_EQ(used.size(), 6U);
@@ -503,7 +504,7 @@ TEST(group_routers_by_hash, choose_alike_on_all_nodes) {
 
 TEST(a_registration_that_finds_no_room_among_all_nodes, is_taken_back_with_an_error_in_the_log) {
   receptionists r;
-  r.c.how.gossip.keys_max = 2;
+  r.c.settings.gossip.keys_max = 2;
   r.start_all(2);
   r.add("B", "theirs");
   ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));

@@ -7,9 +7,8 @@
 
 namespace muster {
 
-/// A `service_key` for services that other nodes use. A type T whose messages could not reach them does not compile:
-/// the error names what is missing, or the member that cannot be sent. Defined once, in a header that all who offer or
-/// use the service share:
+/// A `service_key` for services that other nodes use. It does not compile if T cannot be sent, and the error names the
+/// reason. Define it once, in a header that the service and its clients share:
 ///
 ///     inline const muster::cluster_key<api_message> api_key{"api-service"};
 template <typename T>

@@ -13,8 +13,8 @@
 
 namespace muster::receptionist {
 
-/// What never changes once it is made, and may be held by many: a `Self` with its items behind it, in one allocation.
-/// Handles may be copied and dropped on any thread.
+/// The base of an immutable, reference-counted `Self` whose items follow it in the same allocation. Pointers to it may
+/// be copied and dropped on any thread.
 template <typename Self, typename Item>
 class alignas(Item) counted_array {
  public:
@@ -32,7 +32,7 @@ class alignas(Item) counted_array {
   counted_array() noexcept = default;
   ~counted_array() = default;
 
-  /// One bit to spare, for whatever `Self` has to say of its items.
+  /// A spare bit whose meaning `Self` defines.
   [[nodiscard]] bool is_marked() const noexcept { return marked_; }
 
   /// The items are moved from.
@@ -46,7 +46,7 @@ class alignas(Item) counted_array {
     static_cast<counted_array*>(made)->marked_ = marked;
     return pointer{made};
   }
-  /// One without items, and with room for so many bytes of something else behind it, which `Self` looks after.
+  /// Creates an object without items, followed by `bytes` of raw storage that `Self` manages.
   template <typename... Args>
   [[nodiscard]] static Self* make_with_room(std::size_t bytes, bool marked, Args&&... args) {
     void* const space = ::operator new(sizeof(Self) + bytes);

@@ -15,47 +15,47 @@
 
 namespace muster::receptionist {
 
-/// What becomes of the registrations of one life of a node.
+/// A change in the reachability of one incarnation of a node.
 struct reachability {
   enum class state : std::uint8_t {
     reachable,
     unreachable,  ///< its refs leave `refs` and stay in `all_refs`
-    gone,         ///< removed: its registrations vanish by changes of their own; reachable, should it be met again
+    gone,         ///< removed; separate changes delete its registrations. It is reachable if it rejoins.
   };
-  gossip::origin_id origin;  ///< this node itself, too, while it must not serve (`registration_news::serves`)
+  gossip::origin_id origin;  ///< can be this node, while it must not serve (`registration_news::serves`)
   state now{state::reachable};
 };
 
-/// A registration of this node that `directory::add` has taken and that did not find room after all.
+/// A local registration that `directory::add` accepted, but that later exceeded a limit.
 struct late_refusal {
-  gossip::registration what;
+  gossip::registration registration;
   std::string why;  ///< a sentence that names the bound
 };
 
-/// What one turn of a directory brings: it makes at most one listing a key.
+/// The changes of one turn of a directory.
 struct directory_news {
   static constexpr bool dies_with_actor = true;
   static constexpr bool teller_may_handle = true;
 
   std::vector<gossip::change> changes{};
   std::vector<reachability> reach{};
-  /// The receptionist withdraws them, with an error in the log: an acknowledgement may have been given.
+  /// The receptionist withdraws these and logs an error, because it may already have acknowledged them.
   std::vector<late_refusal> refused{};
   /// No more registrations are taken.
   struct closing {
     std::string why;         ///< a sentence
-    bool is_failure{false};  ///< what this node has registered does not hold any more either
+    bool is_failure{false};  ///< the existing local registrations are invalid too
   };
   std::optional<closing> closed{};
-  /// After `closed`: the directory takes registrations again, and has none of this node.
+  /// After `closed`: the directory accepts registrations again, and has forgotten the local ones.
   bool reopened{false};
 };
 
-/// Port: where the registrations of all nodes are kept. The receptionist writes those of its own node into it and hears
-/// of those of other nodes. `local_directory` is the one of a node alone; the node of a cluster is another.
+/// Port: holds the registrations of all nodes. The receptionist writes the local ones and is told about the others. The
+/// implementations are `local_directory` and `cluster_directory`.
 ///
-/// The receptionist calls it on its turns only, one call at a time, and never waits in it. Such a turn may take place
-/// within a call that tells the receptionist something: it takes no lock that others hold meanwhile.
+/// The receptionist calls it only on its turns, one call at a time. Such a turn may run inside a user's `tell`, so an
+/// implementation must not block or take a lock that the sender may hold.
 class directory {
  public:
   directory() = default;
@@ -63,36 +63,35 @@ class directory {
   directory& operator=(const directory&) = delete;
   virtual ~directory() = default;
 
-  /// The name by which this node is an origin. News of it are passed over: what it registers the receptionist knows.
+  /// This node's name. The receptionist ignores changes from this origin, because it made them.
   [[nodiscard]] virtual gossip::node_id self() const = 0;
-  /// Registrations are shown to other nodes.
+  /// True if other nodes see the registrations.
   [[nodiscard]] virtual bool is_shared() const noexcept = 0;
-  /// Both keep the registrations of the same node of the same cluster.
+  /// True if both directories belong to the same node.
   [[nodiscard]] virtual bool is_same(const directory& other) const noexcept { return this == &other; }
 
-  /// How often nodes compare what they know, where they do.
+  /// How often nodes compare their registrations.
   [[nodiscard]] virtual duration gossip_interval() const { return std::chrono::seconds{1}; }
-  /// Called before `attach`, if at all. `invalid_argument` or `conflict`, with a sentence that says what contradicts.
+  /// May be called only before `attach`. Fails with `invalid_argument` or `conflict`.
   [[nodiscard]] virtual result<void> set_gossip_interval(duration) { return {}; }
 
-  /// From now until `detach`, `tell` is called with what happens: first with all that is known now, then once
-  /// for each turn in which something changed, in order. On any thread; not within `attach`. A call that another thread
-  /// has begun may still come after `detach`.
+  /// Calls `tell` with the current state, and then with each turn's changes, in order. Calls come from any thread, but
+  /// never from inside `attach`. A call that has already begun may finish after `detach`.
   virtual void attach(std::function<void(directory_news)> tell) = 0;
-  /// No more is told. What was added and not removed is withdrawn, at once: nobody answers for it any more.
+  /// Stops the news and withdraws all local registrations.
   virtual void detach() = 0;
 
-  /// A registration of this node that is not there yet. `limit_exceeded` (naming the bound) or `invalid_argument`, with
-  /// nothing changed; otherwise it is kept, and told to other nodes with the next `commit`. A bound that only another
-  /// strand can judge is told later, by `directory_news::refused`.
-  [[nodiscard]] virtual result<void> add(const gossip::shared_text& key, const gossip::entry& what) = 0;
-  /// One that `add` has taken; nothing happens when it was refused later.
-  virtual void remove(const gossip::shared_text& key, const gossip::entry& what) = 0;
-  /// It takes registrations now, though `directory_news::reopened` may still be on its way.
+  /// Adds a new local registration, which the next `commit` sends to other nodes. Fails with `limit_exceeded` or
+  /// `invalid_argument` and changes nothing. A limit that only the node can check is reported later, in
+  /// `directory_news::refused`.
+  [[nodiscard]] virtual result<void> add(const gossip::shared_text& key, const gossip::entry& entry) = 0;
+  /// Removes a registration that `add` accepted. Does nothing if it was refused later.
+  virtual void remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
+  /// True if it accepts registrations, even if `directory_news::reopened` has not arrived yet.
   [[nodiscard]] virtual bool is_open() const { return true; }
-  /// What was added and not removed is not there any more.
+  /// Forgets the local registrations after a reopening, so that they can be added again.
   virtual void forget_own() {}
-  /// The turn is over: what was added and removed in it goes on its way, before anyone here is told of it.
+  /// Sends this turn's additions and removals. The receptionist calls it before it notifies local actors.
   virtual void commit() = 0;
 };
 

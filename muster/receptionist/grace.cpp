@@ -18,7 +18,7 @@ void grace::sweep() {
   }
   for (int look = 0; look < 2; ++look) {
     const std::size_t present = column_.load(std::memory_order_relaxed) & 1U;
-    // The column that gets no new readers; then the other one, which from then on gets none.
+    // Check the column that gets no new readers. Once it is empty, switch columns and check the other.
     const std::size_t former = present ^ 1U;
     if (!seen_empty_[former]) {
       if (!is_empty(former)) return;
@@ -28,7 +28,7 @@ void grace::sweep() {
     column_.store(former, std::memory_order_seq_cst);
   }
   if (!seen_empty_[0] || !seen_empty_[1]) return;
-  // What is let go may be long lists of refs, whose end runs code of others: not while this is half done.
+  // Empty the list first: these tasks may release refs, which runs other code.
   for (task& one : std::exchange(leaving_, {})) one();
 }
 

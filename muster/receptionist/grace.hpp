@@ -10,13 +10,12 @@
 
 namespace muster::receptionist {
 
-/// Lets threads read what one writer replaces, without either waiting for the other: what was replaced is kept until
-/// nobody can be reading it any more.
+/// Deferred reclamation for one writer and many readers, none of which ever waits. A replaced object is kept until no
+/// reader can still be using it.
 ///
-/// A reader is counted while it reads, in one of two columns; which one alternates. What was retired may go once each
-/// counter has been seen at zero after that: whoever could have found it was counted in one of them all the while. That
-/// new readers are sent to the other column sees to it that a counter does come to zero. (After McKenney's sleepable
-/// read-copy-update, "SRCU", LWN 2006; here the writer does not wait but looks again with each of its changes.)
+/// Each reader increments a counter in one of two columns. A retired object can be freed once every counter has been
+/// seen at zero after its retirement. New readers use only one column at a time, so the other always drains. This
+/// follows McKenney's "Sleepable RCU" (LWN, 2006), except that the writer polls instead of waiting.
 class grace {
   struct alignas(64) stripe {
     std::array<std::atomic<std::uint64_t>, 2> reading{};
@@ -28,8 +27,8 @@ class grace {
   grace& operator=(const grace&) = delete;
   ~grace() = default;
 
-  /// While it lives, what the reader finds stays. Short: on the stack. Pointers that a writer may change are read with
-  /// sequential consistency, so that a reader who is not counted yet cannot find what was retired before.
+  /// A short read section: objects found during its lifetime stay valid. Load shared pointers with sequential
+  /// consistency, so that a new reader cannot find an object that is already retired.
   class reading {
    public:
     explicit reading(grace& in) noexcept
@@ -44,9 +43,9 @@ class grace {
     std::atomic<std::uint64_t>& counted_;
   };
 
-  /// Writer only: `let_go` runs when nobody reads any more what new readers cannot find any more already.
-  void retire(task let_go) { retired_.push_back(std::move(let_go)); }
-  /// Writer only: lets go of what may go. Costs a few loads; to be called with each change.
+  /// Writer only. Runs `release` after all current readers have finished. Unlink the object first.
+  void retire(task release) { retired_.push_back(std::move(release)); }
+  /// Writer only. Frees the objects that are safe to free. It costs a few loads; call it with each change.
   void sweep();
   [[nodiscard]] std::size_t kept() const noexcept { return retired_.size() + leaving_.size(); }
 
@@ -54,7 +53,7 @@ class grace {
   static constexpr std::size_t stripe_count = 16;
 
   [[nodiscard]] static std::size_t own_stripe() noexcept {
-    // Any address of the thread's own tells threads apart well enough.
+    // The address of a thread-local variable serves as a cheap thread id.
     static thread_local const char here{0};
     return (reinterpret_cast<std::uintptr_t>(&here) * 0x9e3779b97f4a7c15U) >> 60U;
   }
@@ -64,7 +63,7 @@ class grace {
   std::atomic<std::size_t> column_{0};
   // Writer only.
   std::vector<task> retired_;
-  std::vector<task> leaving_;  ///< retired before the columns were looked at
+  std::vector<task> leaving_;  ///< retired before the current check of the columns began
   std::array<bool, 2> seen_empty_{};
 };
 

@@ -17,7 +17,7 @@ namespace {
 class routing : public ::testing::Test {
  protected:
   test_system t_;
-  std::shared_ptr<told_directory> cluster_{std::make_shared<told_directory>()};
+  std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
   handle receptionist_{start(t_.system, cluster_)};
   std::vector<std::unique_ptr<probe<api_message>>> workers_;
 
@@ -121,7 +121,7 @@ TEST_F(routing, by_hash_chooses_alike_whatever_the_order) {
   }
 }
 
-TEST(rendezvous_rank, is_of_a_node_and_a_path_in_whatever_life) {
+TEST(rendezvous_rank, depends_on_node_and_path_but_not_on_incarnations) {
   const auto rank = [](const char* node, std::uint64_t life, const char* path, std::uint64_t actor) {
     return rendezvous_rank(7, {{node, node_incarnation{life}}, path, actor_incarnation{actor}});
   };
@@ -130,7 +130,7 @@ TEST(rendezvous_rank, is_of_a_node_and_a_path_in_whatever_life) {
   EXPECT_NE(rank("n1", 1, "/user/a", 5), rank("n1", 1, "/user/b", 5));
 }
 
-TEST_F(routing, by_least_in_flight_chooses_who_has_least_to_do) {
+TEST_F(routing, by_least_in_flight_chooses_the_least_loaded_actor) {
   const group_router<api_message> router{receptionist_, api_key};
   for (int i = 0; i < 3; ++i) add_worker();
   auto first = router.pick_least_in_flight();
@@ -143,7 +143,7 @@ TEST_F(routing, by_least_in_flight_chooses_who_has_least_to_do) {
   EXPECT_EQ(router.pick_least_in_flight().first, second.first);
 }
 
-TEST_F(routing, leaves_out_who_cannot_be_reached) {
+TEST_F(routing, skips_unreachable_actors) {
   add_worker();
   cluster_->tell("api-service", "n2", "/user/x");
   cluster_->tell("n2", reachability::state::unreachable);
@@ -153,7 +153,7 @@ TEST_F(routing, leaves_out_who_cannot_be_reached) {
   EXPECT_EQ(loads(), std::vector<std::size_t>{4});
 }
 
-TEST_F(routing, to_nobody_is_a_dead_letter_or_an_error_for_who_wants_to_know) {
+TEST_F(routing, without_an_actor_gives_a_dead_letter_or_an_error) {
   const group_router<api_message> router{receptionist_, api_key};
   router.tell(api_message{1});
   EXPECT_EQ(router.broadcast(api_message{1}), 0U);
@@ -161,7 +161,7 @@ TEST_F(routing, to_nobody_is_a_dead_letter_or_an_error_for_who_wants_to_know) {
   const auto told = router.try_tell(api_message{1});
   ASSERT_FALSE(told);
   EXPECT_EQ(told.error().code, errc::unavailable);
-  EXPECT_EQ(told.error().message, "nobody who can be reached is registered under 'api-service'");
+  EXPECT_EQ(told.error().message, "no reachable actor is registered under 'api-service'");
   EXPECT_FALSE(router.pick(api_message{1}));
   EXPECT_FALSE(router.pick_least_in_flight().first);
 }

@@ -38,15 +38,15 @@ TEST(the_guide_to_the_receptionist, begins_with_a_service_that_is_found_and_foll
   muster::testing::test_system t;
   auto& system = t.system;
   std::vector<std::string> served;
-  auto desk = receptionist::start(system, nullptr);
+  auto services = receptionist::start(system, nullptr);
   auto consumer = system.spawn<muster::listing<greeting>>("consumer", [](const muster::listing<greeting>& listing) {
     if (listing.refs.empty()) return;
     listing.refs[0].tell({"/index"});
   });
-  desk.tell(receptionist::subscribe{greeting_key, consumer});
+  services.tell(receptionist::subscribe{greeting_key, consumer});
   t.run();
   auto api = system.spawn<greeting>("api", [&](const greeting& message) { served.push_back(message.path); });
-  desk.tell(receptionist::register_{greeting_key, api}.while_alive());
+  services.tell(receptionist::register_{greeting_key, api}.while_alive());
   t.run();
   EXPECT_EQ(served, std::vector<std::string>{"/index"});
 }
@@ -54,15 +54,15 @@ TEST(the_guide_to_the_receptionist, begins_with_a_service_that_is_found_and_foll
 TEST(the_guide_to_the_receptionist, shows_registrations_of_every_type) {
   muster::testing::test_system t;
   auto& system = t.system;
-  auto desk = receptionist::start(system, nullptr);
+  auto services = receptionist::start(system, nullptr);
   auto api = system.spawn<greeting>("api", [](const greeting&) {});
-  desk.tell(receptionist::register_{greeting_key, api});
+  services.tell(receptionist::register_{greeting_key, api});
   t.run();
   std::vector<std::string> lines;
-  const auto show = [&](const muster::actor_address& who, const std::string& type, bool is_reachable) {
-    lines.push_back(who.path + " " + type + (is_reachable ? "" : " (unreachable)"));
+  const auto show = [&](const muster::actor_address& address, const std::string& type, bool is_reachable) {
+    lines.push_back(address.path + " " + type + (is_reachable ? "" : " (unreachable)"));
   };
-  const muster::any_listing all = desk.lookup(muster::any_key{"api-service"});
+  const muster::any_listing all = services.lookup(muster::any_key{"api-service"});
   for (const auto& one : all.entries()) show(one.ref.address(), one.type, one.is_reachable);
   EXPECT_EQ(lines, std::vector<std::string>{"/user/api guide.greeting"});
   EXPECT_EQ(all.as<greeting>().refs.size(), 1U);
@@ -71,17 +71,17 @@ TEST(the_guide_to_the_receptionist, shows_registrations_of_every_type) {
 TEST(the_guide_to_the_receptionist, asks_for_an_outcome_and_for_a_listing) {
   muster::testing::test_system t;
   auto& system = t.system;
-  auto desk = receptionist::start(system, nullptr);
+  auto services = receptionist::start(system, nullptr);
   auto api = system.spawn<greeting>("api", [](const greeting&) {});
   using outcome = std::variant<receptionist::registered, receptionist::register_refused>;
   auto answer = system.ask<outcome>(
-      desk.ref(),
+      services.ref(),
       [&](auto reply_to) {
         return receptionist::register_{greeting_key, api, reply_to};
       },
       1s);
   auto found = system.ask<muster::listing<greeting>>(
-      desk.ref(),
+      services.ref(),
       [&](auto to) {
         return receptionist::find{greeting_key, to};
       },
@@ -94,39 +94,40 @@ TEST(the_guide_to_the_receptionist, asks_for_an_outcome_and_for_a_listing) {
 /// Waits until three are there, then says so and follows no longer.
 class starter : public muster::actor<muster::listing<greeting>> {
  public:
-  starter(receptionist::handle desk, int& begun) : desk_{std::move(desk)}, begun_{begun} {}
-  void on_start(context& self) override { desk_.tell(receptionist::subscribe{greeting_key, self.self()}); }
+  starter(receptionist::handle services, int& begun) : services_{std::move(services)}, begun_{begun} {}
+  void on_start(context& self) override { services_.tell(receptionist::subscribe{greeting_key, self.self()}); }
   void receive(context& self, muster::listing<greeting> listing) override {
     if (listing.refs.size() < 3) return;
-    desk_.tell(receptionist::unsubscribe{greeting_key, self.self()});
+    services_.tell(receptionist::unsubscribe{greeting_key, self.self()});
     ++begun_;
   }
 
  private:
-  receptionist::handle desk_;
+  receptionist::handle services_;
   int& begun_;
 };
 
 TEST(the_guide_to_the_receptionist, waits_until_a_service_is_there) {
   muster::testing::test_system t;
-  auto desk = receptionist::start(t.system, nullptr);
+  auto services = receptionist::start(t.system, nullptr);
   int begun = 0;
-  t.system.spawn<starter>("starter", desk, std::ref(begun));
+  t.system.spawn<starter>("starter", services, std::ref(begun));
   for (int i = 0; i < 5; ++i) {
-    desk.tell(receptionist::register_{greeting_key, t.system.spawn<greeting>("", [](const greeting&) {})});
+    services.tell(receptionist::register_{greeting_key, t.system.spawn<greeting>("", [](const greeting&) {})});
     t.run();
     EXPECT_EQ(begun, i < 2 ? 0 : 1);
   }
 }
 
-/// Charges by whoever is there, and watches whom it has asked.
+/// Sends a charge to a registered actor and watches it.
 class customer : public muster::actor<std::variant<int, muster::terminated>> {
  public:
-  customer(receptionist::handle desk, std::vector<std::string>& seen) : desk_{std::move(desk)}, seen_{seen} {}
+  customer(receptionist::handle services, std::vector<std::string>& seen)
+      : services_{std::move(services)}, seen_{seen} {}
   void receive(context& self, std::variant<int, muster::terminated> message) override {
     if (std::holds_alternative<muster::terminated>(message)) return seen_.push_back("terminated");
     const int order = std::get<int>(message);
-    const auto refs = desk_.lookup(charge_key).refs;
+    const auto refs = services_.lookup(charge_key).refs;
     if (refs.empty()) return seen_.push_back("nobody");
     const auto worker = refs[0];
     self.watch(worker);
@@ -142,22 +143,22 @@ class customer : public muster::actor<std::variant<int, muster::terminated>> {
   }
 
  private:
-  receptionist::handle desk_;
+  receptionist::handle services_;
   std::vector<std::string>& seen_;
 };
 
 TEST(the_guide_to_the_receptionist, makes_sure_of_one_actor_by_watching_it) {
   muster::testing::test_system t;
-  auto desk = receptionist::start(t.system, nullptr);
+  auto services = receptionist::start(t.system, nullptr);
   std::vector<std::string> seen;
-  const auto buyer = t.system.spawn<customer>("buyer", desk, std::ref(seen));
+  const auto buyer = t.system.spawn<customer>("buyer", services, std::ref(seen));
   buyer.tell(1);
   t.run();
-  const auto worker = t.system.spawn<charge>("worker", [](muster::actor_context<charge>& self, const charge& what) {
-    if (what.order == 3) return self.stop();
-    what.reply_to.tell(receipt{what.order});
+  const auto worker = t.system.spawn<charge>("worker", [](muster::actor_context<charge>& self, const charge& message) {
+    if (message.order == 3) return self.stop();
+    message.reply_to.tell(receipt{message.order});
   });
-  desk.tell(receptionist::register_{charge_key, worker}.while_alive());
+  services.tell(receptionist::register_{charge_key, worker}.while_alive());
   t.run();
   buyer.tell(2);
   t.run();
@@ -167,19 +168,19 @@ TEST(the_guide_to_the_receptionist, makes_sure_of_one_actor_by_watching_it) {
   EXPECT_EQ(seen[0], "nobody");
   EXPECT_EQ(seen[1], "paid 2");
   EXPECT_NE(std::find(seen.begin(), seen.end(), "terminated"), seen.end());
-  EXPECT_TRUE(desk.lookup(charge_key).refs.empty()) << "who comes next does not find it";
+  EXPECT_TRUE(services.lookup(charge_key).refs.empty()) << "who comes next does not find it";
 }
 
 TEST(the_guide_to_the_receptionist, spreads_work_over_all_of_them) {
   muster::testing::test_system t;
-  auto desk = receptionist::start(t.system, nullptr);
+  auto services = receptionist::start(t.system, nullptr);
   std::vector<int> served(2);
   for (std::size_t i = 0; i < 2; ++i) {
     auto worker = t.system.spawn<greeting>("", [&served, i](const greeting&) { ++served[i]; });
-    desk.tell(receptionist::register_{greeting_key, worker}.while_alive());
+    services.tell(receptionist::register_{greeting_key, worker}.while_alive());
   }
   t.run();
-  muster::group_router<greeting> workers{desk, greeting_key};
+  muster::group_router<greeting> workers{services, greeting_key};
   for (int i = 0; i < 6; ++i) workers.tell(greeting{"/"});
   t.run();
   EXPECT_EQ(served, (std::vector{3, 3}));

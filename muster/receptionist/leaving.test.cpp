@@ -16,11 +16,11 @@ class leaving : public ::testing::Test {
   }
   /// Asks for a registration under `word_key`: why it is refused, or nothing.
   std::string refusal_of_registration(const std::string& on) {
-    const auto who = r_.c.system(on).spawn<word>("", [](const word&) {});
+    const auto service = r_.c.system(on).spawn<word>("", [](const word&) {});
     auto answer = r_.c.system(on).ask<registered>(
         r_.at(on).ref(),
         [&](auto to) {
-          return request{register_{word_key, who, to}};
+          return request{register_{word_key, service, to}};
         },
         minutes{1});
     EXPECT_TRUE(r_.c.run_until([&] { return answer.wait_for(seconds{0}) == std::future_status::ready; }, seconds{1}));
@@ -31,7 +31,7 @@ class leaving : public ::testing::Test {
   receptionists r_;
 };
 
-/// Whoever finds an actor by a listing, every millisecond, and tells it something.
+/// Looks up an actor every millisecond and sends it a message.
 TEST_F(leaving, loses_no_message_that_a_listing_has_sent_it) {
   for (const bool ends_system : {false, true}) {
     receptionists r;
@@ -55,6 +55,27 @@ TEST_F(leaving, loses_no_message_that_a_listing_has_sent_it) {
     EXPECT_EQ(r.c.system("A").dead_letters().count(), 0U);
     EXPECT_TRUE(ends_system ? r.c.system("C").has_stopped() : left);
   }
+}
+
+TEST_F(leaving, loses_no_message_of_a_sender_that_has_not_read_the_withdrawal_yet) {
+  r_.start_all(3);
+  const auto& worker = r_.add("C", "worker");
+  ASSERT_TRUE(r_.c.run_until([&] { return r_.everywhere(1); }, seconds{1}));
+  r_.c.run(seconds{1});
+  r_.c.network.stall(test_cluster::address_of("A"), milliseconds{600});
+  r_.c.leave("C");
+  r_.c.run(milliseconds{590});
+  EXPECT_TRUE(r_.c.at("B").handle->members()->find(worker.ref().address().node)) << "C has not left yet";
+  for (const auto& ref : r_.at("A").lookup(word_key).refs) ref.tell({"late"});
+  EXPECT_TRUE(r_.c.run_until([&] { return r_.c.at("C").last_phase == cluster::phase::ended; }, milliseconds{500}));
+  EXPECT_EQ(worker.messages().size(), 1U);
+}
+
+TEST_F(leaving, does_not_wait_for_a_peer_that_is_killed_before_it_confirms) {
+  begin();
+  r_.c.leave("C");
+  r_.c.kill("A");
+  EXPECT_TRUE(r_.c.run_until([&] { return r_.c.at("C").last_phase == cluster::phase::ended; }, seconds{1}));
 }
 
 TEST_F(leaving, loses_no_last_word_of_a_node_that_has_registered_nothing) {
@@ -86,7 +107,7 @@ TEST_F(leaving, leaves_a_node_with_its_own_actors_and_the_reason_why_it_register
   EXPECT_EQ(r_.refs("A").size(), 2U);
 }
 
-TEST_F(leaving, is_no_farewell_for_good) {
+TEST_F(leaving, allows_joining_again) {
   begin();
   r_.c.leave("C");
   ASSERT_TRUE(r_.c.run_until([&] { return r_.c.at("C").last_phase == cluster::phase::ended; }, seconds{5}));
@@ -104,9 +125,9 @@ TEST_F(leaving, is_no_farewell_for_good) {
   EXPECT_EQ(refusal_of_registration("C"), "");
 }
 
-TEST_F(leaving, by_force_shows_nobody_until_it_has_joined_again) {
-  r_.c.how.membership.keep_majority = true;
-  r_.c.how.membership.majority_delay = seconds{2};
+TEST_F(leaving, by_force_empties_the_listings_until_it_has_rejoined) {
+  r_.c.settings.membership.keep_majority = true;
+  r_.c.settings.membership.majority_delay = seconds{2};
   begin(5);
   r_.c.split({"D", "E"});
   ASSERT_TRUE(r_.c.run_until([&] { return r_.c.at("D").last_phase == cluster::phase::ended; }, seconds{30}));
@@ -116,7 +137,7 @@ TEST_F(leaving, by_force_shows_nobody_until_it_has_joined_again) {
   const std::string why = refusal_of_registration("D");
   EXPECT_NE(why.find("had to leave the cluster 'shop'"), std::string::npos) << why;
 
-  r_.c.network.mend_all();
+  r_.c.network.heal_all();
   ASSERT_TRUE(r_.c.run_until([&] { return r_.c.at("E").last_phase == cluster::phase::ended; }, seconds{30}));
   r_.c.join_again("D", {"A"});
   r_.c.join_again("E", {"A"});

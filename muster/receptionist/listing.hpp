@@ -14,9 +14,8 @@
 
 namespace muster {
 
-/// Refs of actors that take messages of type T, in an order that is the same on all nodes (by node, then path). What it
-/// refers to never changes; copies share it. The refs themselves are made when they are first looked at, once for all
-/// copies and all threads, so a listing that nobody reads costs next to nothing.
+/// An immutable list of refs, ordered by node and then path, so the order is the same on all nodes. Copies share their
+/// data. The refs are built on first access, so an unread listing costs almost nothing.
 template <typename T>
 class ref_list {
  public:
@@ -34,10 +33,10 @@ class ref_list {
   }
   [[nodiscard]] bool empty() const { return view().empty(); }
   [[nodiscard]] std::size_t size() const { return view().size(); }
-  /// The number must be below `size()`: look whether the list is empty before asking for its first ref.
+  /// Aborts unless `number` is below `size()`. A listing can be empty, so check before using `[0]`.
   [[nodiscard]] const actor_ref<T>& operator[](std::size_t number) const {
     const auto all = view();
-    MUSTER_INVARIANT(number < all.size(), "a ref is asked for by a number below the size of its listing");
+    MUSTER_INVARIANT(number < all.size(), "the index of a ref is below the size of its listing");
     return all[number];
   }
   [[nodiscard]] auto begin() const { return view().begin(); }
@@ -55,17 +54,17 @@ class ref_list {
   which of_{which::all};
 };
 
-/// Who offers a service at one moment. A value that never changes: cheap to copy, on any thread.
+/// A snapshot of the actors that are registered under a key. It is immutable and cheap to copy, on any thread.
 template <typename T>
 struct listing {
   service_key<T> key;
-  ref_list<T> refs;      ///< those on nodes that can be reached
-  ref_list<T> all_refs;  ///< likewise, and those on nodes that cannot be reached now but are not given up
+  ref_list<T> refs;      ///< actors on reachable nodes
+  ref_list<T> all_refs;  ///< also those on nodes that are unreachable but not yet removed
 
   listing() noexcept = default;
   listing(const any_key& of, const receptionist::roster_ptr& rows)
       : key{of}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
-    // What is left out of it is to be told even if nobody looks.
+    // Log type mismatches even if the listing is never read.
     if (rows && (rows->is_mixed() || rows->front().type.view() != message_name<T>)) {
       receptionist::typed_rows<T>::note_left_out(*rows);
     }

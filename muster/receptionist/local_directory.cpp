@@ -13,8 +13,8 @@ result<std::unique_ptr<local_directory>> local_directory::make(const gossip::opt
   return std::unique_ptr<local_directory>{new local_directory{bounds, gossip::node_id{name}}};
 }
 
-result<void> local_directory::add(const gossip::shared_text& key, const gossip::entry& what) {
-  auto judged = gossip::judge_own(bounds_, key, what, count_);
+result<void> local_directory::add(const gossip::shared_text& key, const gossip::entry& entry) {
+  auto judged = gossip::check_own_bounds(bounds_, key, entry, count_);
   if (judged) ++count_;
   return judged;
 }

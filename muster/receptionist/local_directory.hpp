@@ -10,21 +10,21 @@
 
 namespace muster::receptionist {
 
-/// The directory of a node that is alone. It has nobody to tell anything, and the receptionist knows what it has
-/// registered: so it counts, to hold the bounds that one node has in a cluster, and keeps nothing.
+/// The directory of a node without a cluster. It stores nothing, and only enforces the limits that the node would have
+/// in a cluster.
 class local_directory final : public directory {
  public:
-  /// `invalid_argument` for bounds that make no sense, or a name that no node may have.
+  /// Fails with `invalid_argument` for invalid bounds or an invalid node name.
   [[nodiscard]] static result<std::unique_ptr<local_directory>> make(const gossip::options& bounds,
                                                                      std::string_view name);
 
   [[nodiscard]] gossip::node_id self() const override { return self_; }
   [[nodiscard]] bool is_shared() const noexcept override { return false; }
-  /// Nothing comes from others.
+  /// There are no other nodes, so there is no news.
   void attach(std::function<void(directory_news)>) override {}
   void detach() override {}
-  [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& what) override;
-  void remove(const gossip::shared_text& key, const gossip::entry& what) override;
+  [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry) override;
+  void remove(const gossip::shared_text& key, const gossip::entry& entry) override;
   void commit() override {}
 
  private:

@@ -3,7 +3,7 @@
 
 #include "muster/receptionist/test_receptionists.hpp"
 
-/// With `keep_majority`, whoever is first in a listing may do what must be done by one only.
+/// With `keep_majority`, the first actor of a listing can act as the leader.
 namespace muster::receptionist::testing {
 namespace {
 
@@ -11,8 +11,8 @@ class election : public ::testing::Test {
  protected:
   void begin(std::uint64_t seed, std::size_t count) {
     r_ = std::make_unique<receptionists>(seed);
-    r_->c.how.membership.keep_majority = true;
-    r_->c.how.membership.majority_delay = seconds{4};
+    r_->c.settings.membership.keep_majority = true;
+    r_->c.settings.membership.majority_delay = seconds{4};
     r_->start_all(count);
     for (std::size_t i = 0; i < count; ++i) r_->add(test_cluster::name_of(i), "candidate");
     ASSERT_TRUE(r_->c.run_until([&] { return r_->everywhere(count); }, seconds{2}));
@@ -27,7 +27,7 @@ class election : public ::testing::Test {
     }
     return out;
   }
-  /// At no moment of that time are there two.
+  /// Checks that there are never two leaders during that time.
   void expect_one_at_most(duration time, std::uint64_t seed) {
     for (duration passed{0}; passed < time; passed += milliseconds{10}) {
       r_->c.run(milliseconds{10});
@@ -47,9 +47,20 @@ TEST_F(election, has_no_two_leaders_when_the_first_is_on_the_smaller_side_of_a_s
     expect_one_at_most(seconds{20}, seed);
     EXPECT_EQ(leaders(), std::set<std::string>{"B"}) << "the majority goes on, seed " << seed;
     EXPECT_TRUE(r_->refs("A").empty());
-    r_->c.network.mend_all();
+    r_->c.network.heal_all();
     expect_one_at_most(seconds{20}, seed);
   }
+}
+
+TEST_F(election, has_no_second_leader_when_the_smaller_side_joins_again_during_the_split) {
+  begin(1, 5);
+  r_->c.split({"A", "E"});
+  expect_one_at_most(seconds{20}, 1);
+  r_->c.join_again("A", {"B", "E"});
+  r_->c.join_again("E", {"A", "B"});
+  expect_one_at_most(seconds{10}, 1);
+  r_->c.network.heal_all();
+  EXPECT_TRUE(r_->c.run_until([&] { return r_->everywhere(5); }, seconds{60}));
 }
 
 TEST_F(election, has_the_next_leader_at_once_when_the_first_is_killed) {
@@ -62,7 +73,7 @@ TEST_F(election, comes_back_to_all_when_a_short_split_heals) {
   begin(1, 5);
   r_->c.split({"A", "B"});
   expect_one_at_most(seconds{5}, 1);
-  r_->c.network.mend_all();
+  r_->c.network.heal_all();
   expect_one_at_most(seconds{20}, 1);
   EXPECT_TRUE(r_->everywhere(5));
   EXPECT_EQ(leaders(), std::set<std::string>{"A"});

@@ -2,6 +2,11 @@
 
 namespace muster::receptionist {
 
+const listing_sender& any_listing_sender() noexcept {
+  static constexpr typed_sender<any_listing, any_subscribe_rejected> all{};
+  return all;
+}
+
 std::string_view to_string(rejection why) noexcept {
   switch (why) {
     case rejection::max_subscribers_per_key: return "max_subscribers_per_key";

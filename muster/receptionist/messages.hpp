@@ -11,12 +11,11 @@
 
 #include "muster/actor/actor_ref.hpp"
 #include "muster/receptionist/any_listing.hpp"
-#include "muster/receptionist/audience.hpp"
 #include "muster/receptionist/listing.hpp"
+#include "muster/receptionist/listing_sender.hpp"
 #include "muster/receptionist/service_key.hpp"
 
-/// What a receptionist is told, and what it answers. A consumer's message is one of the answers, or a `std::variant` of
-/// those that it wants to hear.
+/// The receptionist's requests and answers. An actor that wants several kinds of answer takes a `std::variant` of them.
 namespace muster::receptionist {
 
 // --- answers ---
@@ -27,7 +26,7 @@ struct registered {
   any_ref ref;
 };
 
-/// It cannot be found under this key through this node any more, or never could.
+/// The actor is not registered under this key on this node. It may never have been.
 struct deregistered {
   any_key key;
   any_ref ref;
@@ -35,15 +34,16 @@ struct deregistered {
 
 enum class refusal : std::uint8_t {
   null_ref,
-  stopped,      ///< the actor is no more
-  remote,       ///< it lives on another node, or in another actor system: it is registered where it lives
+  stopped,      ///< the actor has stopped
+  remote,       ///< the actor belongs to another node or system; register it there
   invalid_key,  ///< the key has no id
-  over_bound,   ///< the sentence names which
-  closed,       ///< this node leaves its cluster, has left it, or had to: the sentence says why
+  over_bound,   ///< a limit was reached; `sentence` names it
+  closed,       ///< this node is leaving its cluster or has left it; `sentence` says why
 };
 [[nodiscard]] std::string_view to_string(refusal why) noexcept;
 
-/// Nothing was registered. For a `reply_to` that has a place for it; for others it is a dead letter.
+/// The registration failed. If `reply_to` does not accept this type, an `ask` fails with an error; for an actor it
+/// becomes a dead letter.
 struct register_refused {
   any_key key;
   any_ref ref;
@@ -51,8 +51,8 @@ struct register_refused {
   std::string sentence;
 };
 
-/// No place was left: no listing comes. For a subscriber that has no place for it this is a dead letter, and an error
-/// in the log.
+/// A subscriber limit was reached, so no listing will come. If the subscriber does not accept this type, it becomes a
+/// dead letter and an error is logged.
 template <typename T>
 struct subscribe_rejected {
   service_key<T> key;
@@ -60,7 +60,7 @@ struct subscribe_rejected {
   std::size_t limit{0};
 };
 
-/// Likewise for whoever subscribes to registrations of every type.
+/// The same, for a subscription to `any_listing`.
 struct any_subscribe_rejected {
   any_key key;
   rejection reason{};
@@ -68,25 +68,26 @@ struct any_subscribe_rejected {
 };
 
 template <typename T>
-inline constexpr audience_for<listing<T>, subscribe_rejected<T>> audience_of{};
-inline constexpr audience_for<any_listing, any_subscribe_rejected> audience_of_all{};
+inline constexpr typed_sender<listing<T>, subscribe_rejected<T>> sender_of{};
+[[nodiscard]] const listing_sender& any_listing_sender() noexcept;
 
 // --- requests ---
 
-/// Makes an actor of this node known under a key, to all nodes. `registered` comes once it is recorded, also when it
-/// was before. Several actors may have one key, and one actor several.
+/// Registers a local actor under a key, for all nodes to find. The answer is `registered`, also for a repeated
+/// registration. A key may have many actors, and an actor many keys.
 ///
 ///     receptionist.tell(register_{api_key, api}.while_alive());
 ///
-/// With `while_alive()` the registration ends with the actor; without, it stays until `deregister`, and what is told to
-/// an actor that has stopped becomes dead letters.
+/// With `while_alive()` the registration ends when the actor stops. Otherwise it stays until `deregister`, and messages
+/// to the stopped actor become dead letters.
 class register_ {  // NOLINT(readability-identifier-naming): `register` is a keyword
  public:
   static constexpr bool teller_may_handle = true;
 
   template <typename T>
-  register_(const service_key<T>& under, std::type_identity_t<actor_ref<T>> who, actor_ref<registered> answer_to = {})
-      : key{under}, ref{std::move(who)}, type{&actor_kernel::type_of<T>}, reply_to{std::move(answer_to)} {}
+  register_(const service_key<T>& under, std::type_identity_t<actor_ref<T>> service,
+            actor_ref<registered> answer_to = {})
+      : key{under}, ref{std::move(service)}, type{&actor_kernel::type_of<T>}, reply_to{std::move(answer_to)} {}
 
   [[nodiscard]] register_ while_alive() && {
     ends_with_actor = true;
@@ -101,40 +102,38 @@ class register_ {  // NOLINT(readability-identifier-naming): `register` is a key
   bool ends_with_actor{false};
 };
 
-/// Takes an actor from under a key; it lives on. `deregistered` comes in any case: to take what is not there is to do
-/// nothing.
+/// Removes a registration; the actor keeps running. The answer is `deregistered`, even if there was none.
 class deregister {
  public:
   static constexpr bool teller_may_handle = true;
 
-  deregister(const any_key& from, any_ref who, actor_ref<deregistered> answer_to = {})
-      : key{from}, ref{std::move(who)}, reply_to{std::move(answer_to)} {}
+  deregister(const any_key& from, any_ref service, actor_ref<deregistered> answer_to = {})
+      : key{from}, ref{std::move(service)}, reply_to{std::move(answer_to)} {}
 
   any_key key;
   any_ref ref;
   actor_ref<deregistered> reply_to;
 };
 
-/// Exactly one `listing<T>` comes: what this node knows now. Nothing is asked of others. With an actor that takes
-/// `any_listing` one of these comes, with registrations of every type.
+/// Requests one `listing<T>` with this node's current view; other nodes are not asked. With a ref for `any_listing`,
+/// the answer has the registrations of every type.
 class find {
  public:
   static constexpr bool teller_may_handle = true;
 
   template <typename T>
-  find(const service_key<T>& what, std::type_identity_t<actor_ref<listing<T>>> answer_to)
-      : key{what}, reply_to{std::move(answer_to)}, kind{&audience_of<T>} {}
-  find(const any_key& what, actor_ref<any_listing> answer_to)
-      : key{what}, reply_to{std::move(answer_to)}, kind{&audience_of_all} {}
+  find(const service_key<T>& wanted, std::type_identity_t<actor_ref<listing<T>>> answer_to)
+      : key{wanted}, reply_to{std::move(answer_to)}, kind{&sender_of<T>} {}
+  find(const any_key& wanted, actor_ref<any_listing> answer_to)
+      : key{wanted}, reply_to{std::move(answer_to)}, kind{&any_listing_sender()} {}
 
   any_key key;
   any_ref reply_to;
-  const audience* kind;
+  const listing_sender* kind;
 };
 
-/// A `listing<T>` comes now and after each change of what it shows, or one `subscribe_rejected<T>` and nothing else. To
-/// subscribe again takes no second place and brings the current listing once more. A subscriber that stops is
-/// unsubscribed.
+/// Requests a `listing<T>` now and after each change. At a limit, the only answer is `subscribe_rejected<T>`.
+/// Subscribing again resends the current listing and counts only once. A subscriber that stops is unsubscribed.
 ///
 /// An actor that takes `any_listing` subscribes to registrations of every type by an `any_key`, under the same rules
 /// and bounds. One actor has one subscription to a key, of the kind that it asked for last.
@@ -143,28 +142,28 @@ class subscribe {
   static constexpr bool teller_may_handle = true;
 
   template <typename T>
-  subscribe(const service_key<T>& to, std::type_identity_t<actor_ref<listing<T>>> who)
-      : key{to}, subscriber{std::move(who)}, kind{&audience_of<T>} {}
-  subscribe(const any_key& to, actor_ref<any_listing> who)
-      : key{to}, subscriber{std::move(who)}, kind{&audience_of_all} {}
+  subscribe(const service_key<T>& to, std::type_identity_t<actor_ref<listing<T>>> listener)
+      : key{to}, subscriber{std::move(listener)}, kind{&sender_of<T>} {}
+  subscribe(const any_key& to, actor_ref<any_listing> listener)
+      : key{to}, subscriber{std::move(listener)}, kind{&any_listing_sender()} {}
 
   any_key key;
   any_ref subscriber;
-  const audience* kind;
+  const listing_sender* kind;
 };
 
-/// No listing is sent any more; one may be on its way.
+/// Ends a subscription. A listing that was already sent may still arrive.
 class unsubscribe {
  public:
   static constexpr bool teller_may_handle = true;
 
-  unsubscribe(const any_key& from, any_ref who) : key{from}, subscriber{std::move(who)} {}
+  unsubscribe(const any_key& from, any_ref listener) : key{from}, subscriber{std::move(listener)} {}
 
   any_key key;
   any_ref subscriber;
 };
 
-/// What anybody may tell a receptionist.
+/// Any request to a receptionist.
 using request = std::variant<register_, deregister, find, subscribe, unsubscribe>;
 
 }  // namespace muster::receptionist

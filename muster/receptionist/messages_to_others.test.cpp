@@ -1,4 +1,4 @@
-// What a key brings with it: its messages can be read here and sent there.
+// Defining a key is enough to send and decode its messages.
 
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@ namespace {
 
 struct wish {
   static constexpr std::string_view message_name = "test.wish";
-  std::string what;
+  std::string text;
 };
 struct complaint {
   static constexpr std::string_view message_name = "test.complaint";
@@ -22,19 +22,19 @@ struct complaint {
 };
 struct local_wish {
   static constexpr std::string_view message_name = "test.local_wish";
-  const int* what{nullptr};
+  const int* pointer{nullptr};
 };
 using post = std::variant<wish, complaint>;
 
-/// That it is never called makes no difference.
+/// It works without being called.
 [[maybe_unused]] bool never_called() { return service_key<post>{"post"}.id().empty(); }
 
 class kept_route final : public remote_route {
  public:
-  result<void> tell(const actor_address& to, const outbound_message& what) override {
+  result<void> tell(const actor_address& to, const outbound_message& outbound) override {
     byte_writer into;
-    what.write(into);
-    sent.push_back(fmt::format("{} {} {}", to, what.name(), muster::message::testing::hex(std::move(into).take())));
+    outbound.write(into);
+    sent.push_back(fmt::format("{} {} {}", to, outbound.name(), muster::message::testing::hex(std::move(into).take())));
     return {};
   }
   void watch(const death_watch&) override {}
@@ -54,7 +54,7 @@ class message_by_key : public ::testing::Test {
   }
 
   test_system t_;
-  std::shared_ptr<told_directory> cluster_{std::make_shared<told_directory>()};
+  std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
   handle receptionist_{start(t_.system, cluster_)};
   std::shared_ptr<kept_route> route_{std::make_shared<kept_route>()};
 

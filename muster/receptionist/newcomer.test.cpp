@@ -29,12 +29,12 @@ class greeter {
 
 std::string node_number(std::size_t number) { return "N" + std::to_string(number); }
 
-/// Starts so many nodes, each with an actor and somebody who greets whomever a listing shows; the first `settled` have
-/// met before the others come, all at once. Every greeting arrives, and everybody greets everybody.
+/// Starts nodes that each register an actor and greet every listed actor. The first `settled` nodes meet first; the
+/// rest join at once. Checks that every node's greeting reaches every actor.
 void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t newcomers, bool in_order) {
   receptionists r{seed};
-  r.c.network.weather.in_order = in_order;
-  r.c.network.weather.delay_max = milliseconds{5};
+  r.c.network.link_faults.in_order = in_order;
+  r.c.network.link_faults.delay_max = milliseconds{5};
   std::map<std::string, greeter> greeters;
   std::map<std::string, const probe<word>*> greeted;
   const auto start = [&](std::size_t number) {
@@ -60,7 +60,7 @@ void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t n
   EXPECT_TRUE(told.empty()) << "seed " << seed << ": " << told.size() << " were lost, such as " << *told.begin();
 }
 
-TEST(a_newcomer, is_heard_by_whomever_its_first_listing_shows_and_hears_them) {
+TEST(a_newcomer, exchanges_messages_with_all_actors_of_its_first_listing) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_all_greetings(seed, 9, 1, true);
 }
 

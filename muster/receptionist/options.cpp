@@ -27,7 +27,7 @@ std::optional<bool> boolean_of(std::string_view text) {
   return std::nullopt;
 }
 
-/// Reads properties, and keeps the first objection.
+/// Reads properties and keeps the first error.
 class reader {
  public:
   explicit reader(const property_map& all) : all_{all} {}
@@ -39,7 +39,7 @@ class reader {
     if (!given && text.empty()) return fallback;
     if (!given) value = integer_of(text);
     if (value && *value >= 1 && *value <= subscribers_most) return static_cast<std::size_t>(*value);
-    object(name, shown, fmt::format("a number from 1 to {}", subscribers_most));
+    reject(name, shown, fmt::format("a number from 1 to {}", subscribers_most));
     return fallback;
   }
 
@@ -51,7 +51,7 @@ class reader {
         *value <= std::chrono::milliseconds{interval_most_ms}) {
       return *value;
     }
-    object(name, given ? fmt::format("{}ns", given->count()) : text, "a duration from 1ms to 1h");
+    reject(name, given ? fmt::format("{}ns", given->count()) : text, "a duration from 1ms to 1h");
     return fallback;
   }
 
@@ -60,15 +60,15 @@ class reader {
     if (given) return *given;
     if (text.empty()) return fallback;
     if (const auto value = boolean_of(text)) return *value;
-    object(name, text, "true or false");
+    reject(name, text, "true or false");
     return fallback;
   }
 
-  /// A property that nobody reads is a slip of the pen, which must not pass for a setting.
+  /// An unknown property name is probably a typo.
   void refuse_unknown() {
     for (auto one = all_.lower_bound(prefix); one != all_.end() && one->first.starts_with(prefix); ++one) {
       if (known_.contains(one->first) || one->second.empty()) continue;
-      object(one->first, one->second,
+      reject(one->first, one->second,
              "only max-subscribers-per-key, max-subscribers-total, gossip-interval and watch-registered below "
              "cluster.receptionist");
     }
@@ -83,7 +83,7 @@ class reader {
     known_.emplace(name, "");
     return {std::move(name), found == all_.end() ? std::string{} : found->second};
   }
-  void object(std::string_view name, std::string_view value, std::string_view allowed) {
+  void reject(std::string_view name, std::string_view value, std::string_view allowed) {
     if (outcome_) outcome_ = fail(errc::invalid_argument, "{} is '{}'; allowed is {}", name, value, allowed);
   }
 
@@ -93,6 +93,31 @@ class reader {
 };
 
 }  // namespace
+
+options& options::max_subscribers_per_key(std::int64_t value) {
+  per_key_ = value;
+  return *this;
+}
+
+options& options::max_subscribers_total(std::int64_t value) {
+  total_ = value;
+  return *this;
+}
+
+options& options::gossip_interval(duration value) {
+  interval_ = value;
+  return *this;
+}
+
+options& options::watch_registered(bool value) {
+  watch_ = value;
+  return *this;
+}
+
+options& options::configuration(property_map properties) {
+  properties_ = std::move(properties);
+  return *this;
+}
 
 result<settings> options::resolve(duration gossip_interval) const {
   reader from{properties_};

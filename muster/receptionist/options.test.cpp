@@ -72,7 +72,7 @@ TEST(receptionist_options, a_bad_value_is_told_with_its_name_and_what_is_allowed
             "cluster.receptionist.gossip-interval is '0ns'; allowed is a duration from 1ms to 1h");
 }
 
-TEST(receptionist_options, refuse_a_property_with_a_slip_of_the_pen) {
+TEST(receptionist_options, refuse_a_misspelled_property) {
   const auto found = options{}.configuration({{"cluster.receptionist.max-subscriber-per-key", "5"}}).resolve();
   ASSERT_FALSE(found);
   EXPECT_EQ(found.error().code, errc::invalid_argument);

@@ -20,7 +20,7 @@ struct unnamed_message {};
 class other_nodes : public ::testing::Test {
  protected:
   test_system t_;
-  std::shared_ptr<told_directory> cluster_{std::make_shared<told_directory>()};
+  std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
   handle receptionist_{start(t_.system, cluster_)};
   probe<api_news> subscriber_{t_.system, {.name = "subscriber"}};
   probe<api_message> api_{t_.system, {.name = "api"}};
@@ -101,7 +101,7 @@ TEST_F(other_nodes, that_are_removed_leave_a_smaller_listing) {
   EXPECT_EQ(shown(std::get<listing<api_message>>(subscriber_.messages()[0]).all_refs), paths{"/user/api"});
 }
 
-TEST_F(other_nodes, that_bring_or_take_much_at_once_make_nobody_wait_for_all_of_it) {
+TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
   constexpr int many = 10'000;
   const auto all = [](bool vanished) {
     directory_news out;
@@ -119,7 +119,7 @@ TEST_F(other_nodes, that_bring_or_take_much_at_once_make_nobody_wait_for_all_of_
   receptionist_.tell(find{last_key, asker.ref()});
   t_.run();
   EXPECT_EQ(receptionist_.lookup(last_key).all_refs.size(), 1U);
-  // Not all of them go: each by itself.
+  // Some rows stay, so the others are removed one by one.
   cluster_->tell("k-stays", "n2", "/user/x");
   cluster_->tell(all(true));
   receptionist_.tell(find{last_key, asker.ref()});
@@ -150,7 +150,7 @@ TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged
             (paths{"n2/user/x", "n2/user/y"}));
 }
 
-TEST_F(other_nodes, whose_only_registration_has_another_type_are_counted_though_nobody_looks) {
+TEST_F(other_nodes, whose_only_registration_has_another_type_are_counted_without_a_lookup) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x", false, "test.other");
   t_.run();
@@ -158,7 +158,7 @@ TEST_F(other_nodes, whose_only_registration_has_another_type_are_counted_though_
   EXPECT_EQ(t_.log.values("service_type_differs", "first_left_out"), paths{"n2/user/x#5"});
 }
 
-TEST_F(other_nodes, that_give_a_key_another_type_make_no_listing_for_who_would_see_no_change) {
+TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
   probe<any_listing> all_types{t_.system};
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   receptionist_.tell(subscribe{any_key{"api-service"}, all_types.ref()});
@@ -172,7 +172,7 @@ TEST_F(other_nodes, that_give_a_key_another_type_make_no_listing_for_who_would_s
   const auto odd = t_.system.spawn<other_message>("odd", [](const other_message&) {});
   receptionist_.tell(register_{other_key, odd});
   EXPECT_EQ(heard(), both(0, 1)) << "the first of all";
-  EXPECT_EQ(receptionist_.counters().mismatched_types, 1U) << "counted though nobody is told";
+  EXPECT_EQ(receptionist_.counters().mismatched_types, 1U) << "counted although no listing is sent";
   EXPECT_EQ(t_.log.values("service_type_differs", "first_left_out").size(), 1U);
   EXPECT_EQ(receptionist_.counters().listings_told, 3U);
   receptionist_.tell(register_{api_key, api_.ref()});
@@ -195,7 +195,7 @@ TEST_F(other_nodes, that_give_a_key_another_type_make_no_listing_for_who_would_s
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
 }
 
-TEST_F(other_nodes, that_give_a_large_key_another_type_make_its_listings_no_dearer_for_who_does_not_look) {
+TEST_F(other_nodes, that_mix_types_under_a_large_key_keep_unread_listings_cheap) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   directory_news many;
   for (int i = 0; i < 20'000; ++i) {
@@ -226,7 +226,7 @@ TEST_F(other_nodes, that_give_a_large_key_another_type_make_its_listings_no_dear
   EXPECT_EQ(current().refs.size(), 20'000U);
 }
 
-TEST_F(other_nodes, whose_type_has_no_name_are_left_out_since_nobody_knows_what_they_take) {
+TEST_F(other_nodes, whose_type_has_no_name_are_left_out) {
   cluster_->tell("unnamed", "n2", "/user/x", false, "");
   const auto local = t_.system.spawn<unnamed_message>("u", [](const unnamed_message&) {});
   const service_key<unnamed_message> key{"unnamed"};
@@ -236,7 +236,7 @@ TEST_F(other_nodes, whose_type_has_no_name_are_left_out_since_nobody_knows_what_
   EXPECT_EQ(t_.log.values("service_stays_on_this_node", "key"), paths{"unnamed"});
 }
 
-TEST_F(other_nodes, over_whose_bound_a_registration_would_go_never_hear_of_it) {
+TEST_F(other_nodes, never_hear_of_a_registration_over_the_limit) {
   probe<outcome> answers{t_.system};
   cluster_->refuses = true;
   receptionist_.tell(register_{api_key, api_.ref(), answers.ref()});
@@ -290,12 +290,12 @@ TEST_F(other_nodes, are_heard_no_more_after_the_receptionist_has_stopped) {
   EXPECT_FALSE(cluster_->is_attached());
 }
 
-/// Any messages in any order, under any order of turns: the receptionist lives, a subscriber ends with what the lookup
-/// says, and what was registered and not taken back is there.
+/// For any messages and any order of turns, the receptionist survives, subscribers end up agreeing with `lookup`, and
+/// no registration is lost.
 RC_GTEST_PROP(receptionist_under_any_orders, loses_nothing, (std::uint64_t seed)) {
   test_system t{"test", seed};
   prng random{seed};
-  const auto cluster = std::make_shared<told_directory>();
+  const auto cluster = std::make_shared<fake_directory>();
   const auto receptionist = start(t.system, cluster, options{}.max_subscribers_per_key(2).max_subscribers_total(3));
   t.run();
   std::vector<std::unique_ptr<probe<api_message>>> actors;
@@ -338,7 +338,7 @@ RC_GTEST_PROP(receptionist_under_any_orders, loses_nothing, (std::uint64_t seed)
   }
   RC_ASSERT(shown(receptionist.lookup(api_key).refs) == truth);
   RC_ASSERT(receptionist.counters().failures == 0U);
-  // Whoever has a place now hears the truth at the next change, and had it before.
+  // Each accepted subscriber must be up to date, before and after the next change.
   for (const auto& one : subscribers) (void)one->take();
   cluster->tell("api-service", "n3", "/user/y");
   t.run();

@@ -11,7 +11,7 @@ constexpr std::size_t buckets_least = 16;
 published::published() : table_{new table{buckets_least}} {}
 
 published::~published() {
-  // Nobody reads any more. What was retired lets itself go.
+  // No readers are left. Free the tables, then the retired objects.
   for (table* one = table_.load(); one != nullptr;) {
     const std::unique_ptr<table> last{std::exchange(one, one->next.load())};
     for (auto& bucket : last->buckets) {
@@ -41,7 +41,7 @@ std::atomic<published::node*>& published::bucket_for(table& in, std::uint64_t ha
 
 const roster* published::find_in(table& in, const any_key& key, std::memory_order order) noexcept {
   const node* one = nullptr;
-  // It may move between the two looks.
+  // The bucket may move between the two loads.
   do {
     one = bucket_for(in, key.hash(), order).load(order);
   } while (one == &has_moved);
@@ -52,7 +52,7 @@ const roster* published::find_in(table& in, const any_key& key, std::memory_orde
 roster_ptr published::find(const any_key& key) const {
   const grace::reading here{grace_};
   roster_ptr rows{find_in(*table_.load(std::memory_order_seq_cst), key, std::memory_order_seq_cst)};
-  // After the rows: what is unreachable is published before rosters that say so.
+  // Load this after the rows: the writer publishes the set first, so it is at least as new as they are.
   const unreachable_origins* const now = unreachable_.load(std::memory_order_seq_cst);
   if (!rows || !reach_differs(*rows, now)) return rows;
   return seen_with(rows, unreachable_ptr{now});
@@ -84,7 +84,7 @@ const roster* published::peek(const any_key& key) const noexcept {
 }
 
 void published::put(const any_key& key, roster_ptr now) {
-  // More than are needed for it to be done before the next change of size.
+  // Enough to finish one resize before the next is due.
   constexpr std::size_t moved_with_each_put = 16;
   move_buckets(moved_with_each_put);
   table& in = *table_.load(std::memory_order_relaxed);
@@ -106,7 +106,7 @@ void published::put(const any_key& key, roster_ptr now) {
     grace_.retire([before] { release(before); });
     return;
   }
-  // A reader who stands on it goes on by its `next`, which stays as it is.
+  // The node's `next` stays intact, so a reader that is on it can continue.
   place->store(found->next.load(std::memory_order_relaxed), std::memory_order_seq_cst);
   grace_.retire([found] {
     release(found->rows.load(std::memory_order_relaxed));
@@ -118,7 +118,7 @@ void published::put(const any_key& key, roster_ptr now) {
 
 void published::resize(std::size_t buckets) {
   table& present = *table_.load(std::memory_order_relaxed);
-  // Not done yet with the last one: it will come to it.
+  // A resize is in progress. A later `put` tries again.
   if (present.next.load(std::memory_order_relaxed) != nullptr) return;
   present.next.store(new table{buckets}, std::memory_order_seq_cst);
 }
@@ -136,8 +136,7 @@ void published::move_buckets(std::size_t most) {
   for (; from->moved < end; ++from->moved) {
     std::atomic<node*>& bucket = from->buckets[from->moved];
     node* const chain = bucket.load(std::memory_order_relaxed);
-    // New nodes for all: those who read the old chain must find it as it was. Each holds the roster in the old one's
-    // place.
+    // Copy the nodes, because readers may still walk the old chain. Each copy takes over the reference to its roster.
     for (const node* one = chain; one != nullptr; one = one->next.load(std::memory_order_relaxed)) {
       std::atomic<node*>& first = to->bucket_of(one->hash);
       first.store(new node{one->hash, one->rows.load(std::memory_order_relaxed), first.load(std::memory_order_relaxed)},

@@ -13,13 +13,13 @@
 
 namespace muster::receptionist {
 
-/// The rosters that are valid now, by key: a hash table with one writer, read by any thread without waiting.
+/// The current rosters by key: a hash table with one writer, which any thread reads without blocking.
 ///
-/// It grows and shrinks a few buckets with each change, so that no change takes long: readers find in a bucket either
-/// its rosters or that they have moved to the next table.
+/// It resizes a few buckets with each change, so no change takes long. A moved bucket holds a marker that sends readers
+/// to the next table.
 ///
-/// Which nodes cannot be reached is said once for all of them, so that it changes for all at once, however many they
-/// are. A roster that was put when others were unreachable is seen with those of now.
+/// The set of unreachable nodes is stored once, so it changes for all keys at once. `find` corrects a roster that was
+/// built with an older set.
 class published {
  public:
   published();
@@ -27,26 +27,26 @@ class published {
   published& operator=(const published&) = delete;
   ~published();
 
-  /// Any thread: a few loads and two counters. Null for a key that nobody is registered under. It costs a new roster,
-  /// of the same chunks, where the one that was put says of some of its rows what does not hold any more.
+  /// Returns the key's roster, or null if it has no registrations. Any thread. It allocates only if the roster's
+  /// reachability is outdated.
   [[nodiscard]] roster_ptr find(const any_key& key) const;
 
   // --- the writer ---
 
-  /// Likewise, without counting.
+  /// Returns the stored roster, without correcting it or taking a reference.
   [[nodiscard]] const roster* peek(const any_key& key) const noexcept;
-  /// From now on readers find this one; null for none.
+  /// Replaces the key's roster. Null removes the key.
   void put(const any_key& key, roster_ptr now);
-  /// From now on these are unreachable, under all keys.
+  /// Replaces the set of unreachable nodes.
   void set_unreachable(unreachable_ptr now);
-  /// Keys from the given bucket on, about so many, whose rosters were put with others unreachable than are now, and
-  /// show it: to be put anew, so that readers need not correct them. `next` is where to go on; 0 when that was all.
+  /// The keys in a range of buckets whose rosters have outdated reachability. The writer rebuilds them, so that readers
+  /// need not. `next` is the bucket at which to continue, or 0 at the end.
   struct outdated {
     std::vector<any_key> keys;
     std::size_t next{0};
   };
   [[nodiscard]] outdated find_outdated(std::size_t from_bucket, std::size_t buckets_max) const;
-  /// Visits all rosters. While no buckets are being moved.
+  /// Visits all rosters. No resize may be in progress.
   template <typename Visit>
   void for_each(Visit&& visit) const {
     for (const auto& bucket : table_.load(std::memory_order_relaxed)->buckets) {
@@ -56,28 +56,28 @@ class published {
       }
     }
   }
-  /// Moves so many buckets, where the table is being changed for one of another size; true when none are left to be
-  /// moved, which `find_outdated` needs.
+  /// Advances a resize by up to `buckets_max` buckets. Returns true if no resize is in progress afterwards, which
+  /// `find_outdated` and `for_each` require.
   bool is_settled_after(std::size_t buckets_max);
   [[nodiscard]] std::size_t bucket_count() const noexcept {
     return table_.load(std::memory_order_relaxed)->buckets.size();
   }
-  /// Lets go of what no reader can see any more.
+  /// Frees the objects that readers can no longer see.
   void sweep() { grace_.sweep(); }
   [[nodiscard]] std::size_t key_count() const noexcept { return keys_; }
   [[nodiscard]] std::size_t kept() const noexcept { return grace_.kept(); }
 
  private:
   struct node {
-    std::uint64_t hash;               ///< of the key, which stands in the rows
-    std::atomic<const roster*> rows;  ///< never null; holds one count of it
+    std::uint64_t hash;               ///< the key's hash; the key itself is in the roster
+    std::atomic<const roster*> rows;  ///< never null; owns one reference
     std::atomic<node*> next;
   };
   struct table {
     explicit table(std::size_t size) : buckets(size) {}
-    std::vector<std::atomic<node*>> buckets;  ///< a power of two of them
-    std::atomic<table*> next{nullptr};        ///< where the first buckets have moved to
-    std::size_t moved{0};                     ///< how many; the writer's
+    std::vector<std::atomic<node*>> buckets;  ///< the size is a power of two
+    std::atomic<table*> next{nullptr};        ///< the new table, during a resize
+    std::size_t moved{0};                     ///< buckets moved so far; writer only
 
     [[nodiscard]] std::atomic<node*>& bucket_of(std::uint64_t hash) noexcept {
       return buckets[static_cast<std::size_t>(hash) & (buckets.size() - 1)];
@@ -87,7 +87,7 @@ class published {
   [[nodiscard]] static bool is_of(const node& one, const any_key& key, std::memory_order order) noexcept {
     return one.hash == key.hash() && one.rows.load(order)->key() == key.text();
   }
-  /// Stands in a bucket that has moved.
+  /// The marker in a bucket that has moved.
   static inline node has_moved{0, nullptr, nullptr};
 
   [[nodiscard]] static const roster* find_in(table& in, const any_key& key, std::memory_order order) noexcept;
@@ -100,7 +100,7 @@ class published {
 
   mutable grace grace_;
   std::atomic<table*> table_;
-  std::atomic<const unreachable_origins*> unreachable_{nullptr};  ///< holds one count of it
+  std::atomic<const unreachable_origins*> unreachable_{nullptr};  ///< owns one reference
   std::size_t keys_{0};
 };
 

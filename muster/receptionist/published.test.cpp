@@ -66,7 +66,7 @@ TEST_F(published_rosters, are_found_while_the_table_changes_its_size) {
   EXPECT_LT(all.bucket_count(), largest / 4);
 }
 
-TEST_F(published_rosters, are_given_back_when_nobody_reads_them) {
+TEST_F(published_rosters, are_freed_when_no_reader_holds_them) {
   published all;
   for (std::uint64_t i = 0; i < 1000; ++i) {
     all.put(any_key{"a"}, rows_of(any_key{"a"}, origin_, i + 1, 3));

@@ -25,15 +25,15 @@ class questions : public ::testing::Test {
     EXPECT_TRUE(r_.c.run_until([&] { return !r_.at("A").lookup(question_key).refs.empty(); }, seconds{1}));
     return r_.at("A").lookup(question_key).refs[0];
   }
-  std::future<result<std::int64_t>> ask(const actor_ref<question>& whom) {
+  std::future<result<std::int64_t>> ask(const actor_ref<question>& target) {
     return r_.c.system("A").ask<std::int64_t>(
-        whom,
+        target,
         [](auto to) {
           return question{21, to};
         },
         minutes{1});
   }
-  /// Nothing while it waits.
+  /// Returns nullopt while the ask is pending.
   std::optional<result<std::int64_t>> outcome_within(std::future<result<std::int64_t>>& of, duration bound) {
     const auto is_there = [&] { return of.wait_for(seconds{0}) == std::future_status::ready; };
     return r_.c.run_until(is_there, bound) ? std::optional{of.get()} : std::nullopt;
@@ -44,8 +44,8 @@ class questions : public ::testing::Test {
 
 TEST_F(questions, are_answered_when_the_asked_actor_hands_them_on_and_stops) {
   muster::testing::probe<question> worker{r_.c.system("B")};
-  const auto front = offer([to = worker.ref()](actor_context<question>& self, const question& what) {
-    to.tell(what);
+  const auto front = offer([to = worker.ref()](actor_context<question>& self, const question& received) {
+    to.tell(received);
     self.stop();
   });
   auto answer = ask(front);
@@ -78,7 +78,7 @@ TEST_F(questions, to_a_silent_actor_take_their_time) {
 
 TEST_F(questions, to_a_killed_node_end_at_once_and_so_do_new_ones) {
   muster::testing::probe<question> keeper{r_.c.system("B")};
-  const auto far = offer([to = keeper.ref()](const question& what) { to.tell(what); });
+  const auto far = offer([to = keeper.ref()](const question& received) { to.tell(received); });
   auto waiting = ask(far);
   EXPECT_FALSE(outcome_within(waiting, seconds{1}));
   r_.kill("B");

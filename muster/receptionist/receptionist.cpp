@@ -4,27 +4,29 @@
 #include <map>
 
 #include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel_state.hpp"
 #include "muster/receptionist/cluster_directory.hpp"
 #include "muster/receptionist/local_directory.hpp"
+#include "muster/receptionist/receptionist_actor.hpp"
 
 namespace muster::receptionist {
 
 namespace {
 
-constexpr std::string_view path = "/system/cluster/receptionist";
+constexpr std::string_view receptionist_path = "/system/cluster/receptionist";
 constexpr std::string_view name = "cluster/receptionist";
 
-/// The receptionists of this process, so that starting one twice gives the same. An entry whose desk is gone stands for
-/// a system that is gone; its address may have another one meanwhile.
-using desks = std::map<const actor_kernel::system_core*, std::weak_ptr<desk>>;
+/// The receptionists of this process, so that a second start returns the first. An expired entry belongs to a destroyed
+/// system, whose address may have been reused.
+using running_map = std::map<const actor_kernel::kernel_state*, std::weak_ptr<shared_state>>;
 
-actor_kernel::guarded<desks>& all_desks() {
-  static actor_kernel::guarded<desks> all;
+actor_kernel::guarded<running_map>& running_receptionists() {
+  static actor_kernel::guarded<running_map> all;
   return all;
 }
 
-result<handle> present(const std::shared_ptr<desk>& at, actor_ref<message> whom, const actor_system& system,
-                       const directory* wanted) {
+result<handle> present(const std::shared_ptr<shared_state>& at, const actor_ref<message>& target,
+                       const actor_system& system, const directory* wanted) {
   if (wanted != nullptr && at->is_local) {
     return fail(errc::conflict,
                 "the receptionist of '{}' was started for this node alone and cannot join a cluster now: start it with "
@@ -34,84 +36,101 @@ result<handle> present(const std::shared_ptr<desk>& at, actor_ref<message> whom,
   if (wanted != nullptr && !wanted->is_same(*at->directory)) {
     return fail(errc::conflict, "the receptionist of '{}' was started with another node of a cluster", system.name());
   }
-  return handle{at, std::move(whom)};
+  return handle{at, target};
 }
 
-result<handle> start_new(actor_system& system, std::shared_ptr<directory> registrations, const settings& how,
-                         std::weak_ptr<desk>& place) {
-  auto at = std::make_shared<desk>();
-  at->how = how;
+result<handle> start_new(actor_system& system, std::shared_ptr<directory> registrations, const settings& requested,
+                         std::weak_ptr<shared_state>& place) {
+  auto at = std::make_shared<shared_state>();
+  at->settings = requested;
   at->is_local = registrations == nullptr;
   if (at->is_local) {
-    // So that an interval which no cluster would take is refused here as well.
+    // Apply a cluster's checks to the interval, even without a cluster.
     gossip::options bounds;
-    bounds.gossip_interval = how.gossip_interval;
-    bounds.forgotten_horizon = std::max(bounds.forgotten_horizon, 10 * how.gossip_interval);
+    bounds.gossip_interval = requested.gossip_interval;
+    bounds.forgotten_horizon = std::max(bounds.forgotten_horizon, 10 * requested.gossip_interval);
     auto own = local_directory::make(bounds, system.node().name);
     if (!own) return fail(std::move(own).error());
     registrations = *std::move(own);
-  } else if (how.gossip_interval != registrations->gossip_interval()) {
-    if (auto set = registrations->set_gossip_interval(how.gossip_interval); !set) return fail(std::move(set).error());
+  } else if (requested.gossip_interval != registrations->gossip_interval()) {
+    if (auto set = registrations->set_gossip_interval(requested.gossip_interval); !set) {
+      return fail(std::move(set).error());
+    }
   }
   at->directory = std::move(registrations);
-  at->seen_in = std::make_shared<scene>(system.core());
-  at->shown = std::make_shared<published>();
-  auto whom =
+  at->resolver = std::make_shared<row_resolver>(system.kernel());
+  at->rosters = std::make_shared<published>();
+  auto target =
       system.try_spawn_system<receptionist_actor>(spawn_options{.name = std::string{name}, .is_brief = true}, at);
-  if (!whom) return fail(std::move(whom).error());
+  if (!target) return fail(std::move(target).error());
   place = at;
-  return handle{std::move(at), *std::move(whom)};
+  return handle{std::move(at), *std::move(target)};
 }
 
 }  // namespace
 
+handle::handle(std::shared_ptr<shared_state> of, actor_ref<request> target)
+    : shared_{std::move(of)}, ref_{std::move(target)} {}
+
+void handle::tell(request content) const { ref_.tell(std::move(content)); }
+
+roster_ptr handle::rows_of(const any_key& key) const { return shared_->rosters->find(key); }
+
+any_listing handle::lookup(const any_key& key) const { return {key, rows_of(key)}; }
+
+const settings& handle::settings() const noexcept { return shared_->settings; }
+
 void handle::publish_unrouted(const actor_kernel::message_type& type) const {
-  desk_->seen_in->system()->letters().publish(ref_, type, dead_letter_reason::unreachable);
+  shared_->resolver->system()->letters().publish(ref_, type, dead_letter_reason::unreachable);
+}
+
+const std::shared_ptr<actor_kernel::kernel_state>& handle::kernel() const noexcept {
+  return shared_->resolver->system();
 }
 
 counters handle::counters() const {
   const auto read = [](const std::atomic<std::uint64_t>& one) { return one.load(std::memory_order_relaxed); };
-  const desk::tally& from = desk_->counted;
+  const shared_state::atomic_counters& from = shared_->counted;
   return {.registered = read(from.registered),
           .deregistered = read(from.deregistered),
           .refused = read(from.refused),
           .subscriptions_rejected = read(from.subscriptions_rejected),
           .listings_told = read(from.listings_told),
-          .mismatched_types = desk_->seen_in->mismatches(),
+          .mismatched_types = shared_->resolver->mismatches(),
           .messages_without_use = read(from.messages_without_use),
           .failures = read(from.failures)};
 }
 
-result<handle> try_start(actor_system& system, std::shared_ptr<directory> registrations, const options& how) {
+result<handle> try_start(actor_system& system, std::shared_ptr<directory> registrations, const options& requested) {
   const auto settings =
-      how.resolve(registrations ? registrations->gossip_interval() : receptionist::settings{}.gossip_interval);
+      requested.resolve(registrations ? registrations->gossip_interval() : receptionist::settings{}.gossip_interval);
   if (!settings) return fail(settings.error());
-  // This lock comes before all of the kernel's, none of which is held by anyone who calls this.
-  return all_desks().with([&](desks& all) -> result<handle> {
+  // Lock order: this lock, then the kernel's locks. Callers hold none of those.
+  return running_receptionists().with([&](running_map& all) -> result<handle> {
     std::erase_if(all, [](const auto& one) { return one.second.expired(); });
-    std::weak_ptr<desk>& place = all[system.core().get()];
+    std::weak_ptr<shared_state>& place = all[system.kernel().get()];
     if (const auto at = place.lock()) {
-      // Null when it has been stopped since: then a new one may take its place.
-      const any_ref found = system.find(path);
-      if (auto whom = ref_for<message>(found)) return present(at, std::move(whom), system, registrations.get());
+      // Null if the receptionist has stopped; a new one then replaces it.
+      const any_ref found = system.find(receptionist_path);
+      if (auto target = ref_for<message>(found)) return present(at, target, system, registrations.get());
     }
     return start_new(system, std::move(registrations), *settings, place);
   });
 }
 
-result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& how) {
-  if (joined == nullptr) return try_start(system, nullptr, how);
-  return try_start(system, std::shared_ptr<directory>{std::make_shared<cluster_directory>(joined)}, how);
+result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& requested) {
+  if (joined == nullptr) return try_start(system, nullptr, requested);
+  return try_start(system, std::shared_ptr<directory>{std::make_shared<cluster_directory>(joined)}, requested);
 }
 
-handle start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& how) {
-  auto started = try_start(system, joined, how);
+handle start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& requested) {
+  auto started = try_start(system, joined, requested);
   if (!started) throw refused{std::move(started).error()};
   return *std::move(started);
 }
 
-handle start(actor_system& system, std::shared_ptr<directory> registrations, const options& how) {
-  auto started = try_start(system, std::move(registrations), how);
+handle start(actor_system& system, std::shared_ptr<directory> registrations, const options& requested) {
+  auto started = try_start(system, std::move(registrations), requested);
   if (!started) throw refused{std::move(started).error()};
   return *std::move(started);
 }

@@ -2,16 +2,12 @@
 
 #include <cstddef>
 #include <memory>
-#include <utility>
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/receptionist/any_listing.hpp"
-#include "muster/receptionist/desk.hpp"
-#include "muster/receptionist/directory.hpp"
 #include "muster/receptionist/listing.hpp"
 #include "muster/receptionist/messages.hpp"
 #include "muster/receptionist/options.hpp"
-#include "muster/receptionist/receptionist_actor.hpp"
 
 namespace muster::cluster {
 class node;
@@ -19,61 +15,66 @@ class node;
 
 namespace muster::receptionist {
 
+class directory;
+struct shared_state;
+
 /// The receptionist of an actor system: a small value, copied and used on any thread. It may outlive the system.
 class handle {
  public:
-  handle(std::shared_ptr<desk> of, actor_ref<message> whom) : desk_{std::move(of)}, ref_{std::move(whom)} {}
+  handle(std::shared_ptr<shared_state> of, actor_ref<request> target);
 
-  /// `register_`, `deregister`, `find`, `subscribe` or `unsubscribe`.
-  void tell(request what) const {
-    std::visit([this](auto& one) { ref_.tell(message{std::move(one)}); }, what);
-  }
-  /// To be told, asked or watched as any other actor.
+  /// Sends `register_`, `deregister`, `find`, `subscribe` or `unsubscribe`.
+  void tell(request content) const;
+  /// The receptionist's ref, for `ask` and `watch`.
   [[nodiscard]] actor_ref<request> ref() const { return ref_; }
 
-  /// The current listing, without a message: what was valid at the end of the receptionist's last turn. On any thread;
-  /// never waits. Whoever has got `registered` finds the actor here.
+  /// Returns the listing as of the receptionist's last turn, without sending a message. Any thread; never blocks. Once
+  /// `registered` has arrived, the listing includes that actor.
   template <typename T>
   [[nodiscard]] listing<T> lookup(const service_key<T>& key) const {
-    return listing<T>{key, desk_->shown->find(key)};
+    return listing<T>{key, rows_of(key)};
   }
-  /// Likewise, with registrations of every type.
-  [[nodiscard]] any_listing lookup(const any_key& key) const { return {key, desk_->shown->find(key)}; }
+  /// The same, with registrations of every type.
+  [[nodiscard]] any_listing lookup(const any_key& key) const;
 
-  /// For routers: a message of this type found nobody.
+  /// For routers: records a dead letter for a message that had no recipient.
   void publish_unrouted(const actor_kernel::message_type& type) const;
+  /// For topics: the receptionist's actor system.
+  [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept;
 
   [[nodiscard]] receptionist::counters counters() const;
-  [[nodiscard]] const receptionist::settings& settings() const noexcept { return desk_->how; }
+  [[nodiscard]] const receptionist::settings& settings() const noexcept;
 
   friend bool operator==(const handle& a, const handle& b) { return a.ref_ == b.ref_; }
 
  private:
-  std::shared_ptr<desk> desk_;
-  actor_ref<message> ref_;
+  [[nodiscard]] roster_ptr rows_of(const any_key& key) const;
+
+  std::shared_ptr<shared_state> shared_;
+  actor_ref<request> ref_;
 };
 
-/// Starts the receptionist of the system, at /system/cluster/receptionist, as that of a node in a cluster, or gives the
-/// one that it has; whose options then stay as they are. With a null node it is for this node alone.
+/// Starts the system's receptionist at /system/cluster/receptionist. With a null node it serves only this process. If
+/// it is already running, this returns it with its options unchanged. Any thread.
 ///
-/// The node gossips at the interval that the options or the configuration name, unless it was given another one when it
-/// joined. `invalid_argument` for options that cannot be; `conflict` when the receptionist was started for this node
-/// alone, or with another node, or when its gossip interval contradicts the node's; `unavailable` when the system is
-/// stopping. Any thread.
+/// A gossip interval in the options is applied to the node. The errors are:
+/// - `invalid_argument`: an option is invalid.
+/// - `conflict`: the receptionist already runs without this node, or the node joined with a different gossip interval.
+/// - `unavailable`: the system is stopping.
 [[nodiscard]] result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& joined,
-                                       const options& how = {});
-/// Likewise, with registrations kept elsewhere: for tests, and for other kinds of clusters.
+                                       const options& requested = {});
+/// The same with a custom directory, for tests and other kinds of cluster.
 [[nodiscard]] result<handle> try_start(actor_system& system, std::shared_ptr<directory> registrations,
-                                       const options& how = {});
-[[nodiscard]] inline result<handle> try_start(actor_system& system, std::nullptr_t, const options& how = {}) {
-  return try_start(system, std::shared_ptr<directory>{}, how);
+                                       const options& requested = {});
+[[nodiscard]] inline result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested = {}) {
+  return try_start(system, std::shared_ptr<directory>{}, requested);
 }
 
-/// Likewise, but these throw `muster::refused`.
-handle start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& how = {});
-handle start(actor_system& system, std::shared_ptr<directory> registrations, const options& how = {});
-inline handle start(actor_system& system, std::nullptr_t, const options& how = {}) {
-  return start(system, std::shared_ptr<directory>{}, how);
+/// Like `try_start`, but these throw `muster::refused`.
+handle start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& requested = {});
+handle start(actor_system& system, std::shared_ptr<directory> registrations, const options& requested = {});
+inline handle start(actor_system& system, std::nullptr_t, const options& requested = {}) {
+  return start(system, std::shared_ptr<directory>{}, requested);
 }
 
 }  // namespace muster::receptionist

@@ -4,34 +4,34 @@
 #include <exception>
 #include <utility>
 
+#include "muster/actor/kernel_state.hpp"
 #include "muster/base/event.hpp"
 
 namespace muster::receptionist {
 
 namespace {
 
-/// So many changes end a turn even if more messages wait: acknowledgements should not wait for ever. Of what comes as
-/// one and has more, so many are handled in a turn.
+/// A turn ends after this many changes even if more messages are queued, so that acknowledgements are not delayed.
+/// Larger batches are split into pieces of this size.
 constexpr std::size_t turn_changes_max = 1024;
-/// The more rows there are, the more it costs to put a few of them anew among the others: then it may be more, up to
-/// this.
+/// Publishing costs more with many rows, so the limit grows with the row count, up to this value.
 constexpr std::size_t turn_changes_most = 8192;
 
 void add_one(std::atomic<std::uint64_t>& to) noexcept { to.fetch_add(1, std::memory_order_relaxed); }
 
 }  // namespace
 
-receptionist_actor::receptionist_actor(std::shared_ptr<desk> at)
-    : desk_{std::move(at)},
-      core_{{desk_->how.max_subscribers_per_key, desk_->how.max_subscribers_total},
-            desk_->shown,
-            desk_->directory->self(),
-            desk_->seen_in} {}
+receptionist_actor::receptionist_actor(std::shared_ptr<shared_state> at)
+    : shared_{std::move(at)},
+      table_{{shared_->settings.max_subscribers_per_key, shared_->settings.max_subscribers_total},
+             shared_->rosters,
+             shared_->directory->self(),
+             shared_->resolver} {}
 
 template <typename Function>
 void receptionist_actor::guard(context& self, std::string_view doing, Function&& function) noexcept {
   const auto failed = [&](std::string_view cause) {
-    add_one(desk_->counted.failures);
+    add_one(shared_->counted.failures);
     self.write(event{severity::error, "receptionist_failed"}.with("doing", doing).with("cause", cause));
   };
   try {
@@ -44,29 +44,29 @@ void receptionist_actor::guard(context& self, std::string_view doing, Function&&
 }
 
 void receptionist_actor::on_start(context& self) {
-  desk_->directory->attach(
+  shared_->directory->attach(
       [to = actor_ref<directory_news>{self.self()}](directory_news news) { to.tell(std::move(news)); });
 }
 
 void receptionist_actor::on_stop(context& self) {
   guard(self, "stop", [&] { end_turn(self); });
-  guard(self, "stop", [&] { desk_->directory->detach(); });
+  guard(self, "stop", [&] { shared_->directory->detach(); });
 }
 
-void receptionist_actor::receive(context& self, message what) {
+void receptionist_actor::receive(context& self, message incoming) {
   std::visit([&]<typename Message>(
                  Message& one) { guard(self, actor_kernel::type_of<Message>.in_log, [&] { handle(self, one); }); },
-             what);
+             incoming);
   guard(self, "the end of a turn", [&] { schedule(self); });
 }
 
 void receptionist_actor::schedule(context& self) {
-  const std::size_t happened = std::max(core_.pending(), answers_.size());
+  const std::size_t happened = std::max(table_.pending(), answers_.size());
   const bool has_more = !news_.empty() || !to_withdraw_.empty();
-  if (!core_.has_changes() && happened == 0 && !has_more) return;
-  if (happened >= std::clamp(core_.row_count() / 16, turn_changes_max, turn_changes_most)) {
+  if (!table_.has_changes() && happened == 0 && !has_more) return;
+  if (happened >= std::clamp(table_.row_count() / 16, turn_changes_max, turn_changes_most)) {
     end_turn(self);
-    if (!has_more && !core_.has_changes()) return;
+    if (!has_more && !table_.has_changes()) return;
   }
   if (!goes_on_) self.call_when_drained();
 }
@@ -77,29 +77,29 @@ void receptionist_actor::on_drained(context& self) {
 
 void receptionist_actor::take_next_turn(context& self) {
   end_turn(self);
-  work_off(self, turn_changes_max);
-  const bool has_more = core_.has_changes() || !news_.empty() || !to_withdraw_.empty();
+  process_backlog(self, turn_changes_max);
+  const bool has_more = table_.has_changes() || !news_.empty() || !to_withdraw_.empty();
   if (!has_more || goes_on_) return;
   goes_on_ = true;
   self.self().tell(go_on{});
 }
 
 void receptionist_actor::end_turn(context& self) {
-  guard(self, "telling other nodes", [&] { desk_->directory->commit(); });
-  const auto notices = core_.poll_notices();
+  guard(self, "telling other nodes", [&] { shared_->directory->commit(); });
+  const auto notices = table_.poll_notices();
   const std::vector<answer> answers = std::exchange(answers_, {});
-  // The next turn has about as many, if this one had few.
+  // The next turn probably has a similar number of answers.
   answers_.reserve(std::min<std::size_t>(answers.size(), 64));
   for (const answer& one : answers) {
     guard(self, "an acknowledgement",
-          [&] { std::visit([](const auto& to_and_what) { to_and_what.first.tell(to_and_what.second); }, one); });
+          [&] { std::visit([](const auto& reply) { reply.first.tell(reply.second); }, one); });
   }
-  for (const core::notice& notice : notices) {
+  for (const listing_table::notice& notice : notices) {
     for (const auto& to : notice.to) {
       guard(self, "telling a subscriber", [&] {
-        const person& whom = *by_id_.at(to.who);
-        if (!whom.lines.at(notice.key).way->tell_change(notice.key, to.told, notice.rows)) return;
-        add_one(desk_->counted.listings_told);
+        const watched_actor& subscriber = *by_id_.at(to.id);
+        if (!subscriber.subscriptions.at(notice.key).channel->tell_change(notice.key, to.told, notice.rows)) return;
+        add_one(shared_->counted.listings_told);
       });
     }
   }
@@ -110,66 +110,66 @@ void receptionist_actor::handle(context& self, go_on&) {
   take_next_turn(self);
 }
 
-void receptionist_actor::handle(context& self, directory_news& what) {
+void receptionist_actor::handle(context& self, directory_news& news) {
   const bool is_first = news_.empty();
-  news_.push_back({std::move(what)});
-  // Small ones that come one after the other make one listing.
-  if (is_first) work_off(self, turn_changes_max);
+  news_.push_back({std::move(news)});
+  // Apply it without ending the turn, so that consecutive small batches produce one listing.
+  if (is_first) process_backlog(self, turn_changes_max);
 }
 
-void receptionist_actor::work_off(context& self, std::size_t changes_max) {
-  const std::size_t end = core_.pending() + changes_max;
+void receptionist_actor::process_backlog(context& self, std::size_t changes_max) {
+  const std::size_t end = table_.pending() + changes_max;
   while (!news_.empty()) {
-    core::news_in_work& first = news_.front();
+    listing_table::pending_news& first = news_.front();
     const std::size_t before = first.next;
-    if (!core_.handle_some(first, changes_max)) return;
+    if (!table_.handle_some(first, changes_max)) return;
     changes_max -= std::min(changes_max, first.next - before);
-    const core::news_in_work done = std::move(first);
+    const listing_table::pending_news done = std::move(first);
     news_.pop_front();
     end_news(self, done.news);
   }
   while (!to_withdraw_.empty()) {
-    auto& [whom, keys] = to_withdraw_.front();
+    auto& [ref, keys] = to_withdraw_.front();
     while (!keys.empty()) {
-      if (core_.pending() >= end) return;
-      withdraw(keys.extract(keys.begin()).value(), whom);
+      if (table_.pending() >= end) return;
+      withdraw(keys.extract(keys.begin()).value(), ref);
     }
     to_withdraw_.pop_front();
   }
 }
 
-void receptionist_actor::end_news(context& self, const directory_news& what) {
-  for (const late_refusal& one : what.refused) {
-    if (!core_.remove_own(any_key{one.what.key}, one.what.what)) continue;
-    add_one(desk_->counted.refused);
-    add_one(desk_->counted.deregistered);
+void receptionist_actor::end_news(context& self, const directory_news& news) {
+  for (const late_refusal& one : news.refused) {
+    if (!table_.remove_own(any_key{one.registration.key}, one.registration.entry)) continue;
+    add_one(shared_->counted.refused);
+    add_one(shared_->counted.deregistered);
     self.write(event{severity::error, "registration_withdrawn"}
-                   .with("key", one.what.key)
-                   .with("path", one.what.what.path)
+                   .with("key", one.registration.key)
+                   .with("path", one.registration.entry.path)
                    .with("cause", one.why));
   }
-  if (what.reopened) reopen(self);
-  if (what.closed) close(*what.closed);
+  if (news.reopened) reopen(self);
+  if (news.closed) close(*news.closed);
 }
 
-void receptionist_actor::close(const directory_news::closing& how) {
-  closed_ = how.why;
-  if (!how.is_failure || !withheld_.empty()) return;
-  withheld_ = core_.own_registrations();
-  for (const gossip::registration& one : withheld_) core_.remove_present_own(any_key{one.key}, one.what);
+void receptionist_actor::close(const directory_news::closing& closing) {
+  closed_ = closing.why;
+  if (!closing.is_failure || !withheld_.empty()) return;
+  withheld_ = table_.own_registrations();
+  for (const gossip::registration& one : withheld_) table_.remove_present_own(any_key{one.key}, one.entry);
 }
 
 void receptionist_actor::reopen(context& self) {
   closed_.clear();
-  desk_->directory->forget_own();
+  shared_->directory->forget_own();
   for (const gossip::registration& one : std::exchange(withheld_, {})) {
-    // Not of an actor that has stopped since.
-    if (desk_->seen_in->system()->find(one.what.path.view(), actor_incarnation{one.what.incarnation})) {
-      core_.add_new_own(any_key{one.key}, one.what);
+    // Skip actors that have stopped meanwhile.
+    if (shared_->resolver->system()->find(one.entry.path.view(), actor_incarnation{one.entry.incarnation})) {
+      table_.add_new_own(any_key{one.key}, one.entry);
     }
   }
-  for (const gossip::registration& one : core_.own_registrations()) {
-    if (const auto added = desk_->directory->add(one.key, one.what); !added) {
+  for (const gossip::registration& one : table_.own_registrations()) {
+    if (const auto added = shared_->directory->add(one.key, one.entry); !added) {
       end_news(self, {.refused = {{one, added.error().message}}});
     }
   }
@@ -177,194 +177,203 @@ void receptionist_actor::reopen(context& self) {
 
 // --- registrations ---
 
-const gossip::shared_text& receptionist_actor::path_of(const any_ref& whom) {
-  gossip::shared_text& kept = recent_paths_[whom.hash() % recent_paths_.size()];
-  if (kept.view() != whom.path()) kept = gossip::shared_text{whom.path()};
+const gossip::shared_text& receptionist_actor::path_of(const any_ref& ref) {
+  gossip::shared_text& kept = recent_paths_[ref.hash() % recent_paths_.size()];
+  if (kept.view() != ref.path()) kept = gossip::shared_text{ref.path()};
   return kept;
 }
 
-gossip::entry receptionist_actor::entry_of(const any_ref& whom, std::string_view type) {
+gossip::entry receptionist_actor::entry_of(const any_ref& ref, std::string_view type) {
   gossip::shared_text& kept = types_[type];
   if (kept.view() != type) kept = gossip::shared_text{type};
-  return {path_of(whom), actor_kernel::refs::target(whom)->incarnation().value(), kept};
+  return {path_of(ref), actor_kernel::refs::target(ref)->incarnation().value(), kept};
 }
 
-void receptionist_actor::handle(context& self, register_& what) {
-  if (!what.ref) {
-    return refuse(self, what, refusal::null_ref, fmt::format("a null ref cannot be registered under '{}'", what.key));
+void receptionist_actor::handle(context& self, register_& command) {
+  if (!command.ref) {
+    return refuse(self, command, refusal::null_ref,
+                  fmt::format("a null ref cannot be registered under '{}'", command.key));
   }
-  const auto& target = actor_kernel::refs::target(what.ref);
-  if (target->is_remote() || &target->core() != desk_->seen_in->system().get()) {
-    return refuse(self, what, refusal::remote,
-                  fmt::format("{} lives elsewhere and is registered there; here it cannot be registered under '{}'",
-                              what.ref.address(), what.key));
+  const auto& target = actor_kernel::refs::target(command.ref);
+  if (target->is_remote() || &target->kernel() != shared_->resolver->system().get()) {
+    return refuse(self, command, refusal::remote,
+                  fmt::format("{} belongs to another node or actor system; register it under '{}' there",
+                              command.ref.address(), command.key));
   }
-  if (what.ref.is_stopped()) {
-    return refuse(self, what, refusal::stopped,
-                  fmt::format("{} has stopped and cannot be registered under '{}'", what.ref.address(), what.key));
+  if (command.ref.is_stopped()) {
+    return refuse(
+        self, command, refusal::stopped,
+        fmt::format("{} has stopped and cannot be registered under '{}'", command.ref.address(), command.key));
   }
-  if (what.key.id().empty()) {
-    return refuse(self, what, refusal::invalid_key,
-                  fmt::format("{} cannot be registered under a key without an id", what.ref.address()));
+  if (command.key.id().empty()) {
+    return refuse(self, command, refusal::invalid_key,
+                  fmt::format("{} cannot be registered under a key without an id", command.ref.address()));
   }
-  if (!closed_.empty() && desk_->directory->is_open()) reopen(self);
+  if (!closed_.empty() && shared_->directory->is_open()) reopen(self);
   if (!closed_.empty()) {
-    return refuse(self, what, refusal::closed,
-                  fmt::format("{}: {} cannot be registered under '{}'", closed_, what.ref.address(), what.key));
+    return refuse(self, command, refusal::closed,
+                  fmt::format("{}: {} cannot be registered under '{}'", closed_, command.ref.address(), command.key));
   }
-  gossip::entry entry = entry_of(what.ref, what.type->name);
-  if (!core_.has_own(what.key, entry)) {
-    if (const auto added = desk_->directory->add(what.key.text(), entry); !added) {
-      return refuse(self, what, refusal::over_bound, added.error().message);
+  gossip::entry entry = entry_of(command.ref, command.type->name);
+  if (!table_.has_own(command.key, entry)) {
+    if (const auto added = shared_->directory->add(command.key.text(), entry); !added) {
+      return refuse(self, command, refusal::over_bound, added.error().message);
     }
-    if (entry.type.empty() && desk_->directory->is_shared()) warn_of_unnamed(self, what);
-    core_.add_new_own(what.key, std::move(entry));
-    add_one(desk_->counted.registered);
+    if (entry.type.empty() && shared_->directory->is_shared()) warn_of_unnamed(self, command);
+    table_.add_new_own(command.key, std::move(entry));
+    add_one(shared_->counted.registered);
   }
-  if (what.ends_with_actor || desk_->how.watch_registered) person_of(self, what.ref).kept_alive.insert(what.key);
-  if (what.reply_to) answers_.emplace_back(std::pair{what.reply_to, registered{what.key, what.ref}});
+  if (command.ends_with_actor || shared_->settings.watch_registered) {
+    watch(self, command.ref).while_alive_keys.insert(command.key);
+  }
+  if (command.reply_to) answers_.emplace_back(std::pair{command.reply_to, registered{command.key, command.ref}});
 }
 
-void receptionist_actor::warn_of_unnamed(context& self, const register_& what) {
+void receptionist_actor::warn_of_unnamed(context& self, const register_& command) {
   constexpr std::size_t warnings_max = 1000;
-  if (warned_of_.size() >= warnings_max || !warned_of_.insert(what.key).second) return;
+  if (warned_of_.size() >= warnings_max || !warned_of_.insert(command.key).second) return;
   self.write(event{severity::warning, "service_stays_on_this_node"}
-                 .with("key", what.key)
+                 .with("key", command.key)
                  .with("cause", "its message type has no name; see message_name.hpp")
-                 .with("type", what.type->in_log));
+                 .with("type", command.type->in_log));
 }
 
-void receptionist_actor::refuse(context& self, const register_& what, refusal why, std::string sentence) {
-  add_one(desk_->counted.refused);
-  if (!what.reply_to) return self.unhandled<register_>();
-  if (const auto place = what.reply_to.as<register_refused>()) {
-    return place->tell(register_refused{what.key, what.ref, why, std::move(sentence)});
+void receptionist_actor::refuse(context& self, const register_& command, refusal why, std::string sentence) {
+  add_one(shared_->counted.refused);
+  if (!command.reply_to) return self.unhandled<register_>();
+  if (const auto place = command.reply_to.as<register_refused>()) {
+    return place->tell(register_refused{command.key, command.ref, why, std::move(sentence)});
   }
-  // Who asks hears of it as the outcome of the question.
+  // If `reply_to` belongs to an `ask`, fail that with an error.
   const errc code = why == refusal::over_bound ? errc::limit_exceeded
                     : why == refusal::closed   ? errc::unavailable
                                                : errc::invalid_argument;
-  if (actor_kernel::refs::target(what.reply_to)->handle_refusal({code, sentence})) return;
+  if (actor_kernel::refs::target(command.reply_to)->handle_refusal({code, sentence})) return;
   self.write(event{severity::error, "registration_refused"}
-                 .with("key", what.key)
+                 .with("key", command.key)
                  .with("reason", to_string(why))
                  .with("sentence", sentence));
-  desk_->seen_in->system()->letters().publish(what.reply_to, actor_kernel::type_of<register_refused>,
-                                              dead_letter_reason::unhandled);
+  shared_->resolver->system()->letters().publish(command.reply_to, actor_kernel::type_of<register_refused>,
+                                                 dead_letter_reason::unhandled);
 }
 
-void receptionist_actor::withdraw(const any_key& key, const any_ref& whom) {
-  const auto& target = actor_kernel::refs::target(whom);
-  if (!target || target->is_remote() || &target->core() != desk_->seen_in->system().get()) return;
-  const gossip::shared_text path = path_of(whom);
+void receptionist_actor::withdraw(const any_key& key, const any_ref& ref) {
+  const auto& target = actor_kernel::refs::target(ref);
+  if (!target || target->is_remote() || &target->kernel() != shared_->resolver->system().get()) return;
+  const gossip::shared_text path = path_of(ref);
   std::erase_if(withheld_, [&](const gossip::registration& one) {
-    return one.what.incarnation == target->incarnation().value() && one.key == key.text() && one.what.path == path;
+    return one.entry.incarnation == target->incarnation().value() && one.key == key.text() && one.entry.path == path;
   });
-  for (gossip::entry& one : core_.own_entries(key, path, target->incarnation().value())) {
-    desk_->directory->remove(key.text(), one);
-    core_.remove_present_own(key, std::move(one));
-    add_one(desk_->counted.deregistered);
+  for (gossip::entry& one : table_.own_entries(key, path, target->incarnation().value())) {
+    shared_->directory->remove(key.text(), one);
+    table_.remove_present_own(key, std::move(one));
+    add_one(shared_->counted.deregistered);
   }
 }
 
-void receptionist_actor::handle(context& self, deregister& what) {
-  withdraw(what.key, what.ref);
-  if (const auto found = people_.find(what.ref); found != people_.end()) {
-    found->second.kept_alive.erase(what.key);
-    let_go(self, what.ref);
+void receptionist_actor::handle(context& self, deregister& command) {
+  withdraw(command.key, command.ref);
+  if (const auto found = watched_.find(command.ref); found != watched_.end()) {
+    found->second.while_alive_keys.erase(command.key);
+    unwatch_if_unused(self, command.ref);
   }
-  if (what.reply_to) answers_.emplace_back(std::pair{what.reply_to, deregistered{what.key, what.ref}});
+  if (command.reply_to) answers_.emplace_back(std::pair{command.reply_to, deregistered{command.key, command.ref}});
 }
 
-// --- who wants to know ---
+// --- finds and subscriptions ---
 
-void receptionist_actor::handle(context& self, find& what) {
-  if (!what.reply_to) {
-    add_one(desk_->counted.messages_without_use);
+void receptionist_actor::handle(context& self, find& command) {
+  if (!command.reply_to) {
+    add_one(shared_->counted.messages_without_use);
     return self.unhandled<find>();
   }
-  what.kind->tell(what.reply_to, what.key, core_.current(what.key));
-  add_one(desk_->counted.listings_told);
-  // A listing that waits in its mailbox would be replaced where it stands, before this answer, which would then be the
-  // last that it hears: so the next one gets a place of its own.
-  const auto asker = people_.find(what.reply_to);
-  if (asker == people_.end()) return;
-  if (const auto line = asker->second.lines.find(what.key); line != asker->second.lines.end()) {
-    line->second.way = line->second.kind->open_line(what.reply_to);
+  command.kind->tell(command.reply_to, command.key, table_.current(command.key));
+  add_one(shared_->counted.listings_told);
+  // If the asker also subscribes, open a new channel. Otherwise a newer listing could replace one that is queued before
+  // this answer, and the asker would see the older state last.
+  const auto asker = watched_.find(command.reply_to);
+  if (asker == watched_.end()) return;
+  if (const auto subscription = asker->second.subscriptions.find(command.key);
+      subscription != asker->second.subscriptions.end()) {
+    subscription->second.channel = subscription->second.kind->open_channel(command.reply_to);
   }
 }
 
-void receptionist_actor::handle(context& self, subscribe& what) {
-  if (!what.subscriber) {
-    add_one(desk_->counted.messages_without_use);
+void receptionist_actor::handle(context& self, subscribe& command) {
+  if (!command.subscriber) {
+    add_one(shared_->counted.messages_without_use);
     return self.unhandled<subscribe>();
   }
-  // It would take a place for a moment only; the listing is a dead letter.
-  if (what.subscriber.is_stopped()) return what.kind->tell(what.subscriber, what.key, core_.current(what.key));
-
-  const auto known = people_.find(what.subscriber);
-  const subscriber_id id = known != people_.end() ? known->second.id : subscriber_id{ids_ + 1};
-  const auto [outcome, rows] = core_.subscribe(what.key, id);
-  if (outcome == core::outcome::over_per_key || outcome == core::outcome::over_total) {
-    return reject(self, what, outcome);
+  // Do not subscribe a stopped actor. Its listing becomes a dead letter.
+  if (command.subscriber.is_stopped()) {
+    return command.kind->tell(command.subscriber, command.key, table_.current(command.key));
   }
-  // The way is a new one also if it is subscribed already: the listing is to come behind all that it was told before.
-  auto& line = person_of(self, what.subscriber).lines[what.key];
-  line = {what.kind, what.kind->open_line(what.subscriber)};
-  line.way->tell(what.key, rows);
-  add_one(desk_->counted.listings_told);
+
+  const auto known = watched_.find(command.subscriber);
+  const subscriber_id id = known != watched_.end() ? known->second.id : subscriber_id{ids_ + 1};
+  const auto [outcome, rows] = table_.subscribe(command.key, id);
+  if (outcome == listing_table::outcome::over_per_key || outcome == listing_table::outcome::over_total) {
+    return reject(self, command, outcome);
+  }
+  // Open a new channel even for a repeated subscription, so that this listing arrives after all earlier messages.
+  auto& subscription = watch(self, command.subscriber).subscriptions[command.key];
+  subscription = {command.kind, command.kind->open_channel(command.subscriber)};
+  subscription.channel->tell(command.key, rows);
+  add_one(shared_->counted.listings_told);
 }
 
-void receptionist_actor::reject(context& self, const subscribe& what, core::outcome why) {
-  add_one(desk_->counted.subscriptions_rejected);
-  const bool per_key = why == core::outcome::over_per_key;
+void receptionist_actor::reject(context& self, const subscribe& command, listing_table::outcome why) {
+  add_one(shared_->counted.subscriptions_rejected);
+  const bool per_key = why == listing_table::outcome::over_per_key;
   const auto reason = per_key ? rejection::max_subscribers_per_key : rejection::max_subscribers_total;
-  const std::size_t limit = per_key ? core_.limits().subscribers_per_key_max : core_.limits().subscribers_total_max;
-  if (what.kind->reject(what.subscriber, what.key, reason, limit)) return;
+  const std::size_t limit = per_key ? table_.limits().subscribers_per_key_max : table_.limits().subscribers_total_max;
+  if (command.kind->reject(command.subscriber, command.key, reason, limit)) return;
   self.write(event{severity::error, "subscription_rejected"}
-                 .with("key", what.key)
-                 .with("subscriber", what.subscriber.address())
+                 .with("key", command.key)
+                 .with("subscriber", command.subscriber.address())
                  .with("reason", to_string(reason))
                  .with("limit", limit));
-  desk_->seen_in->system()->letters().publish(what.subscriber, what.kind->rejected_type(),
-                                              dead_letter_reason::unhandled);
+  shared_->resolver->system()->letters().publish(command.subscriber, command.kind->rejected_type(),
+                                                 dead_letter_reason::unhandled);
 }
 
-void receptionist_actor::handle(context& self, unsubscribe& what) {
-  const auto found = people_.find(what.subscriber);
-  if (found == people_.end()) return;
-  (void)core_.unsubscribe(what.key, found->second.id);
-  found->second.lines.erase(what.key);
-  let_go(self, what.subscriber);
+void receptionist_actor::handle(context& self, unsubscribe& command) {
+  const auto found = watched_.find(command.subscriber);
+  if (found == watched_.end()) return;
+  (void)table_.unsubscribe(command.key, found->second.id);
+  found->second.subscriptions.erase(command.key);
+  unwatch_if_unused(self, command.subscriber);
 }
 
-receptionist_actor::person& receptionist_actor::person_of(context& self, const any_ref& whom) {
-  const auto [found, is_new] = people_.try_emplace(whom);
+receptionist_actor::watched_actor& receptionist_actor::watch(context& self, const any_ref& ref) {
+  const auto [found, is_new] = watched_.try_emplace(ref);
   if (is_new) {
     found->second.id = subscriber_id{++ids_};
     by_id_.emplace(found->second.id, &found->second);
-    self.watch(whom);
+    self.watch(ref);
   }
   return found->second;
 }
 
-void receptionist_actor::let_go(context& self, const any_ref& whom) {
-  const auto found = people_.find(whom);
-  if (found == people_.end() || !found->second.lines.empty() || !found->second.kept_alive.empty()) return;
-  self.unwatch(whom);
+void receptionist_actor::unwatch_if_unused(context& self, const any_ref& ref) {
+  const auto found = watched_.find(ref);
+  if (found == watched_.end() || !found->second.subscriptions.empty() || !found->second.while_alive_keys.empty()) {
+    return;
+  }
+  self.unwatch(ref);
   by_id_.erase(found->second.id);
-  people_.erase(found);
+  watched_.erase(found);
 }
 
-void receptionist_actor::on_terminated(context& self, const terminated& what) {
+void receptionist_actor::on_terminated(context& self, const terminated& notice) {
   guard(self, "the end of an actor", [&] {
-    const auto found = people_.find(what.ref);
-    if (found == people_.end()) return;
-    to_withdraw_.emplace_back(what.ref, std::exchange(found->second.kept_alive, {}));
-    core_.forget(found->second.id);
+    const auto found = watched_.find(notice.ref);
+    if (found == watched_.end()) return;
+    to_withdraw_.emplace_back(notice.ref, std::exchange(found->second.while_alive_keys, {}));
+    table_.forget(found->second.id);
     by_id_.erase(found->second.id);
-    people_.erase(found);
-    if (to_withdraw_.size() == 1) work_off(self, turn_changes_max);
+    watched_.erase(found);
+    if (to_withdraw_.size() == 1) process_backlog(self, turn_changes_max);
   });
   guard(self, "the end of a turn", [&] { schedule(self); });
 }

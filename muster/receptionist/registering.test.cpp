@@ -70,8 +70,8 @@ TEST_F(registering, answers_not_before_the_lookup_shows_it) {
 class letters_seen final : public event_log {
  public:
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
-  void write(const event& what) override {
-    if (what.name == "dead_letter") look();
+  void write(const event& entry) override {
+    if (entry.name == "dead_letter") look();
   }
   std::function<void()> look;
 };
@@ -79,7 +79,7 @@ class letters_seen final : public event_log {
 TEST(an_acknowledgement, is_told_when_other_nodes_and_lookups_know_and_no_sooner) {
   letters_seen letters;
   const auto executor = std::make_shared<muster::testing::manual_executor>();
-  const auto cluster = std::make_shared<told_directory>();
+  const auto cluster = std::make_shared<fake_directory>();
   actor_system system{"test", {.runs_on = executor, .log = &letters}};
   const auto receptionist = start(system, cluster);
   const auto api = system.spawn<api_message>("api", [](const api_message&) {});
@@ -214,7 +214,7 @@ TEST_F(registering, refuses_an_actor_of_another_system_or_node) {
   receptionist_.tell(register_{api_key, there.ref(), answers_.ref()});
   EXPECT_EQ(refused_one().reason, refusal::remote);
   const auto far = muster::message::remote_ref_of<api_message>(
-      t_.system.core(), {{"far", node_incarnation{1}}, "/user/x", actor_incarnation{9}});
+      t_.system.kernel(), {{"far", node_incarnation{1}}, "/user/x", actor_incarnation{9}});
   receptionist_.tell(register_{api_key, far, answers_.ref()});
   EXPECT_EQ(refused_one().reason, refusal::remote);
   EXPECT_TRUE(found().empty());
@@ -241,7 +241,7 @@ TEST_F(registering, that_is_refused_without_a_reply_to_is_a_dead_letter_and_coun
   EXPECT_EQ(receptionist_.counters().refused, 1U);
 }
 
-TEST_F(registering, that_is_refused_to_one_with_no_place_for_it_is_an_error_in_the_log_and_a_dead_letter) {
+TEST_F(registering, logs_a_refusal_that_reply_to_does_not_accept_and_makes_a_dead_letter) {
   probe<registered> deaf{t_.system};
   receptionist_.tell(register_{api_key, actor_ref<api_message>{}, deaf.ref()});
   t_.run();
@@ -366,25 +366,25 @@ TEST(starting_a_receptionist, in_each_of_two_systems_gives_two) {
 TEST(starting_a_receptionist, for_one_node_and_then_with_a_cluster_is_an_error_that_says_so) {
   test_system t;
   const auto first = start(t.system, nullptr);
-  const auto second = try_start(t.system, std::make_shared<told_directory>());
+  const auto second = try_start(t.system, std::make_shared<fake_directory>());
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().code, errc::conflict);
   EXPECT_EQ(second.error().message,
             "the receptionist of 'test' was started for this node alone and cannot join a cluster now: start it with "
             "the cluster first");
-  EXPECT_THROW(start(t.system, std::make_shared<told_directory>()), muster::refused);
+  EXPECT_THROW(start(t.system, std::make_shared<fake_directory>()), muster::refused);
 }
 
 TEST(starting_a_receptionist, with_a_cluster_and_then_without_or_with_the_same_gives_the_same) {
   test_system t;
-  const auto cluster = std::make_shared<told_directory>();
+  const auto cluster = std::make_shared<fake_directory>();
   const auto first = start(t.system, cluster);
   EXPECT_EQ(start(t.system, cluster), first);
   EXPECT_EQ(start(t.system, nullptr), first);
-  EXPECT_FALSE(try_start(t.system, std::make_shared<told_directory>()));
+  EXPECT_FALSE(try_start(t.system, std::make_shared<fake_directory>()));
 }
 
-TEST(starting_a_receptionist, with_options_that_cannot_be_fails_in_one_sentence_and_leaves_nothing) {
+TEST(starting_a_receptionist, with_invalid_options_fails_in_one_sentence_and_leaves_nothing) {
   test_system t;
   const auto started = try_start(t.system, nullptr, options{}.max_subscribers_total(0));
   ASSERT_FALSE(started);
@@ -405,10 +405,10 @@ TEST(starting_a_receptionist, after_it_was_stopped_gives_a_new_one) {
 }
 
 TEST(starting_a_receptionist, keeps_nothing_of_a_system_that_has_ended) {
-  std::weak_ptr<actor_kernel::system_core> gone;
+  std::weak_ptr<actor_kernel::kernel_state> gone;
   {
     test_system t;
-    gone = t.system.core();
+    gone = t.system.kernel();
     const auto receptionist = start(t.system, nullptr);
     probe<listing<api_message>> subscriber{t.system};
     receptionist.tell(subscribe{api_key, subscriber.ref()});

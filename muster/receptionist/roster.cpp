@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t chunk_rows_max = 256;
 constexpr std::size_t chunk_rows_usual = 128;
-/// A chunk that has shrunk below this takes in the next one, so that many removals do not leave many chunks of one row.
+/// A smaller chunk is merged with the next one, so that removals do not leave many tiny chunks.
 constexpr std::size_t chunk_rows_least = 32;
 
 /// Collects the chunks of a new roster.
@@ -41,7 +41,7 @@ class builder {
     rows_.clear();
   }
   [[nodiscard]] std::vector<chunk_ptr>& chunks() noexcept { return chunks_; }
-  /// All that there is, where it is one row; null otherwise.
+  /// Returns the row if there is exactly one, or else null.
   [[nodiscard]] row* only_row() noexcept { return chunks_.empty() && rows_.size() == 1 ? &rows_.front() : nullptr; }
 
  private:
@@ -49,7 +49,7 @@ class builder {
   std::vector<row> rows_;
 };
 
-/// Those of the origins that are gone that a roster still has rows of: few.
+/// Identifies a roster's rows from removed origins, of which there are few.
 class hidden_rows {
  public:
   hidden_rows(const roster_ptr& in, const unreachable_ptr& now) {
@@ -61,7 +61,7 @@ class hidden_rows {
   [[nodiscard]] bool contain(const row& which) const noexcept {
     return !of_.empty() && std::ranges::find(of_, which.origin) != of_.end();
   }
-  /// The rows of one origin stand together.
+  /// The rows of one origin are adjacent, so a binary search finds them.
   [[nodiscard]] bool are_in(std::span<const row> rows) const noexcept {
     return std::ranges::any_of(of_, [&](const origin_ptr& one) {
       const auto found = std::ranges::lower_bound(rows, row{one, {}, 0, {}});
@@ -79,17 +79,17 @@ void merge(builder& into, std::span<const row> rows, std::span<const edit> edits
   };
   auto one = rows.begin();
   for (const edit& change : edits) {
-    while (one != rows.end() && *one < change.what) keep(*one++);
+    while (one != rows.end() && *one < change.value) keep(*one++);
     if (!change.vanishes) {
-      into.add(change.what);
-    } else if (one != rows.end() && *one == change.what) {
+      into.add(change.value);
+    } else if (one != rows.end() && *one == change.value) {
       ++one;
     }
   }
   for (; one != rows.end(); ++one) keep(*one);
 }
 
-/// The order of what they stand for.
+/// Compares by value: two records of the same origin are equal.
 std::strong_ordering order_of_content(const row& a, const row& b) noexcept {
   if (a.origin != b.origin) {
     if (const auto origins = a.origin->id <=> b.origin->id; origins != 0) return origins;
@@ -101,7 +101,7 @@ std::strong_ordering order_of_content(const row& a, const row& b) noexcept {
   return a.type.is_same_block(b.type) ? std::strong_ordering::equal : a.type <=> b.type;
 }
 
-/// A type that another node did not name equals nothing.
+/// An unnamed type from another node matches no type.
 bool is_named(const row& one) noexcept { return one.origin->is_own || !one.type.empty(); }
 
 }  // namespace
@@ -113,6 +113,8 @@ std::strong_ordering operator<=>(const row& a, const row& b) noexcept {
   }
   return order_of_content(a, b);
 }
+
+chunk::pointer chunk::of(std::span<row> rows) { return make(rows, have_one_type(rows)); }
 
 bool chunk::have_one_type(std::span<const row> rows) noexcept {
   return std::ranges::all_of(rows, [&](const row& one) { return is_named(one) && one.type == rows.front().type; });
@@ -134,11 +136,11 @@ roster_ptr roster::merged(const gossip::shared_text& key, const roster_ptr& base
   if (old == 0) merge(made, {}, edits, hidden);
   auto next = edits.begin();
   for (std::size_t i = 0; i < old; ++i) {
-    // What lies before the first row of the next chunk belongs to this one.
+    // Edits before the first row of the next chunk belong to this chunk.
     const auto end = i + 1 == old
                          ? edits.end()
                          : std::lower_bound(next, edits.end(), base->rows_of(i + 1).front(),
-                                            [](const edit& change, const row& first) { return change.what < first; });
+                                            [](const edit& change, const row& first) { return change.value < first; });
     if (next != end || hidden.are_in(base->rows_of(i))) {
       if (!made.wants_more()) made.cut();
       merge(made, base->rows_of(i), {next, end}, hidden);
@@ -161,19 +163,19 @@ roster_ptr roster::merged(const gossip::shared_text& key, const roster_ptr& base
   return make(chunks, mixed, key, rows, std::move(unreachable));
 }
 
-roster_ptr roster::merged_with(const gossip::shared_text& key, const roster_ptr& base, const row& what, bool vanishes,
+roster_ptr roster::merged_with(const gossip::shared_text& key, const roster_ptr& base, const row& value, bool vanishes,
                                unreachable_ptr unreachable) {
-  // The only row of a key comes or goes.
-  if (!base) return of_one(key, what, std::move(unreachable));
+  // Fast paths for adding or removing a key's only row.
+  if (!base) return of_one(key, value, std::move(unreachable));
   if (base->is_single() && vanishes) return nullptr;
-  const edit one{what, vanishes};
+  const edit one{value, vanishes};
   return merged(key, base, {&one, 1}, std::move(unreachable));
 }
 
-roster_ptr roster::of_one(const gossip::shared_text& key, row what, unreachable_ptr unreachable) {
+roster_ptr roster::of_one(const gossip::shared_text& key, row value, unreachable_ptr unreachable) {
   static_assert(std::is_nothrow_move_constructible_v<row>);
-  roster* const made = make_with_room(sizeof(row), !is_named(what), key, std::size_t{1}, std::move(unreachable));
-  ::new (static_cast<void*>(made + 1)) row(std::move(what));
+  roster* const made = make_with_room(sizeof(row), !is_named(value), key, std::size_t{1}, std::move(unreachable));
+  ::new (static_cast<void*>(made + 1)) row(std::move(value));
   return pointer{made};
 }
 
@@ -269,25 +271,26 @@ bool differs_for(const roster_ptr& a, const roster_ptr& b, std::string_view type
   const auto is_seen_whole = [&](const roster_ptr& of) { return !of || (!of->is_mixed() && is_seen(of->front())); };
   if (is_seen_whole(a) && is_seen_whole(b)) return true;
 
-  struct place {
+  struct cursor {
     const roster* in;
     std::size_t chunk{0};
     std::size_t offset{0};
 
     [[nodiscard]] bool is_end() const noexcept { return in == nullptr || chunk == in->chunk_count(); }
     [[nodiscard]] const row& at() const noexcept { return in->rows_of(chunk)[offset]; }
-    /// True when that leads into another chunk.
+    /// Advances by one row. Returns true on leaving the chunk.
     bool step() noexcept {
       if (++offset < in->rows_of(chunk).size()) return false;
       ++chunk, offset = 0;
       return true;
     }
   };
-  place x{a.get()};
-  place y{b.get()};
+  cursor x{a.get()};
+  cursor y{b.get()};
   const bool share_chunks = a && b && a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
-  // To the next row that is seen, or only to the next chunk, which both may have: whether it is such a row or the end.
-  const auto seek = [&](place& of) {
+  // Advances to the next row of this type or to the end. Returns false if it stops early at a new chunk, which the
+  // rosters may share.
+  const auto seek = [&](cursor& of) {
     while (!of.is_end() && !is_seen(of.at())) {
       if (of.step()) return of.is_end();
     }

@@ -18,22 +18,22 @@
 
 namespace muster::receptionist {
 
-class scene;
+class row_resolver;
 
-/// Where registrations come from: one life of a node. There is one record of each in a core, shared by its rows.
+/// One incarnation of a node, shared by all its rows.
 struct origin_record : boost::intrusive_ref_counter<origin_record> {
-  origin_record(gossip::origin_id who, bool is_this_node, std::shared_ptr<scene> seen_in)
-      : id{std::move(who)}, is_own{is_this_node}, in{std::move(seen_in)} {}
+  origin_record(gossip::origin_id origin, bool is_this_node, std::shared_ptr<row_resolver> shared_resolver)
+      : id{std::move(origin)}, is_own{is_this_node}, resolver{std::move(shared_resolver)} {}
 
   const gossip::origin_id id;
   const bool is_own;
-  /// What it takes to make refs of its rows; may be null in tests of the core.
-  const std::shared_ptr<scene> in;
+  /// Needed to turn rows into refs; may be null in tests.
+  const std::shared_ptr<row_resolver> resolver;
 };
 using origin_ptr = boost::intrusive_ptr<const origin_record>;
 
-/// One registration under a key. Rows are in the order of node, then path: the same on all nodes. Those of two records
-/// of one life, of which one is gone, do not mix.
+/// One registration under a key. Rows sort by node and then path, the same on all nodes. If a removed node rejoins, the
+/// rows of its old and new record do not interleave.
 struct row {
   origin_ptr origin;
   gossip::shared_text path;
@@ -44,22 +44,22 @@ struct row {
   friend std::strong_ordering operator<=>(const row& a, const row& b) noexcept;
 };
 
-/// A row to be put in, or taken out.
+/// The addition or removal of a row.
 struct edit {
-  row what;
+  row value;
   bool vanishes{false};
 };
 
 /// The origins that cannot be reached now. Null stands for none.
 struct unreachable_origins : boost::intrusive_ref_counter<unreachable_origins> {
-  std::vector<origin_ptr> origins;  ///< by address
-  /// Likewise: those that are gone. Their rows are not shown, whether or not they have been taken out already.
+  std::vector<origin_ptr> origins;  ///< sorted by pointer
+  /// Removed origins, also sorted by pointer. Their rows are hidden until they are deleted.
   std::vector<origin_ptr> gone;
 
   [[nodiscard]] bool contains(const origin_ptr& which) const noexcept;
   [[nodiscard]] bool is_gone(const origin_ptr& which) const noexcept;
 };
-/// Visits each that is in one of the two only, until `visit(origin)` returns true: whether it did.
+/// Returns true if `visit(origin)` is true for any origin that is in exactly one of the two sets.
 template <typename Visit>
 bool any_of_difference(const unreachable_origins* a, const unreachable_origins* b, Visit&& visit) {
   const std::span<const origin_ptr> left = a ? std::span{a->origins} : std::span<const origin_ptr>{};
@@ -78,11 +78,11 @@ bool any_of_difference(const unreachable_origins* a, const unreachable_origins* 
 }
 using unreachable_ptr = boost::intrusive_ptr<const unreachable_origins>;
 
-/// Some hundred rows: what two versions of a roster share where they do not differ.
+/// Up to 256 rows. Successive versions of a roster share their unchanged chunks.
 class chunk final : public counted_array<chunk, row> {
  public:
   /// The rows are moved from.
-  [[nodiscard]] static pointer of(std::span<row> rows) { return make(rows, have_one_type(rows)); }
+  [[nodiscard]] static pointer of(std::span<row> rows);
 
   ~chunk() = default;
   /// All rows have the type of the first.
@@ -95,7 +95,7 @@ class chunk final : public counted_array<chunk, row> {
 };
 using chunk_ptr = chunk::pointer;
 
-/// Something that was made of a roster and is kept with it: the typed refs of its rows.
+/// Data that is derived from a roster and cached in it: the typed refs of its rows.
 class roster_view {
  public:
   explicit roster_view(const void* kind) noexcept : kind_{kind} {}
@@ -109,18 +109,17 @@ class roster_view {
   const roster_view* next_{nullptr};
 };
 
-/// All registrations under one key at one moment, of whatever types; never empty (null stands for that), never changed.
-/// A successor shares what is equal: of n rows it copies about n/128 pointers and the chunks that change, so that a key
-/// with 100,000 rows can be published after every change. One row, which is all that most keys have, needs no chunk: it
-/// stands in the roster itself.
+/// An immutable snapshot of all registrations under one key. It is never empty; null stands for an empty roster. A new
+/// version of n rows copies only about n/128 pointers and the changed chunks, so even a key with 100,000 rows can be
+/// published after every change. Most keys have a single row, which is stored inline without a chunk.
 class roster final : public counted_array<roster, chunk_ptr> {
  public:
-  /// `edits` are in the order of their rows, each of which is in `base` exactly if it vanishes. Rows of origins that
-  /// are gone are left out. Null if no row is left.
+  /// Applies sorted `edits` to `base`, and drops the rows of removed origins. A removed row must be in `base`, and an
+  /// added row must not. Returns null if no row is left.
   [[nodiscard]] static pointer merged(const gossip::shared_text& key, const pointer& base, std::span<const edit> edits,
                                       unreachable_ptr unreachable);
-  /// With one edit, which is what most changes are.
-  [[nodiscard]] static pointer merged_with(const gossip::shared_text& key, const pointer& base, const row& what,
+  /// The same for a single edit, the common case.
+  [[nodiscard]] static pointer merged_with(const gossip::shared_text& key, const pointer& base, const row& value,
                                            bool vanishes, unreachable_ptr unreachable);
 
   ~roster();
@@ -132,12 +131,12 @@ class roster final : public counted_array<roster, chunk_ptr> {
     return unreachable_ == nullptr || !unreachable_->contains(which.origin);
   }
   [[nodiscard]] bool has_rows_of(const origin_ptr& which) const noexcept;
-  /// One of its rows has another type than this one, or a type that its node did not name.
+  /// True if the rows have different types, or a remote row has an unnamed type.
   [[nodiscard]] bool is_mixed() const noexcept { return is_marked(); }
   [[nodiscard]] const row& front() const noexcept { return rows_of(0).front(); }
   [[nodiscard]] const unreachable_ptr& unreachable() const noexcept { return unreachable_; }
 
-  /// In order, from the first that is not less than `from` on, until `visit(row)` returns false.
+  /// Visits the rows from the lower bound of `from`, in order, until `visit(row)` returns false.
   template <typename Visit>
   void visit_from(const row& from, Visit&& visit) const {
     const auto [number, offset] = lower_bound(from);
@@ -155,7 +154,7 @@ class roster final : public counted_array<roster, chunk_ptr> {
     }
   }
 
-  /// Rows in order, among them one of each type: of a chunk of one type only the first.
+  /// Visits at least one row of each type. In a chunk with a single type it visits only the first row.
   template <typename Visit>
   void for_each_type(Visit&& visit) const {
     for (std::size_t i = 0; i < chunk_count(); ++i) {
@@ -164,8 +163,8 @@ class roster final : public counted_array<roster, chunk_ptr> {
     }
   }
 
-  /// The view of that kind: made by the first who asks, on whatever thread, and there as long as the roster is. Two who
-  /// ask at once may both make it; one of the two is kept.
+  /// Returns the cached view of that kind, creating it on first use. Any thread. If two threads create it at once, one
+  /// result is kept.
   template <typename Make>
   [[nodiscard]] const roster_view& view(const void* kind, Make&& make) const {
     if (const roster_view* const found = find_view(kind)) return *found;
@@ -177,8 +176,8 @@ class roster final : public counted_array<roster, chunk_ptr> {
   roster(gossip::shared_text key, std::size_t rows, unreachable_ptr unreachable) noexcept
       : rows_{static_cast<std::uint32_t>(rows)}, key_{std::move(key)}, unreachable_{std::move(unreachable)} {}
 
-  [[nodiscard]] static pointer of_one(const gossip::shared_text& key, row what, unreachable_ptr unreachable);
-  /// Its only row stands behind it, and it has no chunk.
+  [[nodiscard]] static pointer of_one(const gossip::shared_text& key, row value, unreachable_ptr unreachable);
+  /// True if the only row is stored inline.
   [[nodiscard]] bool is_single() const noexcept { return items().empty(); }
   [[nodiscard]] std::size_t chunk_count() const noexcept { return is_single() ? 1 : items().size(); }
   [[nodiscard]] std::span<const row> rows_of(std::size_t chunk_number) const noexcept {
@@ -204,15 +203,14 @@ class roster final : public counted_array<roster, chunk_ptr> {
 };
 using roster_ptr = roster::pointer;
 
-/// With these origins unreachable, another part of its rows can be reached than it says.
+/// True if `now` changes the reachability of any row, or hides one.
 [[nodiscard]] bool reach_differs(const roster& of, const unreachable_origins* now) noexcept;
-/// The same rows as they are with these origins unreachable: itself, if that is what it says.
+/// Returns the roster with `now` applied, or the same roster if that changes nothing.
 [[nodiscard]] roster_ptr seen_with(const roster_ptr& rows, const unreachable_ptr& now);
 
-/// They list the same registrations, and the same of them as reachable. Cheap where they share chunks.
+/// True if both have the same registrations and reachability. Shared chunks are skipped.
 [[nodiscard]] bool same_content(const roster_ptr& a, const roster_ptr& b) noexcept;
-/// Of two that differ in content: whether they do for who sees the rows of one type only. As cheap; where all rows have
-/// that type it is known without a look at them.
+/// Given two rosters that differ, returns whether their rows of one type differ. Shared chunks are skipped.
 [[nodiscard]] bool differs_for(const roster_ptr& a, const roster_ptr& b, std::string_view type) noexcept;
 
 }  // namespace muster::receptionist

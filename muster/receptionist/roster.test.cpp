@@ -129,7 +129,7 @@ TEST_F(a_roster, keeps_the_first_view_of_each_kind) {
   EXPECT_EQ(&rows->view(&kinds[0], [&] { return std::make_unique<marked>(&kinds[0]); }), &first);
 }
 
-TEST_F(a_roster, differs_for_who_sees_one_type_exactly_if_its_rows_do) {
+TEST_F(a_roster, differs_for_one_type_exactly_if_the_rows_of_that_type_do) {
   const origin_ptr other{new origin_record{gossip::make_origin("o", 1), false, nullptr}};
   const boost::intrusive_ptr<unreachable_origins> without_other{new unreachable_origins};
   without_other->origins = {other};

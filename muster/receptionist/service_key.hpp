@@ -15,8 +15,8 @@
 
 namespace muster {
 
-/// The id of a service, whatever its messages are. All that goes by key goes by this id: listings, bounds,
-/// `unsubscribe`. A small value, copied at the price of one atomic increment.
+/// The id of a service, without its message type. Listings, limits and `unsubscribe` all use only this id. A copy costs
+/// one atomic increment.
 class any_key {
  public:
   any_key() noexcept = default;
@@ -36,13 +36,13 @@ class any_key {
   std::uint64_t hash_{gossip::hash_text({})};
 };
 
-/// Names a service whose actors take messages of type T. Defined once, in a header that all who offer or use it share:
+/// Names a service whose actors accept messages of type T. Define it once, in a header that the service and its clients
+/// share:
 ///
 ///     inline const muster::service_key<api_message> api_key{"api-service"};
 ///
-/// Two keys of equal id are the same key. Should they have different message types, then each sees only what was
-/// registered with a type of the same *name* (`message_name<T>`). A program with a key in it reads the messages of the
-/// key when they come from other nodes: nothing else need be done for that (message/inbound.hpp).
+/// Keys with equal ids are the same key. If their message types differ, each sees only the registrations with its own
+/// `message_name<T>`. Defining a key also enables the program to decode T from other nodes (message/inbound.hpp).
 template <typename T>
 class service_key : public any_key {
  public:
@@ -50,19 +50,19 @@ class service_key : public any_key {
 
   service_key() noexcept { muster::message::learn<T>(); }
   explicit service_key(std::string_view id) : any_key{id} { muster::message::learn<T>(); }
-  /// The caller knows what its actors take.
+  /// Adds a message type to an untyped key.
   explicit service_key(any_key id) noexcept : any_key{std::move(id)} { muster::message::learn<T>(); }
 };
 
 /// Keys are values: a message may hold them.
 template <>
 struct codec<any_key> {
-  static void write(const any_key& what, message::writer& into) { into.string(what.id()); }
+  static void write(const any_key& key, message::writer& into) { into.string(key.id()); }
   static any_key read(message::reader& from) { return any_key{from.string()}; }
 };
 template <typename T>
 struct codec<service_key<T>> {
-  static void write(const service_key<T>& what, message::writer& into) { into.string(what.id()); }
+  static void write(const service_key<T>& key, message::writer& into) { into.string(key.id()); }
   static service_key<T> read(message::reader& from) { return service_key<T>{from.string()}; }
 };
 

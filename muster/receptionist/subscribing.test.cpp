@@ -54,7 +54,7 @@ TEST_F(subscribing, brings_a_listing_now_and_one_at_each_change) {
   EXPECT_TRUE(heard().empty()) << "nothing has changed under that key";
 }
 
-TEST_F(subscribing, to_a_key_that_nobody_has_brings_an_empty_listing) {
+TEST_F(subscribing, to_an_unused_key_brings_an_empty_listing) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   t_.run();
   EXPECT_EQ(heard(), std::vector<paths>(1));
@@ -216,7 +216,7 @@ TEST_F(subscribing, leaves_no_watch_when_it_ends_or_is_rejected) {
   EXPECT_GT(turns_at_end_of(t_, full[0]->ref()), turns_unwatched);
 }
 
-/// Of this process. Under sanitizers, which have an allocator of their own, it does not change.
+/// The heap use of this process. It stays constant under sanitizers, which have their own allocator.
 std::size_t bytes_in_use() { return ::mallinfo2().uordblks; }
 
 TEST_F(subscribing, of_10000_that_are_rejected_on_fresh_keys_leaves_memory_flat) {
@@ -273,7 +273,7 @@ TEST_F(subscribing, replaces_a_listing_that_still_waits_in_the_mailbox) {
   EXPECT_EQ(sizes.back(), 20U);
 }
 
-TEST_F(subscribing, delays_nobody_else_when_it_is_slow) {
+TEST_F(subscribing, delays_no_other_subscriber_when_it_is_slow) {
   probe<listing<api_message>> quick{t_.system};
   std::vector<std::size_t> heard_meanwhile;
   const auto slow = t_.system.spawn<std::variant<int, listing<api_message>>>(

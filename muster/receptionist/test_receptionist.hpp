@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "muster/actor/test_system.hpp"
+#include "muster/receptionist/directory.hpp"
 #include "muster/receptionist/receptionist.hpp"
 
 namespace muster::receptionist::testing {
@@ -23,24 +24,24 @@ struct api_message {
 };
 inline const service_key<api_message> api_key{"api-service"};
 
-/// What a careful consumer takes.
+/// The messages of a subscriber that also handles rejections.
 using api_news = std::variant<listing<api_message>, subscribe_rejected<api_message>>;
 using outcome = std::variant<registered, register_refused>;
 
-/// A directory as a cluster would have one, whose other nodes are the test's words.
-class told_directory final : public directory {
+/// A fake cluster directory. The test supplies the news of other nodes.
+class fake_directory final : public directory {
  public:
   [[nodiscard]] gossip::node_id self() const override { return gossip::node_id{"test"}; }
   [[nodiscard]] bool is_shared() const noexcept override { return true; }
   void attach(std::function<void(directory_news)> tell) override { tell_ = std::move(tell); }
   void detach() override { tell_ = nullptr; }
-  [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& what) override {
+  [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry) override {
     if (refuses) return fail(errc::limit_exceeded, "as many registrations as may be");
-    log.push_back("add " + std::string{key.view()} + " " + std::string{what.path.view()});
+    log.push_back("add " + std::string{key.view()} + " " + std::string{entry.path.view()});
     return {};
   }
-  void remove(const gossip::shared_text& key, const gossip::entry& what) override {
-    log.push_back("remove " + std::string{key.view()} + " " + std::string{what.path.view()});
+  void remove(const gossip::shared_text& key, const gossip::entry& entry) override {
+    log.push_back("remove " + std::string{key.view()} + " " + std::string{entry.path.view()});
   }
   void commit() override {
     log.push_back("commit");
@@ -79,11 +80,11 @@ template <typename T>
 
 using paths = std::vector<std::string>;
 
-/// Stops an actor: how many turns that takes. Who watched it has one of them, so it is as many as at the end of an
-/// actor that nobody knows only if nobody watched.
-[[nodiscard]] inline std::size_t turns_at_end_of(test_system& in, const any_ref& whom) {
+/// Stops an actor and returns the number of turns that this takes. Each watcher adds a turn, so a test can detect a
+/// leftover watch.
+[[nodiscard]] inline std::size_t turns_at_end_of(test_system& in, const any_ref& target) {
   in.run();
-  in.system.stop(whom);
+  in.system.stop(target);
   return in.run();
 }
 

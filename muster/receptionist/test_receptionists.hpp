@@ -32,14 +32,14 @@ class receptionists {
   explicit receptionists(std::uint64_t seed = 1) : c{seed} { c.codecs = muster::message::inbound_messages(); }
 
   /// A process that joins by these seeds, and its receptionist.
-  void start(const std::string& name, const std::vector<std::string>& seeds = {}, const options& how = {}) {
+  void start(const std::string& name, const std::vector<std::string>& seeds = {}, const options& limits = {}) {
     forget(name);
     c.start(name, seeds);
-    open(name, how);
+    open(name, limits);
   }
   /// For a process that runs already.
-  void open(const std::string& name, const options& how = {}) {
-    handles_.insert_or_assign(name, receptionist::start(c.system(name), c.at(name).handle, how));
+  void open(const std::string& name, const options& limits = {}) {
+    handles_.insert_or_assign(name, receptionist::start(c.system(name), c.at(name).handle, limits));
     subscribers_.insert_or_assign(name, std::make_unique<probe<listing<word>>>(c.system(name)));
     at(name).tell(subscribe{word_key, subscribers_.at(name)->ref()});
   }
@@ -55,7 +55,7 @@ class receptionists {
 
   [[nodiscard]] const handle& at(const std::string& name) const { return handles_.at(name); }
   [[nodiscard]] probe<listing<word>>& subscriber(const std::string& name) { return *subscribers_.at(name); }
-  /// What it was told since the last time it was asked.
+  /// The listings that the node's subscriber received since the last call.
   [[nodiscard]] std::vector<listing<word>> told(const std::string& name) {
     (void)c.executor->run();  // its turn may still wait
     return subscriber(name).take();
@@ -65,7 +65,7 @@ class receptionists {
   [[nodiscard]] paths all_refs(const std::string& at_name) const {
     return shown(at(at_name).lookup(word_key).all_refs);
   }
-  /// So many, at every node.
+  /// True if every node lists `count` actors.
   [[nodiscard]] bool everywhere(std::size_t count) const {
     return std::ranges::all_of(handles_,
                                [&](const auto& one) { return one.second.lookup(word_key).refs.size() == count; });
@@ -74,7 +74,7 @@ class receptionists {
     return c.run_until([&] { return refs(at_name) == expected; }, bound);
   }
 
-  /// An actor that keeps its words.
+  /// Spawns an actor that records its messages.
   probe<word>& actor(const std::string& on, const std::string& name) {
     return *actors_
                 .insert_or_assign({on, name}, std::make_unique<probe<word>>(c.system(on), spawn_options{.name = name}))
@@ -86,8 +86,8 @@ class receptionists {
     return one;
   }
 
-  /// A frame's way, and what the nodes at both ends need.
-  [[nodiscard]] duration hop() const { return c.network.weather.delay_max + milliseconds{1}; }
+  /// The longest time for one frame to be sent and handled.
+  [[nodiscard]] duration hop() const { return c.network.link_faults.delay_max + milliseconds{1}; }
 
   test_cluster c;
 

@@ -10,7 +10,7 @@
 #include "muster/actor/departed.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/receptionist/roster.hpp"
-#include "muster/receptionist/scene.hpp"
+#include "muster/receptionist/row_resolver.hpp"
 #include "muster/receptionist/service_key.hpp"
 
 namespace muster::receptionist {
@@ -23,7 +23,7 @@ class typed_rows final : public roster_view {
     return static_cast<const typed_rows&>(rows.view(&kind, [&] { return std::make_unique<typed_rows>(rows); }));
   }
 
-  /// Tells of rows whose type is another, without making refs: of many rows of one type only a few are looked at.
+  /// Logs type mismatches without building refs or visiting every row.
   static void note_left_out(const roster& rows) {
     left_out of{rows};
     rows.for_each_type([&](const row& one) {
@@ -51,14 +51,14 @@ class typed_rows final : public roster_view {
  private:
   static constexpr char kind{0};  // its address stands for T
 
-  /// Those that have no place in a listing for T. Neighbours of one type are noted once.
+  /// Reports rows that a listing of T leaves out. Adjacent rows of one type are reported once.
   class left_out {
    public:
     explicit left_out(const roster& of) noexcept : of_{of} {}
     void note(const row& one) {
       if (last_ != nullptr && last_->type == one.type) return;
       last_ = &one;
-      one.origin->in->note_mismatch(of_.key(), actor_kernel::type_of<T>.in_log, one);
+      one.origin->resolver->note_mismatch(of_.key(), actor_kernel::type_of<T>.in_log, one);
     }
 
    private:
@@ -71,21 +71,21 @@ class typed_rows final : public roster_view {
     return one.type.view() == message_name<T> && (one.origin->is_own || !one.type.empty());
   }
 
-  /// Null where the actor takes other messages, whatever name they have.
+  /// Returns null if a local actor does not accept T, although the type names match.
   [[nodiscard]] static actor_ref<T> ref_of(const row& one) {
     using namespace actor_kernel;
-    const auto& system = one.origin->in->system();
-    if (!one.origin->is_own) return muster::message::remote_ref_of<T>(system, one.origin->in->address_of(one));
-    if (const endpoint_ptr found = system->find(one.path.view(), actor_incarnation{one.incarnation})) {
-      const auto way_in = acceptor_of<T>(*found);
-      return way_in ? refs::typed<T>(found, way_in) : actor_ref<T>{};
+    const auto& system = one.origin->resolver->system();
+    if (!one.origin->is_own) return muster::message::remote_ref_of<T>(system, one.origin->resolver->address_of(one));
+    if (const endpoint_ptr found = one.origin->resolver->find_own(one)) {
+      const auto accept_message = acceptor_of<T>(*found);
+      return accept_message ? refs::typed<T>(found, accept_message) : actor_ref<T>{};
     }
-    return refs::typed<T>(endpoint_ptr{new departed<T>{system, one.origin->in->address_of(one)}},
+    return refs::typed<T>(endpoint_ptr{new departed<T>{system, one.origin->resolver->address_of(one)}},
                           &departed<T>::template accept<T>);
   }
 
   std::vector<actor_ref<T>> all_;
-  std::vector<actor_ref<T>> reachable_;  ///< where it differs from `all_`
+  std::vector<actor_ref<T>> reachable_;  ///< filled only if it differs from `all_`
   bool all_reachable_{true};
 };
 

@@ -7,6 +7,7 @@
 #include "muster/base/codec.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/catalog/apply.hpp"
+#include "muster/catalog/apply_application.hpp"
 #include "muster/catalog/change.hpp"
 #include "muster/catalog/row_cursor.hpp"
 
@@ -15,6 +16,8 @@ namespace {
 
 // A chunk is a version byte, followed by rows up to the end. A row is a table, a key and a value.
 constexpr std::uint8_t chunk_version = 1;
+// Updates must not grow an application beyond what one message to a slave can carry.
+constexpr std::size_t updated_application_bytes_max = std::size_t{32} << 20U;
 
 class row_chunks final : public replication::snapshot_source {
  public:
@@ -92,18 +95,48 @@ result<void> catalog_machine::stage(replication::serial number, byte_view change
   const auto decoded = catalog::decode(change);
   if (!decoded) return fail(decoded.error());
   if (catalog::changes_nothing(staged_, *decoded)) return {};
-  rows_.clear();
-  if (auto applied = catalog::apply(staged_, *decoded, number.value(), rows_); !applied) return applied;
+  auto applied = catalog::replay(staged_, *decoded, number.value(), rows_);
+  finish_step(rows);
+  return applied;
+}
+
+result<void> catalog_machine::stage_proposal(replication::serial number, bytes& change,
+                                             std::vector<replication::row_write>& rows) {
+  auto decoded = catalog::decode(change);
+  if (!decoded) return fail(decoded.error());
+  if (catalog::changes_nothing(staged_, *decoded)) return {};
+  if (const auto* update = std::get_if<catalog::update_application>(&*decoded)) {
+    // Slaves get the result, because an earlier version would merge the update by other rules.
+    auto whole = catalog::as_sync(staged_, *update, catalog::change_origin::proposal);
+    if (!whole) return fail(whole.error());
+    *decoded = std::move(*whole);
+    change = catalog::encode(*decoded);
+    if (change.size() > updated_application_bytes_max) {
+      return fail(errc::invalid_argument, "the updated application would have {} bytes; the limit is {}", change.size(),
+                  updated_application_bytes_max);
+    }
+  }
+  auto applied = catalog::apply(staged_, *decoded, number.value(), rows_);
+  finish_step(rows);
+  return applied;
+}
+
+void catalog_machine::finish_step(std::vector<replication::row_write>& rows) {
   for (auto& row : rows_) rows.push_back({row.table, row.key, std::move(row.value)});
-  return {};
+  rows_.clear();
+  if (keeps_steps_) steps_.push_back(staged_);
 }
 
 void catalog_machine::publish() {
   published_ = staged_;
   if (on_published_) on_published_(published_);
+  steps_.clear();
 }
 
-void catalog_machine::discard() { staged_ = published_; }
+void catalog_machine::discard() {
+  staged_ = published_;
+  steps_.clear();
+}
 
 std::unique_ptr<replication::snapshot_source> catalog_machine::capture() const {
   return std::make_unique<row_chunks>(published_);
@@ -121,7 +154,7 @@ void catalog_machine::install(std::unique_ptr<replication::snapshot_sink> sink) 
 
 void catalog_machine::make_published(catalog::state next) {
   published_ = std::move(next);
-  staged_ = published_;
+  discard();
   if (on_published_) on_published_(published_);
 }
 

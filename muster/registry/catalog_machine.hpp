@@ -21,6 +21,11 @@ class catalog_machine final : public replication::state_machine {
 
   void observe(observer on_published) { on_published_ = std::move(on_published); }
 
+  /// While this is on, the state after each change of a batch is kept, so no change can reuse memory in place.
+  void keep_steps(bool is_wanted) noexcept { keeps_steps_ = is_wanted; }
+  /// For the observer: the kept states of the batch that is being published, the oldest first.
+  [[nodiscard]] const std::vector<catalog::state>& steps() const noexcept { return steps_; }
+
   /// At the start, loads one row of the store. `corrupt` if the row is invalid.
   [[nodiscard]] result<void> load_row(std::uint8_t table, std::uint64_t key, byte_view value);
   /// Builds the state after the last `load_row`.
@@ -32,6 +37,8 @@ class catalog_machine final : public replication::state_machine {
 
   [[nodiscard]] result<void> stage(replication::serial number, byte_view change,
                                    std::vector<replication::row_write>& rows) override;
+  [[nodiscard]] result<void> stage_proposal(replication::serial number, bytes& change,
+                                            std::vector<replication::row_write>& rows) override;
   void publish() override;
   void discard() override;
   [[nodiscard]] std::unique_ptr<replication::snapshot_source> capture() const override;
@@ -39,6 +46,7 @@ class catalog_machine final : public replication::state_machine {
   void install(std::unique_ptr<replication::snapshot_sink> sink) override;
 
  private:
+  void finish_step(std::vector<replication::row_write>& rows);
   void make_published(catalog::state next);
 
   catalog::loader loader_;
@@ -46,6 +54,8 @@ class catalog_machine final : public replication::state_machine {
   catalog::state staged_;
   std::vector<catalog::row> rows_;  // kept between calls for its memory
   observer on_published_;
+  bool keeps_steps_{false};
+  std::vector<catalog::state> steps_;
 };
 
 }  // namespace muster::registry

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/deployment/picture.hpp"
 #include "muster/locator/view.hpp"
 #include "muster/registry/replica_endpoints.hpp"
 #include "muster/replication/messages.hpp"
@@ -27,6 +28,7 @@ struct replica_list {
 /// replicas makes a new one. A reader holds its pointer for as long as it reads.
 struct published {
   locator::view view;
+  deployment::picture nodes;
   std::shared_ptr<const replica_list> replicas;  ///< never null
   replication::role role{replication::role::slave};
   /// This replica has a copy of the data, and its start is complete. Until then it must not answer locate requests,

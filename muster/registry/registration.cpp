@@ -33,7 +33,7 @@ registration_outcome may_register(const catalog::state& state, const adapter_reg
   }
   if (const auto* deployed = state.find_deployed_adapter(registration.adapter_id)) {
     return refuse(registration_failure::adapter_unknown,
-                  "adapter '{}' belongs to server '{}' of application '{}', which no active node runs",
+                  "adapter '{}' belongs to server '{}' of application '{}', so it cannot register dynamically",
                   registration.adapter_id, deployed->entry.server, deployed->application->text());
   }
   if (auto known = may_be_known(state, registration.adapter_id, dynamic_registration); !known) return known;
@@ -60,6 +60,15 @@ registration_outcome may_register(const catalog::state& state, const adapter_reg
                   group->deployment->application->text(), registration.replica_group_id, registration.adapter_id);
   }
   return {};
+}
+
+registration_outcome may_register_deployed(const descriptor::adapter_entry& adapter,
+                                           const adapter_registration& registration) {
+  if (registration.replica_group_id.empty() || registration.replica_group_id == adapter.replica_group) return {};
+  // Ice 3.7 answers with AdapterNotFoundException here, not with InvalidReplicaGroupIdException.
+  return refuse(registration_failure::adapter_unknown,
+                "the descriptor of server '{}' does not put adapter '{}' into replica group '{}'", adapter.server,
+                adapter.id, registration.replica_group_id);
 }
 
 registration_refusal to_refusal(const error& cause, const adapter_registration& registration) {

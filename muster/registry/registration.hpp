@@ -17,6 +17,7 @@ struct adapter_registration {
   std::string adapter_id;
   std::string replica_group_id;  ///< empty: in no group
   catalog::encoded_proxy proxy;
+  std::string address{};  ///< of the server, or of the slave that forwards its request
 };
 
 /// A server registers its process object: `Ice::LocatorRegistry::setServerProcessProxy`.
@@ -56,6 +57,10 @@ using registration_done = std::function<void(registration_outcome)>;
 /// The last of these rules alone: whether the adapter is known or may become known.
 [[nodiscard]] registration_outcome may_be_known(const catalog::state& state, const std::string& adapter_id,
                                                 bool dynamic_registration);
+
+/// The server of a deployed adapter must name the replica group of its descriptor, or none.
+[[nodiscard]] registration_outcome may_register_deployed(const descriptor::adapter_entry& adapter,
+                                                         const adapter_registration& registration);
 
 /// Translates an error of the catalog or of the replication core into the failure that the server receives.
 [[nodiscard]] registration_refusal to_refusal(const error& cause, const adapter_registration& registration);

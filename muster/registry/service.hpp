@@ -1,28 +1,28 @@
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
-
-#include <boost/unordered/unordered_flat_map.hpp>
 
 #include "muster/base/event.hpp"
 #include "muster/base/executor.hpp"
-#include "muster/base/prng.hpp"
 #include "muster/catalog/change.hpp"
 #include "muster/metrics/registry_metrics.hpp"
-#include "muster/registry/catalog_machine.hpp"
-#include "muster/registry/published.hpp"
-#include "muster/registry/registration.hpp"
-#include "muster/registry/replica_trace.hpp"
+#include "muster/registry/audit_trail.hpp"
+#include "muster/registry/node_registry.hpp"
+#include "muster/registry/observer_registry.hpp"
+#include "muster/registry/publisher.hpp"
+#include "muster/registry/registrar.hpp"
+#include "muster/registry/replica_figures.hpp"
+#include "muster/registry/replica_inspections.hpp"
+#include "muster/registry/replication_driver.hpp"
 #include "muster/registry/session_registry.hpp"
 #include "muster/registry/transport.hpp"
-#include "muster/replication/replica.hpp"
 
 namespace muster::registry {
+
+class allocations;
 
 struct service_options {
   std::string instance_name;
@@ -30,7 +30,9 @@ struct service_options {
   bool dynamic_registration{false};
   replication::options replication;  ///< its `endpoints` are filled in from `own`
   session::session_options sessions;
+  deployment::options nodes{};  ///< its `replica_name` is filled in from `replication`
   int replica_trace{0};  ///< the level that selects which messages between replicas the log shows (replica_trace.hpp)
+  std::size_t observer_queue_max{50'000};
 };
 
 /// Port: tells the process around the service what to do. Called on the strand; must not block.
@@ -48,7 +50,7 @@ class listener {
   virtual void on_must_end(std::string sentence) = 0;
 };
 
-/// One replica of the registry: the use cases, built from the replication core, the catalog and the ports.
+/// One replica of the registry. It wires its parts to each other and to the ports, and runs their turns on the strand.
 ///
 /// Any thread may read: `current()` returns an immutable state and never waits. Any thread may propose a change or make
 /// a registration. Its callback runs exactly once, on the strand, and must not block.
@@ -62,13 +64,15 @@ class service {
     event_log& log;
     metrics::registry_metrics& metrics;
     registry::listener& listener;
+    audit_sink audit{};  ///< empty: no event log
   };
 
-  using change_done = std::function<void(result<replication::serial>)>;
+  using change_done = replication_driver::change_done;
 
   /// Loads the store and builds the replica. This may take a while, so call it before the strand has work. Returns the
   /// errors of the store and of `replication::replica::make`.
-  [[nodiscard]] static result<std::unique_ptr<service>> make(service_options options, ports used, std::uint64_t seed);
+  [[nodiscard]] static result<std::unique_ptr<service>> make(service_options options, const ports& used,
+                                                             std::uint64_t seed);
 
   service(const service&) = delete;
   service& operator=(const service&) = delete;
@@ -76,14 +80,12 @@ class service {
 
   /// Starts the replica. Call it once, from any thread.
   void start();
-  /// Shuts down in good order: closes the sessions of slaves, clients and administrators, and answers all waiting
-  /// callers. Then it calls `done` on the strand. Afterwards the service only answers reads.
+  /// Shuts down cleanly: closes the sessions of slaves, nodes, clients and administrators, and answers all
+  /// waiting callers. Then it calls `done` on the strand. Afterwards the service only answers reads.
   void stop(std::function<void()> done);
 
   /// The published state. Never null.
-  [[nodiscard]] std::shared_ptr<const published> current() const noexcept {
-    return current_.load(std::memory_order_acquire);
-  }
+  [[nodiscard]] std::shared_ptr<const published> current() const noexcept { return publisher_.current(); }
 
   /// Proposes a change. `done` gets its serial once the change is durable here and visible on every active replica.
   /// Errors: the catalog's refusals, `not_master` (names the master), `unavailable`, `limit_exceeded`, `storage_full`,
@@ -92,11 +94,16 @@ class service {
   /// Calls `done` once every change proposed before this call is either visible on every active replica or refused.
   void settle(std::function<void()> done);
 
-  /// Registers a server's adapter or process object. A slave forwards the registration to its master.
+  /// Registers a server's adapter or process object. See `registrar`.
   void register_adapter(adapter_registration registration, registration_done done);
   void register_process(process_registration registration, registration_done done);
 
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
+  [[nodiscard]] allocations& allocated() noexcept { return *allocations_; }
+  [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
+  [[nodiscard]] replica_inspections& inspections() noexcept { return inspections_; }
+  [[nodiscard]] observer_registry& observers() noexcept { return observers_; }
+  [[nodiscard]] audit_trail& audit() noexcept { return audit_; }
 
   /// Passes a copy of the replication core's status to `done`, for administrators.
   void describe(std::function<void(replication::status)> done);
@@ -105,7 +112,7 @@ class service {
   void set_endpoints(replica_endpoints own);
 
   /// Shuts down this replica's process, or that of an active slave, by name. `not_found` for any other name.
-  void shut_down_replica(const std::string& name, std::function<void(result<void>)> done);
+  void shut_down_replica(const requester& by, const std::string& name, std::function<void(result<void>)> done);
 
   // The transport calls these, from any thread.
   void handle_message(replication::peer_id from, replication::message message);
@@ -118,65 +125,32 @@ class service {
   void handle_shut_down(replication::peer_id from);
 
  private:
-  service(service_options options, ports used, std::uint64_t seed);
+  service(const service_options& options, const ports& used, std::uint64_t seed);
 
-  result<void> load(instant now);
+  result<void> load(const replication::options& options);
   void turn();
-  void perform(replication::ready& effects);
-  void answer(std::vector<replication::completion> done);
-  void persist(replication::commit step);
-  void report(const replication::event& reported);
-  void trace(const replication::message& message, traffic way, replication::peer_id peer);
-  void adopt(std::shared_ptr<const replication::roster> replicas);
-  /// Whether a slave may forward this registration. Its own DynamicRegistration must allow it, like the master's.
-  [[nodiscard]] registration_outcome may_forward(const adapter_registration& registration) const;
-  [[nodiscard]] static registration_outcome may_forward(const process_registration& /*registration*/) { return {}; }
-  /// Nothing if this replica has never met a master.
-  [[nodiscard]] std::optional<replica_endpoints> endpoints_of_last_master() const;
-  [[nodiscard]] bool serves() const;
-  void republish();
-  void measure(instant now);
+  void serve_observers();
+  void publish_batch();
+  void handle_event(const replication::event& reported);
 
-  replication::ticket enlist(change_done done, bool is_change = true);
-  void propose_here(const catalog::change& change, change_done done);
-  void register_here(adapter_registration registration, registration_done done);
-  void register_here(const process_registration& registration, const registration_done& done);
-  template <typename Registration>
-  void register_or_forward(Registration registration, registration_done done);
-  void log_refusal(const adapter_registration& registration, const registration_refusal& refusal);
-
-  service_options options_;
+  std::string name_;
   executor& strand_;
-  replication::store& store_;
   transport& peers_;
-  tail_files& tails_;
-  event_log& log_;
-  metrics::registry_metrics& metrics_;
   listener& listener_;
 
-  prng random_;
-  catalog_machine machine_;
-  std::unique_ptr<replication::replica> replica_;
+  audit_trail audit_;
+  observer_registry observers_;
+  replica_figures figures_;
+  replication_driver driver_;
+  replica_inspections inspections_{name_, strand_, driver_, peers_};
+  publisher publisher_;
+  node_registry nodes_;
+  registrar registrar_;
   session_registry sessions_;
+  std::unique_ptr<allocations> allocations_;
 
-  /// The caller of one proposal or barrier.
-  struct waiting {
-    change_done done;
-    instant since{};
-    bool is_change{true};
-  };
-  boost::unordered_flat_map<std::uint64_t, waiting> waiting_;  ///< by ticket
-  std::uint64_t last_ticket_{0};
-
-  std::shared_ptr<const replication::roster> roster_;  ///< the latest from the replication core; null before the first
-  std::shared_ptr<const locator::well_known> own_objects_;
-  std::shared_ptr<const replica_list> replicas_;
-  std::string trouble_;           ///< `published::trouble`
-  std::string last_master_name_;  ///< `published::last_master_name`
-  instant measured_{};
   bool opened_{false};  ///< `listener::on_serving` has been called
   bool stopped_{false};
-  std::atomic<std::shared_ptr<const published>> current_;
 };
 
 }  // namespace muster::registry

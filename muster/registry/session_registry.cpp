@@ -25,9 +25,9 @@ void session_registry::create(request requested, created answer) {
       return;
     }
     const auto kind = requested.kind;
-    const auto id = table_.create(kind, std::move(requested.user), requested.timeout, strand_.now());
+    const auto id = table_.create(kind, requested.user, requested.timeout, strand_.now());
     if (id) {
-      ended_.emplace(id->value(), std::move(requested.ended));
+      requests_.emplace(id->value(), std::move(requested));
       metrics_.sessions[figure_of(kind)].set_count(table_.size(kind));
     }
     (*shared)(id);
@@ -37,8 +37,18 @@ void session_registry::create(request requested, created answer) {
 
 void session_registry::keep_alive(session::session_id id, done answer) {
   auto shared = std::make_shared<done>(std::move(answer));
-  auto posted = strand_.try_post([this, id, shared] { (*shared)(table_.keep_alive(id, strand_.now())); });
+  auto posted = strand_.try_post([this, id, shared] {
+    const auto now = strand_.now();
+    tick(now);  // A session that survives its timeouts must not count as overdue.
+    (*shared)(table_.keep_alive(id, now));
+  });
   if (!posted) (*shared)(std::move(posted));
+}
+
+void session_registry::renew(std::vector<session::session_id> alive) {
+  strand_.post([this, alive = std::move(alive), now = strand_.now()] {
+    for (const auto id : alive) (void)table_.keep_alive(id, now);
+  });
 }
 
 void session_registry::destroy(session::session_id id, done answer) {
@@ -76,7 +86,12 @@ void session_registry::when_not_locked(session::session_id id, task allowed,
 }
 
 void session_registry::tick(instant now) {
-  for (const auto& session : table_.expire(now)) end(session);
+  const auto is_spared = [this](session::session_id id) {
+    const auto& silent = requests_.at(id.value()).silent;
+    if (silent) silent();
+    return static_cast<bool>(silent);
+  };
+  for (const auto& session : table_.expire(now, is_spared)) end(session);
 }
 
 void session_registry::close() {
@@ -91,10 +106,10 @@ void session_registry::close() {
 void session_registry::end(const session::session_info& session) {
   lock_.session_ended(session.id);
   metrics_.sessions[figure_of(session.kind)].set_count(table_.size(session.kind));
-  const auto found = ended_.find(session.id.value());
-  if (found == ended_.end()) return;
-  auto on_ended = std::move(found->second);
-  ended_.erase(found);
+  const auto found = requests_.find(session.id.value());
+  if (found == requests_.end()) return;
+  auto on_ended = std::move(found->second.ended);
+  requests_.erase(found);
   if (on_ended) on_ended();
 }
 

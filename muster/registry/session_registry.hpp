@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -31,12 +32,16 @@ class session_registry {
     std::string user;
     duration timeout{};  ///< zero: the session lives as long as its connection
     std::function<void()> ended;
+    /// If set, a timeout does not end the session: this is called, and the time starts again.
+    std::function<void()> silent{};
   };
 
   /// `limit_exceeded` if this replica has too many sessions. `answer` runs before anything can end the session.
   void create(request requested, created answer);
   /// `not_found` if the session has ended.
   void keep_alive(session::session_id id, done answer);
+  /// The same for several sessions, without an answer.
+  void renew(std::vector<session::session_id> alive);
   /// `not_found` if the session had already ended.
   void destroy(session::session_id id, done answer);
 
@@ -45,10 +50,16 @@ class session_registry {
   /// Runs `allowed` on the strand, or `denied` if another session holds the lock. A change that `allowed` proposes may
   /// still be in progress when another session acquires the lock; `service::settle` waits for it.
   void when_not_locked(session::session_id id, task allowed, std::function<void(session::access_denied)> denied);
+  /// The same check, for a caller on the strand.
+  [[nodiscard]] session::update_lock::outcome check_lock(session::session_id id) const { return lock_.check(id); }
+
+  /// For state that lives and ends with a session.
+  [[nodiscard]] executor& strand() const noexcept { return strand_; }
 
   // The service calls these on the strand.
   void tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }
+  [[nodiscard]] bool is_open(session::session_id id) const noexcept { return table_.find(id) != nullptr; }
   /// Ends all sessions and refuses new ones.
   void close();
 
@@ -59,7 +70,7 @@ class session_registry {
   metrics::registry_metrics& metrics_;
   session::session_table table_;
   session::update_lock lock_;
-  boost::unordered_flat_map<std::uint64_t, std::function<void()>> ended_;
+  boost::unordered_flat_map<std::uint64_t, request> requests_;  ///< by session
   bool closed_{false};
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "muster/catalog/encoded_proxy.hpp"
+#include "muster/node_protocol/inspection.hpp"
 #include "muster/registry/registration.hpp"
 #include "muster/replication/ready.hpp"
 
@@ -29,6 +30,9 @@ class transport {
 
   /// Asks a slave of this master to shut down its process.
   virtual void shut_down(replication::peer_id slave) = 0;
+  /// Passes an inspection to a slave of this master. `outcome_unknown` if no answer comes within a time limit.
+  virtual void inspect(replication::peer_id slave, const node_protocol::inspection& wanted,
+                       const node_protocol::inspection_done& done) = 0;
 };
 
 /// Port: writes a diverged tail durably to a file beside the database, and returns the path of the file.

@@ -49,12 +49,8 @@ std::optional<shipping::objection> shipping::object_to(const open& received, con
       name_taken =
           name_taken || (is_from_same_slave(session, received) && session.incarnation != received.from.incarnation);
     }
-    if (name_taken) {
-      return objection{refusal::duplicate_name, duplicate_name_sentence(received.from.name)};
-    }
-    if (histories.refused) {
-      return objection{*histories.refused, histories.sentence};
-    }
+    if (name_taken) return objection{refusal::duplicate_name, duplicate_name_sentence(received.from.name)};
+    if (histories.refused) return objection{*histories.refused, histories.sentence};
   }
   if (sessions_.size() >= shared_.options.sessions_max) {
     return objection{refusal::not_ready, fmt::format("replica '{}' already serves {} replicas, which is its limit",
@@ -82,22 +78,14 @@ void shipping::refuse(peer_id from, const open& received, objection cause) {
 }
 
 void shipping::handle_open(peer_id from, const open& received, instant now) {
-  if (received.from.incarnation == shared_.incarnation) {
-    return;
-  }
+  if (received.from.incarnation == shared_.incarnation) return;
   // Each process has one session. A newer attempt replaces the session. An older one is a late duplicate. The same
   // attempt again means that the answer was lost.
   for (auto& [id, session] : sessions_) {
-    if (session.incarnation != received.from.incarnation || session.purpose != received.purpose) {
-      continue;
-    }
-    if (received.attempt < session.attempt) {
-      return;
-    }
+    if (session.incarnation != received.from.incarnation || session.purpose != received.purpose) continue;
+    if (received.attempt < session.attempt) return;
     if (received.attempt == session.attempt) {
-      if (session.stage == session_stage::waiting) {
-        answer_open(session);
-      }
+      if (session.stage == session_stage::waiting) answer_open(session);
       return;
     }
     forget(session, refusal::asked_to_leave, "it opens a new session", now);

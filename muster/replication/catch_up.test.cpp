@@ -15,9 +15,7 @@ class catch_up : public ::testing::Test {
  protected:
   void start_master(const std::function<void(options&)>& change = {}) {
     auto options = cluster::defaults("M", role::master);
-    if (change) {
-      change(options);
-    }
+    if (change) change(options);
     g_.start(options);
     ASSERT_TRUE(g_.run_until([&] { return g_.is("M", phase::serving); }, seconds{5}));
   }
@@ -370,9 +368,7 @@ TEST_F(catch_up, a_message_of_another_term_is_ignored_within_a_session) {
   start_master();
   session_id session;
   g_.on_send = [&](const std::string&, const std::string& to, const message& message) {
-    if (const auto* answer = std::get_if<opened>(&message); answer != nullptr && to == "A") {
-      session = answer->session;
-    }
+    if (const auto* answer = std::get_if<opened>(&message); answer != nullptr && to == "A") session = answer->session;
   };
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -393,7 +389,7 @@ TEST_F(catch_up, a_tail_that_came_within_a_snapshot_can_be_saved_too) {
   ASSERT_TRUE(active("A"));
   write("M", 0, 10);
   g_.run(seconds{2});
-  // A delays the answers, so B's snapshot contains changes that no caller was told are done.
+  // A delays the answers, so B's snapshot contains changes that are not answered yet.
   g_.cut("A", "M");
   g_.propose("M", "lost=x");
   start_slave("B");

@@ -25,16 +25,12 @@ result<change_log> change_log::from_entries(std::vector<log_entry> entries, seri
 void change_log::copy_after(serial after, std::size_t bytes_max, std::vector<log_entry>& out,
                             std::size_t count_max) const {
   MUSTER_INVARIANT(reaches_back_to(after), "the log still holds the requested changes");
-  if (after >= last_) {
-    return;
-  }
+  if (after >= last_) return;
   std::size_t taken_bytes = 0;
   const std::size_t before = out.size();
   for (std::size_t i = after.value() + 1 - first().value(); i < entries_.size(); ++i) {
     const std::size_t entry_bytes = entries_[i].change.size_bytes();
-    if (out.size() - before >= count_max || (out.size() > before && taken_bytes + entry_bytes > bytes_max)) {
-      return;
-    }
+    if (out.size() - before >= count_max || (out.size() > before && taken_bytes + entry_bytes > bytes_max)) return;
     taken_bytes += entry_bytes;
     out.push_back(entries_[i]);
   }
@@ -66,9 +62,7 @@ serial change_log::trim_point(const bounds& limits, const std::vector<log_entry>
     const bool is_needed = keep_from > limits.keep_after;
     const bool too_much = count > limits.entries_max || total_bytes > limits.bytes_max;
     const bool enough_for_now = i >= added.size() + limits.trimmed_max;
-    if (total_bytes <= bytes_hard_max && (is_needed || !too_much || enough_for_now)) {
-      break;
-    }
+    if (total_bytes <= bytes_hard_max && (is_needed || !too_much || enough_for_now)) break;
     total_bytes -= entries_[i].change.size_bytes();
     --count;
     keep_from = next(keep_from);

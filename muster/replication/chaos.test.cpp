@@ -74,7 +74,7 @@ class chaos {
     }
   }
 
-  /// Whether this replica's disk holds every change that callers were told is done.
+  /// Whether this replica's disk holds every change that was confirmed to a caller.
   bool holds_all_acknowledged(const std::string& name) {
     std::set<std::string> keys;
     for (const auto& [at, row] : g_.at(name).disk.present.rows) {
@@ -87,9 +87,7 @@ class chaos {
   /// The operator promotes a replica that has lost nothing. No other master runs at that time.
   void promote() {
     for (const auto& name : names_) {
-      if (is_master(name)) {
-        g_.crash(name);
-      }
+      if (is_master(name)) g_.crash(name);
     }
     std::vector<std::string> fit;
     std::ranges::copy_if(names_, std::back_inserter(fit),
@@ -110,25 +108,19 @@ class chaos {
       case 1:
       case 2: {
         const std::string name = any();
-        if (!runs(name)) {
-          g_.start(options_of(name, role::slave));
-        }
+        if (!runs(name)) g_.start(options_of(name, role::slave));
         break;
       }
       case 3: g_.cut(any(), any()); break;
       case 4: g_.mend_all(); break;
       case 5: {
         const std::string name = any();
-        if (runs(name)) {
-          g_.pause(name);
-        }
+        if (runs(name)) g_.pause(name);
         break;
       }
       case 6:
         for (const auto& name : names_) {
-          if (runs(name)) {
-            g_.resume(name);
-          }
+          if (runs(name)) g_.resume(name);
         }
         break;
       case 7: promote(); break;
@@ -143,9 +135,7 @@ class chaos {
 
   void note_answer(cluster::node& node, const completion& done) {
     const auto proposal = proposed_.find(done.id.value());
-    if (proposal == proposed_.end() || !done.outcome) {
-      return;
-    }
+    if (proposal == proposed_.end() || !done.outcome) return;
     acknowledged_.insert(proposal->second);
     EXPECT_TRUE(node.machine->published.contains(proposal->second));
     for (const auto& slave : node.replica->status().slaves) {
@@ -191,15 +181,11 @@ class chaos {
     g_.mend_all();
     for (const auto& name : names_) {
       g_.at(name).disk.refuses.reset();
-      if (runs(name)) {
-        g_.resume(name);
-      }
+      if (runs(name)) g_.resume(name);
     }
     // All replicas must run and answer, so that the last master's term is above all others.
     for (const auto& name : names_) {
-      if (is_master(name) || !runs(name) || g_.is(name, phase::start_refused)) {
-        g_.start(options_of(name, role::slave));
-      }
+      if (is_master(name) || !runs(name) || g_.is(name, phase::start_refused)) g_.start(options_of(name, role::slave));
     }
     g_.run(seconds{1});
     promote();
@@ -207,9 +193,7 @@ class chaos {
     ASSERT_TRUE(g_.run_until(
         [&] {
           for (const auto& name : names_) {
-            if (g_.is(name, phase::serving)) {
-              master = name;
-            }
+            if (g_.is(name, phase::serving)) master = name;
           }
           return !master.empty();
         },
@@ -272,9 +256,7 @@ TEST(chaos, keeps_what_was_acknowledged_and_ends_with_all_replicas_equal) {
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
     SCOPED_TRACE(fmt::format("MUSTER_SEED={}", seed));
     chaos{seed}.run();
-    if (HasFailure()) {
-      return;
-    }
+    if (HasFailure()) return;
   }
 }
 

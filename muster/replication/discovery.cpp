@@ -16,20 +16,14 @@ void discovery::begin(shared_state& shared, instant now, duration timeout) {
 }
 
 void discovery::handle_description(peer_id from, const description& received, instant now) {
-  if (!running_ || received.round != round_ || received.from.incarnation == self_ || now > deadline_) {
-    return;
-  }
+  if (!running_ || received.round != round_ || received.from.incarnation == self_ || now > deadline_) return;
   const auto known =
       std::ranges::find(answers_, received.from.incarnation, [](const answer& a) { return a.replica.incarnation; });
-  if (known == answers_.end()) {
-    answers_.push_back({from, received.from});
-  }
+  if (known == answers_.end()) answers_.push_back({from, received.from});
 }
 
 void discovery::handle_complete(std::uint64_t round) noexcept {
-  if (running_ && round == round_) {
-    complete_ = true;
-  }
+  if (running_ && round == round_) complete_ = true;
 }
 
 void discovery::handle_peer_gone(peer_id peer) noexcept {

@@ -76,14 +76,10 @@ result<diverged_tail> decode_tail(byte_view file) {
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     const serial number{in.size()};
     const byte_view change = in.blob();
-    if (!out.entries.empty() && number != next(out.entries.back().number)) {
-      in.set_failed();
-    }
+    if (!out.entries.empty() && number != next(out.entries.back().number)) in.set_failed();
     out.entries.push_back({number, shared_bytes{change}});
   }
-  if (auto whole = in.finish("the file of diverged changes"); !whole) {
-    return fail(whole.error());
-  }
+  if (auto whole = in.finish("the file of diverged changes"); !whole) return fail(whole.error());
   return out;
 }
 
@@ -92,9 +88,7 @@ std::string tail_file_name(const diverged_tail& tail) {
   std::string safe;
   for (const char c : tail.replica) {
     const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (safe.size() < name_length_max) {
-      safe.push_back(plain ? c : '-');
-    }
+    if (safe.size() < name_length_max) safe.push_back(plain ? c : '-');
   }
   const serial first = tail.entries.empty() ? next(tail.dropped.last) : tail.entries.front().number;
   const term wrote = tail.dropped.terms.current();

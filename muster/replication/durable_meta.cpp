@@ -15,9 +15,7 @@ constexpr std::uint8_t meta_version = 2;
 enum class role_byte : std::uint8_t { none = 0, master = 1, slave = 2 };
 
 role_byte to_byte(const std::optional<role>& value) {
-  if (!value) {
-    return role_byte::none;
-  }
+  if (!value) return role_byte::none;
   return *value == role::master ? role_byte::master : role_byte::slave;
 }
 
@@ -69,25 +67,17 @@ result<durable_meta> decode_meta(byte_view input) {
     out.known_replicas.push_back(std::move(known));
   }
   if (version > 1) {
-    if (auto before = decode_lineage(in); !before.empty()) {
-      out.terms_before = std::move(before);
-    }
+    if (auto before = decode_lineage(in); !before.empty()) out.terms_before = std::move(before);
     const given_up_history given_up{.term = in.size(), .last = serial{in.size()}};
-    if (given_up.term != 0) {
-      out.given_up = given_up;
-    }
+    if (given_up.term != 0) out.given_up = given_up;
   }
-  if (auto whole = in.finish("the database's description"); !whole) {
-    return fail(whole.error());
-  }
+  if (auto whole = in.finish("the database's description"); !whole) return fail(whole.error());
   return out;
 }
 
 result<bytes> mark_restored(byte_view meta) {
   auto content = decode_meta(meta);
-  if (!content) {
-    return fail(content.error());
-  }
+  if (!content) return fail(content.error());
   content->last_role.reset();
   return encode(*content);
 }

@@ -14,9 +14,7 @@ namespace muster::replication {
 
 void follower::set_phase(phase next) {
   const bool still_refused = shared_.phase == phase::refused && (next == phase::searching || next == phase::opening);
-  if (!still_refused) {
-    shared_.phase = copy_from_.empty() ? next : phase::copying;
-  }
+  if (!still_refused) shared_.phase = copy_from_.empty() ? next : phase::copying;
 }
 
 void follower::start(instant now) { search(now); }
@@ -41,15 +39,11 @@ void follower::search(instant now) {
 }
 
 void follower::handle_description(peer_id from, const description& received, instant now) {
-  if (step_ != step::searching) {
-    return;
-  }
+  if (step_ != step::searching) return;
   round_.handle_description(from, received, now);
   // All masters have the same name. So if a stepped-down master answers first, its successor may still follow.
   const bool is_source = received.from.name == copy_from_ && received.from.phase != phase::stepped_down;
-  if (copy_from_.empty() ? suits(received.from) : is_source) {
-    round_.end_by(now + shared_.options.discovery_grace);
-  }
+  if (copy_from_.empty() ? suits(received.from) : is_source) round_.end_by(now + shared_.options.discovery_grace);
 }
 
 bool follower::suits(const self_description& master) const {
@@ -102,9 +96,7 @@ std::optional<discovery::answer> follower::choose(instant now) {
   const discovery::answer* best = &masters.front();
   for (const auto& other : masters) {
     const term theirs = other.replica.history.terms.current();
-    if (rank(other) == 0 || rank(other) != rank(*best) || theirs == best->replica.history.terms.current()) {
-      continue;
-    }
+    if (rank(other) == 0 || rank(other) != rank(*best) || theirs == best->replica.history.terms.current()) continue;
     if (theirs == self.history.terms.current()) {
       best = &other;  // two terms with the same number: prefers the one that this replica already follows
     } else if (best->replica.history.terms.current() != self.history.terms.current()) {
@@ -130,14 +122,10 @@ std::optional<discovery::answer> follower::choose_source(instant now) {
                       answer.replica.history.last};
   };
   for (const auto& answer : round_.answers()) {
-    if (answer.replica.name == copy_from_ && (best == nullptr || rank(answer) > rank(*best))) {
-      best = &answer;
-    }
+    if (answer.replica.name == copy_from_ && (best == nullptr || rank(answer) > rank(*best))) best = &answer;
     names.push_back(fmt::format("'{}'", answer.replica.name));
   }
-  if (best != nullptr) {
-    return *best;
-  }
+  if (best != nullptr) return *best;
   copy_failed(
       fmt::format("no replica named '{}' answers ({}). Nothing has changed", copy_from_,
                   names.empty() ? std::string{"nor does any other"} : fmt::format("only {}", fmt::join(names, ", "))),
@@ -168,15 +156,11 @@ void follower::open_session(const discovery::answer& with, instant now) {
 }
 
 void follower::handle_refused(peer_id from, const refused& received, instant now) {
-  if (step_ != step::opening || received.attempt != attempts_ || from != asked_.from) {
-    return;
-  }
+  if (step_ != step::opening || received.attempt != attempts_ || from != asked_.from) return;
   const bool passing = received.reason == refusal::not_master || received.reason == refusal::not_ready;
   if (!copy_from_.empty()) {
     copy_failed(received.sentence, !passing, now);
-    if (!copied_) {
-      rest(now);
-    }
+    if (!copied_) rest(now);
   } else if (passing) {
     rest(now);
   } else {
@@ -206,14 +190,10 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
                      .heard = now,
                      .sent = now};
   follow_verdict histories;
-  if (!accept(received, histories, now)) {
-    return;
-  }
+  if (!accept(received, histories, now)) return;
   if (copy_from_.empty()) {
     for (const auto& replica : received.replicas.replicas) {
-      if (replica.name != shared_.options.name) {
-        shared_.journal.note_replica(replica, now);
-      }
+      if (replica.name != shared_.options.name) shared_.journal.note_replica(replica, now);
     }
     last_master_ = received.from.name;
     shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
@@ -310,9 +290,7 @@ void follower::handle_tail_saved(const result<std::string>& outcome, instant now
                    fmt::format("{}; they are saved in {} ('muster db diverged' shows them and can apply them again)",
                                tail_sentence_, *outcome));
   }
-  if (step_ != step::saving_tail) {
-    return;
-  }
+  if (step_ != step::saving_tail) return;
   if (outcome) {
     begin_session(now);
     return;
@@ -331,9 +309,7 @@ void follower::handle_tail_saved(const result<std::string>& outcome, instant now
 void follower::become_refused(event_kind kind, const std::string& replica, const std::string& sentence, instant now) {
   shared_.phase = phase::refused;
   shared_.trouble = sentence;
-  if (std::exchange(reported_, sentence) != sentence) {
-    shared_.report(kind, replica, sentence);
-  }
+  if (std::exchange(reported_, sentence) != sentence) shared_.report(kind, replica, sentence);
 }
 
 void follower::copy_failed(std::string sentence, bool for_good, instant now) {
@@ -345,17 +321,11 @@ void follower::copy_failed(std::string sentence, bool for_good, instant now) {
 }
 
 void follower::observe(const self_description& other, instant now) {
-  if (!copy_from_.empty() || !is_serving_master(other)) {
-    return;
-  }
+  if (!copy_from_.empty() || !is_serving_master(other)) return;
   if (!session_) {
     // The master may have restarted with new endpoints. Its own question may be the only way to learn them.
-    if (suits(other)) {
-      shared_.journal.note_replica({other.name, other.endpoints}, now);
-    }
-    if (step_ == step::resting) {
-      due_ = std::min(due_, now + shared_.options.retry_delay_min);
-    }
+    if (suits(other)) shared_.journal.note_replica({other.name, other.endpoints}, now);
+    if (step_ == step::resting) due_ = std::min(due_, now + shared_.options.retry_delay_min);
     return;
   }
   const history& followed = session_->master.history;
@@ -369,23 +339,17 @@ void follower::observe(const self_description& other, instant now) {
 }
 
 void follower::announce_endpoints(instant now) {
-  if (!copy_from_.empty()) {
-    return;
-  }
+  if (!copy_from_.empty()) return;
   if (step_ == step::opening) {
     search(now);  // the present attempt sent the old endpoints to the master
   } else if (session_) {
     session_->moved = true;
-    if (step_ == step::following && shared_.stepping == step_owner::none) {
-      acknowledge(now);
-    }
+    if (step_ == step::following && shared_.stepping == step_owner::none) acknowledge(now);
   }
 }
 
 std::optional<replica_info> follower::current_master() const {
-  if (!session_ || !copy_from_.empty()) {
-    return std::nullopt;
-  }
+  if (!session_ || !copy_from_.empty()) return std::nullopt;
   return replica_info{session_->master.name, session_->master.endpoints};
 }
 

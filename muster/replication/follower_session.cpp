@@ -18,9 +18,7 @@ void follower::begin_session(instant now) {
 }
 
 void follower::begin_steps(instant now) {
-  if (shared_.stepping != step_owner::none) {
-    return;
-  }
+  if (shared_.stepping != step_owner::none) return;
   if (step_ == step::receiving) {
     if (!receiver_) {
       receiver_.emplace(shared_.machine.begin_install());
@@ -57,9 +55,7 @@ void follower::acknowledge(instant now) {
                  session_->version);
   } else {
     appended out{.session = session_->id, .last = shared_.position().last, .roster_version = session_->roster_version};
-    if (session_->moved && !roster_shows_own_endpoints()) {
-      out.endpoints = shared_.options.endpoints;
-    }
+    if (session_->moved && !roster_shows_own_endpoints()) out.endpoints = shared_.options.endpoints;
     shared_.send(session_->peer, std::move(out), session_->version);
   }
 }
@@ -70,9 +66,7 @@ bool follower::roster_shows_own_endpoints() const {
 }
 
 void follower::handle_append(peer_id from, append received, instant now) {
-  if (!in_session(received.session, from) || received.current != session_->master.history.terms.current()) {
-    return;
-  }
+  if (!in_session(received.session, from) || received.current != session_->master.history.terms.current()) return;
   session_->heard = now;
   if (step_ != step::following) {
     return;  // a duplicate from before the snapshot: the master sends no changes now
@@ -81,9 +75,7 @@ void follower::handle_append(peer_id from, append received, instant now) {
   if (shared_.stepping != step_owner::none) {
     // This message waits for the present step to the store. A master has only one message with changes in flight, so
     // the newest one with changes is sufficient.
-    if (!session_->next || !received.entries.empty()) {
-      session_->next = std::move(received);
-    }
+    if (!session_->next || !received.entries.empty()) session_->next = std::move(received);
     return;
   }
   apply(std::move(received), now);
@@ -94,9 +86,7 @@ void follower::note_from_master(const append& received, instant now) {
   if (received.replicas && received.replicas->version > session_->roster_version) {
     session_->roster_version = received.replicas->version;
     for (const auto& replica : received.replicas->replicas) {
-      if (replica.name != shared_.options.name) {
-        shared_.journal.note_replica(replica, now);
-      }
+      if (replica.name != shared_.options.name) shared_.journal.note_replica(replica, now);
     }
     shared_.set_replicas(received.replicas->master_first, received.replicas->replicas);
     const auto& listed = received.replicas->replicas;
@@ -151,9 +141,7 @@ void follower::apply(append received, instant now) {
 }
 
 void follower::handle_snapshot_chunk(peer_id from, snapshot_chunk received, instant now) {
-  if (!in_session(received.session, from)) {
-    return;
-  }
+  if (!in_session(received.session, from)) return;
   session_->heard = now;
   if (step_ != step::receiving || !receiver_) {
     if (step_ == step::following && session_->plan == catch_up_plan::snapshot) {
@@ -171,9 +159,7 @@ void follower::handle_snapshot_chunk(peer_id from, snapshot_chunk received, inst
 
 void follower::take_next_chunk(instant now) {
   auto chunk = receiver_->take_next();
-  if (!chunk) {
-    return;
-  }
+  if (!chunk) return;
   if (chunk->is_last) {
     finish_snapshot(*chunk, now);
     return;
@@ -213,9 +199,7 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
   const stored content = std::exchange(storing_, stored::nothing);
   const bool still_wanted = session_ && session_->id == storing_for_;
   if (!outcome) {
-    if (content == stored::changes) {
-      shared_.machine.discard();
-    }
+    if (content == stored::changes) shared_.machine.discard();
     receiver_.reset();
     if (still_wanted) {
       const std::string sentence =
@@ -238,9 +222,7 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
         event_kind::snapshot_installed, session_ ? session_->master.name : std::string{},
         fmt::format("'{}' has installed a snapshot at change {}", shared_.options.name, shared_.position().last));
     wants_snapshot_ = false;
-    if (!copy_from_.empty()) {
-      copied_ = result<void>{};
-    }
+    if (!copy_from_.empty()) copied_ = result<void>{};
   }
   if (!still_wanted) {
     receiver_.reset();
@@ -289,17 +271,13 @@ void follower::cannot_apply(const std::string& sentence, instant now) {
 }
 
 void follower::leave(std::optional<refusal> reason, const std::string& sentence) {
-  if (!session_) {
-    return;
-  }
+  if (!session_) return;
   if (reason) {
     shared_.send(session_->peer, closed{.session = session_->id, .reason = *reason, .sentence = sentence},
                  session_->version);
   }
   session_.reset();
-  if (storing_ == stored::nothing) {
-    receiver_.reset();
-  }
+  if (storing_ == stored::nothing) receiver_.reset();
 }
 
 void follower::lose_master(const std::string& sentence, instant now) {
@@ -315,15 +293,11 @@ void follower::lose_master(const std::string& sentence, instant now) {
       shared_.set_replicas(false, std::move(left));
     }
   }
-  if (!copied_) {
-    rest(now);
-  }
+  if (!copied_) rest(now);
 }
 
 void follower::handle_closed(peer_id from, const closed& received, instant now) {
-  if (!in_session(received.session, from)) {
-    return;
-  }
+  if (!in_session(received.session, from)) return;
   leave(std::nullopt, received.sentence);
   lose_master(received.sentence, now);
 }
@@ -342,15 +316,11 @@ void follower::handle_tick(instant now) {
   switch (step_) {
     case step::stopped: return;
     case step::resting:
-      if (now >= due_) {
-        search(now);
-      }
+      if (now >= due_) search(now);
       return;
     case step::searching:
       // The store may still be writing changes of the last master. The next one must learn the position after them.
-      if (round_.over(now) && shared_.stepping != step_owner::follower) {
-        finish_search(now);
-      }
+      if (round_.over(now) && shared_.stepping != step_owner::follower) finish_search(now);
       return;
     case step::opening:
       if (now >= due_) {
@@ -366,9 +336,7 @@ void follower::handle_tick(instant now) {
     case step::following:
     case step::receiving: break;
   }
-  if (shared_.stepping == step_owner::follower) {
-    return;
-  }
+  if (shared_.stepping == step_owner::follower) return;
   if (now >= session_->heard + silence_bound()) {
     leave(refusal::missed_bound, fmt::format("'{}' has not heard from its master for too long", shared_.options.name));
     lose_master("it is silent", now);
@@ -388,9 +356,7 @@ instant follower::next_deadline() const {
     case step::searching: return shared_.stepping == step_owner::follower ? instant_never : round_.deadline();
     case step::following:
     case step::receiving:
-      if (shared_.stepping == step_owner::follower) {
-        return instant_never;
-      }
+      if (shared_.stepping == step_owner::follower) return instant_never;
       return std::min(session_->heard + silence_bound(),
                       std::max(session_->heard, session_->sent) + 2 * shared_.options.resend_interval);
     case step::stopped:

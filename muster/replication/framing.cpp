@@ -48,9 +48,7 @@ std::vector<bytes> to_frames(bytes encoded, std::uint64_t number, std::size_t pa
 result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
   byte_reader in{frame};
   const std::uint8_t kind = in.u8();
-  if (!in.failed() && kind == whole_frame) {
-    return bytes{frame.begin() + 1, frame.end()};
-  }
+  if (!in.failed() && kind == whole_frame) return bytes{frame.begin() + 1, frame.end()};
   const std::uint64_t number = in.size();
   const std::uint64_t count = in.size();
   const std::uint64_t index = in.size();
@@ -76,9 +74,7 @@ result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
   if (message.count != count) {
     return fail(errc::corrupt, "the frames of message {} disagree about their number", number);
   }
-  if (!message.parts.try_emplace(index, content.begin(), content.end()).second) {
-    return std::optional<bytes>{};
-  }
+  if (!message.parts.try_emplace(index, content.begin(), content.end()).second) return std::optional<bytes>{};
   message.held_bytes += content.size();
   held_bytes_ += content.size();
   if (message.held_bytes > bytes_max_) {
@@ -89,9 +85,7 @@ result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
   if (message.parts.size() < count) {
     while (held_bytes_ > bytes_max_) {
       auto oldest = partials_.begin();
-      if (oldest->first == number) {
-        ++oldest;
-      }
+      if (oldest->first == number) ++oldest;
       held_bytes_ -= oldest->second.held_bytes;
       partials_.erase(oldest);
     }

@@ -30,31 +30,21 @@ void journal::note_replicated(serial upto, instant now) {
 
 void journal::note_replica(const replica_info& replica, instant now) {
   auto& known = meta_.known_replicas;
-  if (std::ranges::find(known, replica) != known.end()) {
-    return;
-  }
+  if (std::ranges::find(known, replica) != known.end()) return;
   std::erase_if(known, [&](const replica_info& other) { return other.name == replica.name; });
   known.push_back(replica);
-  if (known.size() > options_.known_replicas_max) {
-    known.erase(known.begin());
-  }
+  if (known.size() > options_.known_replicas_max) known.erase(known.begin());
   mark_dirty(now);
 }
 
 void journal::note_followed(instant now) {
-  if (!std::exchange(meta_.terms_before, std::nullopt)) {
-    return;
-  }
-  if (pending_) {
-    pending_->after.terms_before.reset();
-  }
+  if (!std::exchange(meta_.terms_before, std::nullopt)) return;
+  if (pending_) pending_->after.terms_before.reset();
   mark_dirty(now);
 }
 
 instant journal::flush_due() const noexcept {
-  if (!flush_at_ || busy() || !meta_.history.has_copy()) {
-    return instant_never;
-  }
+  if (!flush_at_ || busy() || !meta_.history.has_copy()) return instant_never;
   return *flush_at_;
 }
 

@@ -32,9 +32,7 @@ std::string running_master_sentence(const self_description& master) {
 /// Why `self` must not start as master beside `other`; empty if it may.
 std::string objection(const self_description& self, const durable_meta& known, const self_description& other) {
   if (!self.history.has_copy()) {
-    if (!other.history.has_copy() && !is_live_master(other)) {
-      return {};
-    }
+    if (!other.history.has_copy() && !is_live_master(other)) return {};
     return fmt::format(
         "this replica has no database, but {} '{}' has {}. To copy its data, start once with --initdb-from-replica {}. "
         "To begin an empty database instead, start with --force",
@@ -51,9 +49,7 @@ std::string objection(const self_description& self, const durable_meta& known, c
         "Ice.Default.Locator or IceGrid.InstanceName of one of them, or start with --force",
         other.name, other.history.database, self.history.database);
   }
-  if (!other.history.has_copy()) {
-    return {};
-  }
+  if (!other.history.has_copy()) return {};
 
   const term own = self.history.terms.current();
   const term theirs = other.history.terms.current();
@@ -64,19 +60,13 @@ std::string objection(const self_description& self, const durable_meta& known, c
         to_string(other.role), other.name, theirs, own);
   }
   if (is_live_master(other)) {
-    if (theirs.number == own.number && theirs.id != own.id) {
-      return split_brain_sentence(self, other);
-    }
-    if (theirs == own) {
-      return running_master_sentence(other);
-    }
+    if (theirs.number == own.number && theirs.id != own.id) return split_brain_sentence(self, other);
+    if (theirs == own) return running_master_sentence(other);
   }
   const bool is_older = theirs.number < own.number;
   // This replica's term has a change or a slave already, so the decision to replace the older master is final.
   const bool is_settled = is_older && !known.terms_before;
-  if (is_older && !is_settled && is_serving_master(other)) {
-    return running_master_sentence(other);
-  }
+  if (is_older && !is_settled && is_serving_master(other)) return running_master_sentence(other);
   if (is_older && known.last_role == role::master && known.given_up && theirs.number <= known.given_up->term &&
       other.history.last <= known.given_up->last) {
     return {};
@@ -123,15 +113,14 @@ std::string duplicate_name_sentence(std::string_view name) {
 
 follow_verdict judge_following(const self_description& slave, const self_description& master) {
   follow_verdict out;
-  if (!slave.history.has_copy()) {
-    return out;
-  }
+  if (!slave.history.has_copy()) return out;
   if (slave.history.database != master.history.database) {
     out.refused = refusal::other_database;
     out.sentence = fmt::format(
         "slave '{}' has database {} and master '{}' has database {}: neither is a copy of the other. Correct the "
         "slave's Ice.Default.Locator, or start it once with --initdb-from-replica {} to replace its data. If master "
-        "'{}' has lost its data, start the master once with --initdb-from-replica {} instead",
+        "'{}' has lost its data, start the master once with --initdb-from-replica {} instead, and with an "
+        "Ice.Default.Locator that names that slave",
         slave.name, slave.history.database, master.name, master.history.database, master.name, master.name, slave.name);
     return out;
   }
@@ -173,9 +162,7 @@ follow_verdict judge_following(const self_description& slave, const self_descrip
 start_verdict judge_start(const self_description& self, const durable_meta& known,
                           const std::vector<self_description>& others, const options& options) {
   start_verdict out;
-  if (self.history.has_copy()) {
-    out.kind = known.last_role == role::master ? start_kind::restart : start_kind::promotion;
-  }
+  if (self.history.has_copy()) out.kind = known.last_role == role::master ? start_kind::restart : start_kind::promotion;
   std::uint64_t highest = self.history.terms.current().number;
   serial last_of_others{0};
   // Running masters come first, because their objections are more helpful than those of their slaves.
@@ -204,9 +191,7 @@ start_verdict judge_start(const self_description& self, const durable_meta& know
       highest = std::max(highest, other.history.terms.current().number);
       last_of_others = std::max(last_of_others, other.history.last);
     }
-    if (reason.empty()) {
-      continue;
-    }
+    if (reason.empty()) continue;
     if (!options.force) {
       out.refused = std::move(reason);
       out.objector = &other;
@@ -221,9 +206,7 @@ start_verdict judge_start(const self_description& self, const durable_meta& know
     out.new_term_number = 1;
   } else if (out.kind == start_kind::promotion || options.force) {
     out.new_term_number = highest + 1;
-    if (options.force) {
-      out.given_up = given_up_history{.term = highest, .last = last_of_others};
-    }
+    if (options.force) out.given_up = given_up_history{.term = highest, .last = last_of_others};
   }
   return out;
 }
@@ -235,11 +218,9 @@ std::optional<std::string> judge_running(const self_description& self, const sel
   }
   const term own = self.history.terms.current();
   const term theirs = other.history.terms.current();
-  const bool does_not_reign =
+  const bool is_starting =
       other.phase == phase::asking || other.phase == phase::beginning || other.phase == phase::showing;
-  if (other.role == role::master && does_not_reign) {
-    return std::nullopt;
-  }
+  if (other.role == role::master && is_starting) return std::nullopt;
   if (theirs.number > own.number) {
     return fmt::format(
         "{} '{}' has term {}, this master only term {}: another master has taken over. This replica accepts no more "
@@ -249,9 +230,7 @@ std::optional<std::string> judge_running(const self_description& self, const sel
   const bool reigns =
       other.role == role::master && (other.phase == phase::serving || other.phase == phase::stepped_down);
   if (reigns && theirs.number == own.number) {
-    if (theirs.id != own.id) {
-      return split_brain_sentence(self, other);
-    }
+    if (theirs.id != own.id) return split_brain_sentence(self, other);
     return fmt::format(
         "'{}' is also master of term {}: the same database was started twice. Neither accepts changes now. Stop one, "
         "and restart the other with --force",

@@ -54,9 +54,7 @@ void leader::handle_barrier(ticket id, instant now) {
 }
 
 void leader::doubt(instant now) {
-  if (shared_.phase != phase::serving) {
-    return;
-  }
+  if (shared_.phase != phase::serving) return;
   look_for_others(now);
   doubts_ = true;
 }
@@ -72,9 +70,7 @@ instant leader::batch_due() const {
   // Without a delay, callers that wait for their answers would split into two groups that take turns, with twice the
   // commits on every replica. So while a batch is with the slaves, new proposals wait for its end, and then for the
   // next proposals of the callers that it answers.
-  if (!slaves_.answers_wait_for_slaves() || proposals_.proposed() >= batch_changes_max_) {
-    return instant::min();
-  }
+  if (!slaves_.answers_wait_for_slaves() || proposals_.proposed() >= batch_changes_max_) return instant::min();
   if (proposals_.committed() > 0) {
     // This wait is short, even for a slave that does not answer: `shipping` decides when to drop such a slave.
     return shipped_ + shared_.options.batch_wait_max;
@@ -83,9 +79,7 @@ instant leader::batch_due() const {
 }
 
 void leader::begin_batch(instant now) {
-  if (shared_.phase != phase::serving || doubts_ || now < batch_due()) {
-    return;
-  }
+  if (shared_.phase != phase::serving || doubts_ || now < batch_due()) return;
   while (proposals_.anything_proposed() && shared_.stepping == step_owner::none) {
     auto batch = proposals_.stage_batch(batch_changes_max_, shared_.options.message_bytes_max);
     if (batch.entries.empty()) {
@@ -134,18 +128,14 @@ void leader::handle_committed(const result<void>& outcome, instant now) {
 }
 
 void leader::advance(instant now) {
-  if (!shared_.is_master_now()) {
-    return;
-  }
+  if (!shared_.is_master_now()) return;
   const std::size_t active = slaves_.active_count();
   if (active < std::exchange(active_seen_, active)) {
     // The slave may have gone to another master.
     constexpr duration between_looks = std::chrono::seconds{1};
     watch_due_ = std::min(watch_due_, std::max(now, watched_ + between_looks));
   }
-  if (doubts_) {
-    return;
-  }
+  if (doubts_) return;
   const serial held = slaves_.held_by_all();
   if (shared_.phase == phase::showing) {
     // A read-only start must not mark changes as acknowledged: a slave's database may end with unacknowledged ones.
@@ -154,9 +144,7 @@ void leader::advance(instant now) {
   }
   if (active >= shared_.options.active_slaves_min) {
     shared_.journal.note_acknowledged(held, now);
-    if (active > 0) {
-      shared_.journal.note_replicated(held, now);
-    }
+    if (active > 0) shared_.journal.note_replicated(held, now);
     answer(now);
     return;
   }
@@ -176,17 +164,13 @@ void leader::answer(instant now) {
 }
 
 void leader::observe(const self_description& other, instant now) {
-  if (!shared_.is_master_now() && shared_.phase != phase::stepped_down) {
-    return;
-  }
+  if (!shared_.is_master_now() && shared_.phase != phase::stepped_down) return;
   const self_description self = shared_.describe_self();
   if (auto reason = judge_running(self, other); reason && shared_.phase == phase::serving) {
     step_down(other, *reason + shared_.place_of(other), now);
     return;
   }
-  if (other.role != role::master || other.phase != phase::serving || !other.history.has_copy()) {
-    return;
-  }
+  if (other.role != role::master || other.phase != phase::serving || !other.history.has_copy()) return;
   if (other.history.database != self.history.database) {
     report_other_master(
         other.name,
@@ -225,25 +209,17 @@ void leader::stop(phase as, refusal reason, const error& uncommitted, instant no
 }
 
 void leader::handle_tick(instant now) {
-  if (!shared_.is_master_now()) {
-    return;
-  }
+  if (!shared_.is_master_now()) return;
   if (doubts_ && watch_.over(now)) {
     doubts_ = false;
     advance(now);
   }
-  if (now >= watch_due_ && !doubts_) {
-    look_for_others(now);
-  }
+  if (now >= watch_due_ && !doubts_) look_for_others(now);
 }
 
 instant leader::next_deadline() const {
-  if (!shared_.is_master_now()) {
-    return instant_never;
-  }
-  if (doubts_) {
-    return watch_.deadline();
-  }
+  if (!shared_.is_master_now()) return instant_never;
+  if (doubts_) return watch_.deadline();
   const bool batch_waits = proposals_.anything_proposed() && shared_.stepping == step_owner::none;
   return batch_waits ? std::min(watch_due_, batch_due()) : watch_due_;
 }

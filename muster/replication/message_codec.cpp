@@ -49,9 +49,7 @@ roster get_roster(byte_reader& in) {
   out.version = in.size();
   out.master_first = get_bool(in);
   const std::size_t count = in.count(2);
-  if (count > roster_replicas_max) {
-    in.set_failed();
-  }
+  if (count > roster_replicas_max) in.set_failed();
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     out.replicas.push_back(get_replica_info(in));
   }
@@ -182,9 +180,7 @@ void put(byte_writer& out, const append& content) {
   out.u8(content.active ? 1 : 0);
   out.size(content.roster_version);
   out.u8(content.replicas ? 1 : 0);
-  if (content.replicas) {
-    put(out, *content.replicas);
-  }
+  if (content.replicas) put(out, *content.replicas);
   put(out, content.entries, content.previous);
 }
 
@@ -195,9 +191,7 @@ void get(byte_reader& in, append& out) {
   out.acknowledged = serial{in.size()};
   out.active = get_bool(in);
   out.roster_version = in.size();
-  if (get_bool(in)) {
-    out.replicas = get_roster(in);
-  }
+  if (get_bool(in)) out.replicas = get_roster(in);
   out.entries = get_entries(in, out.previous);
 }
 
@@ -206,9 +200,7 @@ void put(byte_writer& out, const appended& content) {
   out.size(content.last.value());
   out.size(content.roster_version);
   out.u8(content.endpoints ? 1 : 0);
-  if (content.endpoints) {
-    out.blob(*content.endpoints);
-  }
+  if (content.endpoints) out.blob(*content.endpoints);
 }
 
 void get(byte_reader& in, appended& out) {
@@ -279,9 +271,7 @@ result<message> decode(byte_view input) {
   byte_reader in{input};
   const std::uint8_t version = in.u8();
   const std::uint8_t kind = in.u8();
-  if (in.failed()) {
-    return fail(errc::corrupt, "a replication message of {} bytes is too short", input.size());
-  }
+  if (in.failed()) return fail(errc::corrupt, "a replication message of {} bytes is too short", input.size());
   const bool is_handshake = version == handshake_version;
   if (!is_handshake && (version < supported_versions.min || version > supported_versions.max)) {
     return fail(errc::incompatible, "a replication message has version {}; this program supports {} to {}", version,

@@ -47,9 +47,7 @@ std::string_view to_string(refusal value) noexcept {
 
 std::optional<std::uint8_t> common_version(version_range left, version_range right) noexcept {
   const std::uint8_t highest = std::min(left.max, right.max);
-  if (highest < std::max(left.min, right.min)) {
-    return std::nullopt;
-  }
+  if (highest < std::max(left.min, right.min)) return std::nullopt;
   return highest;
 }
 

@@ -130,7 +130,7 @@ enum class refusal : std::uint8_t {
   missed_bound,       ///< an acknowledgement came too late: open a new session
   log_overrun,        ///< the slave fell behind the start of the log: open a new session
   stepped_down,       ///< this master has met another one and accepts no more changes
-  asked_to_leave,     ///< the sender ends the session in good order
+  asked_to_leave,     ///< the sender ends the session cleanly
   storage,            ///< the sender's storage refused a change; the sentence says why
   cannot_apply,       ///< the sender cannot apply a change or a snapshot
 };
@@ -172,7 +172,7 @@ struct append {
   term current;                    ///< the master's term
   serial previous;                 ///< the serial before the first entry
   std::vector<log_entry> entries;  ///< numbered from next(previous) on without a gap
-  serial acknowledged;             ///< the master's; may lie beyond this slave's last change
+  serial acknowledged;             ///< the master's; may be beyond this slave's last change
   bool active{false};              ///< the master counts this slave as active
   std::optional<roster> replicas;  ///< set unless the slave is known to have this version
   std::uint64_t roster_version{0};

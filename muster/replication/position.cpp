@@ -45,12 +45,8 @@ serial fork_point(const history& left, const history& right) noexcept {
 
   // Both sides have the same changes until one of them enters a term that the other does not have.
   std::uint64_t common = std::numeric_limits<std::uint64_t>::max();
-  if (l_differs != l.end()) {
-    common = std::min(common, l_differs->first.value() - 1);
-  }
-  if (r_differs != r.end()) {
-    common = std::min(common, r_differs->first.value() - 1);
-  }
+  if (l_differs != l.end()) common = std::min(common, l_differs->first.value() - 1);
+  if (r_differs != r.end()) common = std::min(common, r_differs->first.value() - 1);
   return serial{std::min({common, left.last.value(), right.last.value()})};
 }
 
@@ -87,9 +83,7 @@ lineage decode_lineage(byte_reader& in) {
     step.term = decode_term(in);
     step.first = serial{in.size()};
   }
-  if (in.failed()) {
-    return {};
-  }
+  if (in.failed()) return {};
   auto out = lineage::from_steps(std::move(steps));
   if (!out) {
     in.set_failed();

@@ -49,7 +49,7 @@ class lineage {
   [[nodiscard]] bool empty() const noexcept { return steps_.empty(); }
   /// The newest term; no term if the lineage is empty.
   [[nodiscard]] term current() const noexcept { return steps_.empty() ? term{} : steps_.back().term; }
-  /// The term that wrote, or will write, change `number`; no term if `number` lies before the first step.
+  /// The term that wrote, or will write, change `number`; no term if `number` is before the first step.
   [[nodiscard]] term term_of(serial number) const noexcept;
 
   /// Begins a new term, which writes from change `first` on. Its number must exceed the current one. Terms that begin

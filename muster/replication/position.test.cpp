@@ -93,9 +93,7 @@ RC_GTEST_PROP(fork_point, is_where_the_changes_really_part, ()) {
     replica& self = all[static_cast<std::size_t>(step % 2)];
     const replica& other = all[static_cast<std::size_t>((step + 1) % 2)];
     if (step < 2) {
-      if (!self.is_master) {
-        continue;
-      }
+      if (!self.is_master) continue;
       self.position.last = next(self.position.last);
       self.wrote.push_back(self.position.terms.current().id);
     } else if (step < 4) {

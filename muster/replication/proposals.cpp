@@ -42,7 +42,7 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
       staged_.push_back({call.id, last, last});
       continue;
     }
-    if (auto staged = shared_.machine.stage(next(last), call.change, out.rows); !staged) {
+    if (auto staged = shared_.machine.stage_proposal(next(last), call.change, out.rows); !staged) {
       staged_.push_back({call.id, last, fail(std::move(staged).error()), change_bytes});
       continue;
     }
@@ -51,13 +51,11 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
       continue;
     }
     last = next(last);
-    batch_bytes += change_bytes;
+    batch_bytes += call.change.size();
     staged_.push_back({call.id, last, last, change_bytes});
     out.entries.push_back({last, shared_bytes{std::move(call.change)}});
   }
-  if (out.entries.empty()) {
-    batch_succeeded();
-  }
+  if (out.entries.empty()) batch_succeeded();
   return out;
 }
 

@@ -33,13 +33,13 @@ class proposals {
   /// The number of committed proposals that wait for slaves.
   [[nodiscard]] std::size_t committed() const noexcept { return waiting_.size(); }
 
-  /// Stages queued proposals on the state machine, in order: at most `changes_max` changes and about `bytes_max` bytes.
-  /// A refusal may rest on changes staged before it, so it is answered only once these are acknowledged; if the commit
-  /// fails, the caller gets the commit's error instead. If `entries` is empty, there is nothing to commit.
   struct batch {
     std::vector<log_entry> entries;
     std::vector<row_write> rows;
   };
+  /// Stages queued proposals on the state machine, in order: at most `changes_max` changes and about `bytes_max` bytes.
+  /// A refusal may rest on changes staged before it, so it is answered only once these are acknowledged; if the commit
+  /// fails, the caller gets the commit's error instead. If `entries` is empty, there is nothing to commit.
   [[nodiscard]] batch stage_batch(std::size_t changes_max, std::size_t bytes_max);
   void batch_succeeded();
   void batch_failed(const error& cause);

@@ -30,13 +30,11 @@ class refusals : public ::testing::Test {
     g_.sent_elsewhere.clear();
     g_.inject("M", peer_id{1'000'000}, request);
     for (const auto& sent : g_.sent_elsewhere) {
-      if (const auto* answer = std::get_if<Answer>(&sent.content)) {
-        return *answer;
-      }
+      if (const auto* answer = std::get_if<Answer>(&sent.content)) return *answer;
     }
     return std::nullopt;
   }
-  open knock(const std::string& name, history with = {}) {
+  open open_request(const std::string& name, history with = {}) {
     open out;
     out.attempt = 1;
     out.from.name = name;
@@ -83,23 +81,23 @@ TEST_F(refusals, another_database_is_refused_on_both_sides_and_nothing_is_overwr
   EXPECT_EQ(g_.at("X").machine->published.size(), 1U);
 
   history foreign = g_.at("X").replica->history();
-  const auto answer = answer_to<refused>(knock("Y", foreign));
+  const auto answer = answer_to<refused>(open_request("Y", foreign));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::other_database);
   EXPECT_NE(g_.last_report("M", event_kind::slave_refused).find("--initdb-from-replica M"), std::string::npos);
 }
 
 TEST_F(refusals, a_living_duplicate_of_a_name_is_refused_until_the_first_is_gone) {
-  const auto answer = answer_to<refused>(knock("A"));
+  const auto answer = answer_to<refused>(open_request("A"));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::duplicate_name);
   EXPECT_NE(answer->sentence.find("ReplicaName"), std::string::npos);
   g_.crash("A");
-  EXPECT_TRUE(answer_to<opened>(knock("A")));
+  EXPECT_TRUE(answer_to<opened>(open_request("A")));
 }
 
 TEST_F(refusals, the_masters_own_name_is_taken) {
-  const auto answer = answer_to<refused>(knock("M"));
+  const auto answer = answer_to<refused>(open_request("M"));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::duplicate_name);
 }
@@ -112,7 +110,7 @@ TEST_F(refusals, a_restarted_slave_is_let_in_as_soon_as_its_old_session_is_overd
 }
 
 TEST_F(refusals, only_a_master_gives_sessions_but_any_copy_can_be_copied) {
-  open request = knock("B");
+  open request = open_request("B");
   g_.sent_elsewhere.clear();
   g_.inject("A", peer_id{1'000'000}, request);
   ASSERT_EQ(g_.sent_elsewhere.size(), 1U);
@@ -129,22 +127,22 @@ TEST_F(refusals, the_highest_common_version_is_spoken) {
   options.versions = {1, 3};
   g_.start(options);
   ASSERT_TRUE(g_.run_until([&] { return g_.is("M", phase::serving); }, seconds{5}));
-  open lower = knock("B");
+  open lower = open_request("B");
   lower.from.versions = {1, 2};
   EXPECT_EQ(answer_to<opened>(lower)->version, 2);
-  open higher = knock("C");
+  open higher = open_request("C");
   higher.from.versions = {2, 9};
   EXPECT_EQ(answer_to<opened>(higher)->version, 3);
 }
 
 TEST_F(refusals, without_a_common_version_tell_both_which_replica_to_upgrade) {
-  open lower = knock("B");
+  open lower = open_request("B");
   lower.from.versions = {0, 0};
   const auto low = answer_to<refused>(lower);
   ASSERT_TRUE(low);
   EXPECT_EQ(low->reason, refusal::no_common_version);
   EXPECT_NE(low->sentence.find("Upgrade 'B'"), std::string::npos);
-  open higher = knock("C");
+  open higher = open_request("C");
   higher.from.versions = {2, 9};
   EXPECT_NE(answer_to<refused>(higher)->sentence.find("Upgrade 'M'"), std::string::npos);
 }
@@ -152,7 +150,7 @@ TEST_F(refusals, without_a_common_version_tell_both_which_replica_to_upgrade) {
 TEST_F(refusals, a_slave_that_knows_a_higher_term_makes_the_master_step_down) {
   history newer = g_.at("M").replica->history();
   newer.terms.begin({.number = 2, .id = uuid::random(random_)}, serial{1});
-  const auto answer = answer_to<refused>(knock("B", newer));
+  const auto answer = answer_to<refused>(open_request("B", newer));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::stepped_down);
   EXPECT_TRUE(g_.is("M", phase::stepped_down));
@@ -253,7 +251,7 @@ TEST_F(refusals, of_a_slave_are_reported_once_not_at_every_attempt) {
   history foreign = g_.at("M").replica->history();
   foreign.database = uuid::random(random_);
   for (int i = 0; i < 5; ++i) {
-    (void)answer_to<refused>(knock("Z", foreign));
+    (void)answer_to<refused>(open_request("Z", foreign));
   }
   const auto reported = std::ranges::count_if(
       g_.at("M").events, [](const event& event) { return event.kind == event_kind::slave_refused; });

@@ -77,9 +77,7 @@ class replica::state {
   }
 
   void message_from(peer_id from, message received, instant now) {
-    if (halted()) {
-      return;
-    }
+    if (halted()) return;
     notice(now);
     std::visit([&](auto&& content) { take(from, std::forward<decltype(content)>(content), now); }, std::move(received));
     proceed(now);
@@ -88,12 +86,8 @@ class replica::state {
   void peer_gone(peer_id peer, instant now) {
     notice(now);
     shipping_.handle_peer_gone(peer, now);
-    if (copier_) {
-      copier_->handle_peer_gone(peer, now);
-    }
-    if (follower_) {
-      follower_->handle_peer_gone(peer, now);
-    }
+    if (copier_) copier_->handle_peer_gone(peer, now);
+    if (follower_) follower_->handle_peer_gone(peer, now);
     proceed(now);
   }
 
@@ -117,9 +111,7 @@ class replica::state {
       case step_owner::leader: leader_->handle_committed(outcome, now); break;
       case step_owner::follower: (copier_ ? *copier_ : *follower_).handle_committed(outcome, now); break;
     }
-    if (!outcome && outcome.error().code == errc::io_error) {
-      storage_failed(outcome.error(), now);
-    }
+    if (!outcome && outcome.error().code == errc::io_error) storage_failed(outcome.error(), now);
     proceed(now);
   }
 
@@ -135,55 +127,33 @@ class replica::state {
   void discovery_complete(std::uint64_t round, instant now) {
     notice(now);
     starter_.handle_discovery_complete(round);
-    if (leader_) {
-      leader_->handle_discovery_complete(round);
-    }
-    if (copier_) {
-      copier_->handle_discovery_complete(round, now);
-    }
-    if (follower_) {
-      follower_->handle_discovery_complete(round, now);
-    }
+    if (leader_) leader_->handle_discovery_complete(round);
+    if (copier_) copier_->handle_discovery_complete(round, now);
+    if (follower_) follower_->handle_discovery_complete(round, now);
     tick(now);
   }
 
   void endpoints(bytes changed, instant now) {
-    if (shared_.options.endpoints == changed) {
-      return;
-    }
+    if (shared_.options.endpoints == changed) return;
     shared_.options.endpoints = std::move(changed);
-    if (leader_) {
-      shipping_.refresh_roster(now);
-    }
-    if (follower_) {
-      follower_->announce_endpoints(now);
-    }
+    if (leader_) shipping_.refresh_roster(now);
+    if (follower_) follower_->announce_endpoints(now);
     proceed(now);
   }
 
   void tick(instant now) {
-    if (halted()) {
-      return;
-    }
+    if (halted()) return;
     notice(now);
     starter_.handle_tick(now);
-    if (copier_) {
-      copier_->handle_tick(now);
-    }
-    if (follower_) {
-      follower_->handle_tick(now);
-    }
-    if (leader_) {
-      leader_->handle_tick(now);
-    }
+    if (copier_) copier_->handle_tick(now);
+    if (follower_) follower_->handle_tick(now);
+    if (leader_) leader_->handle_tick(now);
     shipping_.handle_tick(now);
     proceed(now);
   }
 
   void stop(instant now) {
-    if (halted()) {
-      return;
-    }
+    if (halted()) return;
     halt(refusal::asked_to_leave,
          {errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)}, now);
     // Stores noted values that no commit has stored yet.
@@ -196,29 +166,17 @@ class replica::state {
   // --- effects ---
 
   ready poll(instant now) {
-    if (now >= next_deadline()) {
-      tick(now);
-    }
+    if (now >= next_deadline()) tick(now);
     return std::exchange(shared_.effects, {});
   }
 
   [[nodiscard]] instant next_deadline() const {
-    if (halted()) {
-      return instant_never;
-    }
+    if (halted()) return instant_never;
     instant out = std::min(starter_.next_deadline(), shipping_.next_deadline());
-    if (copier_) {
-      out = std::min(out, copier_->next_deadline());
-    }
-    if (follower_) {
-      out = std::min(out, follower_->next_deadline());
-    }
-    if (leader_) {
-      out = std::min(out, leader_->next_deadline());
-    }
-    if (may_be_replaced()) {
-      out = std::min(out, noticed_ + shared_.options.master_silence_timeout / 2);
-    }
+    if (copier_) out = std::min(out, copier_->next_deadline());
+    if (follower_) out = std::min(out, follower_->next_deadline());
+    if (leader_) out = std::min(out, leader_->next_deadline());
+    if (may_be_replaced()) out = std::min(out, noticed_ + shared_.options.master_silence_timeout / 2);
     return settled() ? std::min(out, shared_.journal.flush_due()) : out;
   }
 
@@ -267,9 +225,7 @@ class replica::state {
   /// taken over.
   void notice(instant now) {
     const bool was_away = now - noticed_ > shared_.options.master_silence_timeout;
-    if (was_away && may_be_replaced()) {
-      leader_->doubt(now);
-    }
+    if (was_away && may_be_replaced()) leader_->doubt(now);
     noticed_ = now;
   }
 
@@ -285,15 +241,9 @@ class replica::state {
 
   /// Why this replica accepts no proposals; nothing on a serving master.
   [[nodiscard]] std::optional<error> why_no_changes() const {
-    if (stopped_) {
-      return error{errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)};
-    }
-    if (shared_.is_master_now()) {
-      return std::nullopt;
-    }
-    if (shared_.phase == phase::failed) {
-      return error{errc::io_error, shared_.trouble};
-    }
+    if (stopped_) return error{errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)};
+    if (shared_.is_master_now()) return std::nullopt;
+    if (shared_.phase == phase::failed) return error{errc::io_error, shared_.trouble};
     if (shared_.options.role == role::slave) {
       // The first words are those of the stock registry, because users search for them.
       const auto master = current_master();
@@ -306,9 +256,7 @@ class replica::state {
                       : last.empty() ? std::string{"it has met no master since its start"}
                                      : fmt::format("its last master, '{}', does not answer now", last))};
     }
-    if (shared_.phase == phase::stepped_down) {
-      return error{errc::not_master, shared_.trouble};
-    }
+    if (shared_.phase == phase::stepped_down) return error{errc::not_master, shared_.trouble};
     return error{errc::unavailable, fmt::format("master '{}' is starting: try again later", shared_.options.name)};
   }
 
@@ -319,12 +267,8 @@ class replica::state {
 
   void take(peer_id from, const description& received, instant now) {
     starter_.handle_description(from, received, now);
-    if (copier_) {
-      copier_->handle_description(from, received, now);
-    }
-    if (follower_) {
-      follower_->handle_description(from, received, now);
-    }
+    if (copier_) copier_->handle_description(from, received, now);
+    if (follower_) follower_->handle_description(from, received, now);
     observe(received.from, now);
   }
 
@@ -336,27 +280,19 @@ class replica::state {
 
   void take(peer_id from, const refused& received, instant now) {
     observe(received.from, now);
-    if (follower* receiving = receiver()) {
-      receiving->handle_refused(from, received, now);
-    }
+    if (follower* receiving = receiver()) receiving->handle_refused(from, received, now);
   }
 
   void take(peer_id from, const opened& received, instant now) {
-    if (follower* receiving = receiver()) {
-      receiving->handle_opened(from, received, now);
-    }
+    if (follower* receiving = receiver()) receiving->handle_opened(from, received, now);
   }
 
   void take(peer_id from, append received, instant now) {
-    if (follower* receiving = receiver()) {
-      receiving->handle_append(from, std::move(received), now);
-    }
+    if (follower* receiving = receiver()) receiving->handle_append(from, std::move(received), now);
   }
 
   void take(peer_id from, snapshot_chunk received, instant now) {
-    if (follower* receiving = receiver()) {
-      receiving->handle_snapshot_chunk(from, std::move(received), now);
-    }
+    if (follower* receiving = receiver()) receiving->handle_snapshot_chunk(from, std::move(received), now);
   }
 
   void take(peer_id from, const appended& received, instant now) {
@@ -379,28 +315,18 @@ class replica::state {
   [[nodiscard]] follower* receiver() noexcept { return copier_ ? &*copier_ : (follower_ ? &*follower_ : nullptr); }
 
   void advance(instant now) {
-    if (leader_) {
-      leader_->advance(now);
-    }
+    if (leader_) leader_->advance(now);
   }
 
   void observe(const self_description& other, instant now) {
-    if (other.incarnation == shared_.incarnation) {
-      return;
-    }
-    if (leader_) {
-      leader_->observe(other, now);
-    }
-    if (follower_) {
-      follower_->observe(other, now);
-    }
+    if (other.incarnation == shared_.incarnation) return;
+    if (leader_) leader_->observe(other, now);
+    if (follower_) follower_->observe(other, now);
   }
 
   /// Begins all work that the last input has made possible: the next phase, and the next step to the store.
   void proceed(instant now) {
-    if (halted()) {
-      return;
-    }
+    if (halted()) return;
     if (copier_ && copier_->copied() && shared_.stepping == step_owner::none) {
       const result<void> outcome = *copier_->copied();
       copier_.reset();
@@ -420,15 +346,9 @@ class replica::state {
         follower_->start(now);
       }
     }
-    if (copier_) {
-      copier_->begin_steps(now);
-    }
-    if (follower_) {
-      follower_->begin_steps(now);
-    }
-    if (leader_) {
-      advance(now);
-    }
+    if (copier_) copier_->begin_steps(now);
+    if (follower_) follower_->begin_steps(now);
+    if (leader_) advance(now);
     if (settled() && shared_.stepping == step_owner::none && now >= shared_.journal.flush_due()) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
@@ -440,9 +360,7 @@ class replica::state {
     } else {
       shipping_.close_all(reason, cause.message);
     }
-    if (follower* receiving = receiver()) {
-      receiving->stop();
-    }
+    if (follower* receiving = receiver()) receiving->stop();
   }
 
   void storage_failed(const error& cause, instant now) {
@@ -464,29 +382,21 @@ class replica::state {
 
  public:
   void begin_batch(instant now) {
-    if (leader_ && !halted()) {
-      leader_->begin_batch(now);
-    }
+    if (leader_ && !halted()) leader_->begin_batch(now);
   }
 };
 
 result<std::unique_ptr<replica>> replica::make(options options, loaded from, state_machine& machine, prng& random,
                                                instant now) {
-  if (auto fine = check(options); !fine) {
-    return fail(fine.error());
-  }
+  if (auto fine = check(options); !fine) return fail(fine.error());
   durable_meta meta;
   if (from.meta) {
     auto read = decode_meta(*from.meta);
-    if (!read) {
-      return fail(read.error());
-    }
+    if (!read) return fail(read.error());
     meta = *std::move(read);
   }
   auto log = change_log::from_entries(std::move(from.log), meta.history.last);
-  if (!log) {
-    return fail(log.error());
-  }
+  if (!log) return fail(log.error());
   auto inner = std::make_unique<state>(std::move(options), std::move(meta), *std::move(log), machine, random);
   inner->start(now);
   return std::unique_ptr<replica>{new replica{std::move(inner)}};

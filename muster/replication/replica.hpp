@@ -79,7 +79,7 @@ class replica {
   /// This replica's endpoints have changed, or are known only now. The replica announces them to the others at once.
   void handle_endpoints(bytes endpoints, instant now);
   void handle_tick(instant now);
-  /// The process ends in good order. The replica closes its sessions, so that no other replica has to wait for a
+  /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a
   /// timeout. Proposals that are not yet committed get `unavailable`, those that are not yet acknowledged
   /// `outcome_unknown`. Later inputs have no effect.
   void handle_stop(instant now);

@@ -52,9 +52,7 @@ class script {
   script() {
     g_.faults.delay_max = duration{1};  // no randomness on the way
     g_.on_send = [this](const std::string& from, const std::string& to, const message& message) {
-      if (tracing_) {
-        out_ += fmt::format("  {} -> {}: {}\n", from, to, describe_message(message));
-      }
+      if (tracing_) out_ += fmt::format("  {} -> {}: {}\n", from, to, describe_message(message));
     };
     g_.on_answer = [this](cluster::node& node, const completion& done) {
       out_ += fmt::format(
@@ -243,9 +241,7 @@ TEST(scenarios, come_out_as_written) {
   const bool rewrite = std::getenv("MUSTER_REWRITE") != nullptr;
   std::size_t count = 0;
   for (const auto& entry : std::filesystem::directory_iterator{MUSTER_SCENARIOS}) {
-    if (entry.path().extension() != ".txt") {
-      continue;
-    }
+    if (entry.path().extension() != ".txt") continue;
     ++count;
     SCOPED_TRACE(entry.path().filename().string());
     std::stringstream written;

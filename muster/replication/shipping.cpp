@@ -45,22 +45,14 @@ void shipping::handle_appended(peer_id from, const appended& received, instant n
   if (received.endpoints && *received.endpoints != slave->info.endpoints) {
     slave->info.endpoints = *received.endpoints;
     shared_.journal.note_replica(slave->info, now);
-    if (slave->stage == session_stage::active) {
-      refresh_roster(now);
-    }
+    if (slave->stage == session_stage::active) refresh_roster(now);
   }
   slave->roster_known = std::max(slave->roster_known, received.roster_version);
   slave->heartbeat_since.reset();
-  if (slave->sent_through && slave->matched >= *slave->sent_through) {
-    slave->sent_through.reset();
-  }
+  if (slave->sent_through && slave->matched >= *slave->sent_through) slave->sent_through.reset();
   forget_delivered_commits();
-  if (slave->stage == session_stage::waiting) {
-    slave->stage = session_stage::reading;
-  }
-  if (slave->stage != session_stage::active && may_be_active(*slave, now)) {
-    become_active(*slave, now);
-  }
+  if (slave->stage == session_stage::waiting) slave->stage = session_stage::reading;
+  if (slave->stage != session_stage::active && may_be_active(*slave, now)) become_active(*slave, now);
   ship(*slave, now);
 }
 
@@ -70,12 +62,8 @@ void shipping::handle_snapshot_received(peer_id from, const snapshot_received& r
     tell_unknown(from, received.session);
     return;
   }
-  if (slave->stage == session_stage::waiting && slave->plan == catch_up_plan::snapshot) {
-    start_snapshot(*slave, now);
-  }
-  if (slave->stage != session_stage::copying) {
-    return;
-  }
+  if (slave->stage == session_stage::waiting && slave->plan == catch_up_plan::snapshot) start_snapshot(*slave, now);
+  if (slave->stage != session_stage::copying) return;
   slave->snapshot->handle_received(received.next_index, now);
   if (!slave->snapshot->finished()) {
     send_chunks(*slave, now);
@@ -91,9 +79,7 @@ void shipping::handle_snapshot_received(peer_id from, const snapshot_received& r
   }
   slave->stage = session_stage::reading;
   slave->last_sent = now;
-  if (may_be_active(*slave, now)) {
-    become_active(*slave, now);
-  }
+  if (may_be_active(*slave, now)) become_active(*slave, now);
   ship(*slave, now);
 }
 
@@ -119,9 +105,7 @@ void shipping::send_chunks(slave_session& slave, instant now) {
 
 bool shipping::handle_closed(peer_id from, const closed& received, instant now) {
   slave_session* slave = find(received.session, from);
-  if (slave == nullptr) {
-    return false;
-  }
+  if (slave == nullptr) return false;
   if (received.reason == refusal::storage || received.reason == refusal::cannot_apply) {
     remember_trouble(slave->info.name, now);
   }
@@ -145,9 +129,7 @@ void shipping::handle_tick(instant now) {
       handle_overdue(slave, now);
       continue;
     }
-    if (now < slave.next_send(shared_.options)) {
-      continue;
-    }
+    if (now < slave.next_send(shared_.options)) continue;
     if (slave.stage == session_stage::copying) {
       send_chunks(slave, now);
     } else if (slave.sent_through) {
@@ -192,9 +174,7 @@ void shipping::handle_overdue(slave_session& slave, instant now) {
     return;
   }
   const bool answers = now < slave.overdue_at(shared_.options);
-  if (answers) {
-    remember_trouble(slave.info.name, now);
-  }
+  if (answers) remember_trouble(slave.info.name, now);
   const auto bound =
       slave.stage == session_stage::active ? shared_.options.acknowledge_timeout : shared_.options.catch_up_timeout;
   dismiss(slave, refusal::missed_bound,
@@ -204,9 +184,7 @@ void shipping::handle_overdue(slave_session& slave, instant now) {
 }
 
 void shipping::remember_trouble(const std::string& name, instant now) {
-  if (troubled_.size() >= shared_.options.sessions_max) {
-    troubled_.clear();
-  }
+  if (troubled_.size() >= shared_.options.sessions_max) troubled_.clear();
   troubled_[name] = now + shared_.options.join_retry_delay;
 }
 
@@ -220,9 +198,7 @@ void shipping::ship_all(instant now) {
 
 void shipping::ship(slave_session& slave, instant now) {
   const change_log& log = shared_.journal.log();
-  if (!slave.reads_log() || slave.sent_through || slave.matched >= log.last() || !keeps_up(slave, now)) {
-    return;
-  }
+  if (!slave.reads_log() || slave.sent_through || slave.matched >= log.last() || !keeps_up(slave, now)) return;
   std::vector<log_entry> entries;
   log.copy_after(slave.matched, shared_.options.message_bytes_max, entries, message_entries_max);
   slave.sent_through = entries.back().number;
@@ -234,9 +210,7 @@ void shipping::ship(slave_session& slave, instant now) {
 }
 
 void shipping::send_again(slave_session& slave, instant now) {
-  if (!keeps_up(slave, now)) {
-    return;
-  }
+  if (!keeps_up(slave, now)) return;
   std::vector<log_entry> entries;
   shared_.journal.log().copy_after(slave.matched, shared_.options.message_bytes_max, entries, message_entries_max);
   slave.sent_through = entries.back().number;
@@ -244,9 +218,7 @@ void shipping::send_again(slave_session& slave, instant now) {
 }
 
 bool shipping::keeps_up(slave_session& slave, instant now) {
-  if (shared_.journal.log().reaches_back_to(slave.matched)) {
-    return true;
-  }
+  if (shared_.journal.log().reaches_back_to(slave.matched)) return true;
   dismiss(slave, refusal::log_overrun, "it fell behind the start of the log, and begins its catch-up again", now);
   return false;
 }
@@ -256,16 +228,12 @@ void shipping::send_append(slave_session& slave, std::vector<log_entry> entries,
   out.session = slave.id;
   out.current = shared_.position().terms.current();
   out.previous = slave.matched;
-  if (entries.empty() && !slave.heartbeat_since) {
-    slave.heartbeat_since = now;
-  }
+  if (entries.empty() && !slave.heartbeat_since) slave.heartbeat_since = now;
   out.entries = std::move(entries);
   out.acknowledged = shared_.position().acknowledged;
   out.active = slave.stage == session_stage::active;
   out.roster_version = shared_.roster.version;
-  if (slave.roster_known < shared_.roster.version) {
-    out.replicas = shared_.roster;
-  }
+  if (slave.roster_known < shared_.roster.version) out.replicas = shared_.roster;
   slave.last_sent = now;
   shared_.send(slave.peer, std::move(out), slave.version);
 }
@@ -287,14 +255,10 @@ void shipping::become_active(slave_session& slave, instant now) {
 }
 
 void shipping::refresh_roster(instant now) {
-  if (!shared_.is_master_now()) {
-    return;
-  }
+  if (!shared_.is_master_now()) return;
   std::vector<replica_info> serving;
   for (const auto& [id, slave] : sessions_) {
-    if (slave.stage == session_stage::active) {
-      serving.push_back(slave.info);
-    }
+    if (slave.stage == session_stage::active) serving.push_back(slave.info);
   }
   std::ranges::sort(serving, {}, &replica_info::name);
   serving.insert(serving.begin(), {shared_.options.name, shared_.options.endpoints});
@@ -318,9 +282,7 @@ void shipping::forget(slave_session& slave, std::optional<refusal> reason, const
                  reason);
   const bool was_active = slave.stage == session_stage::active;
   sessions_.erase(slave.id);
-  if (was_active) {
-    refresh_roster(now);
-  }
+  if (was_active) refresh_roster(now);
 }
 
 void shipping::close_all(refusal reason, const std::string& sentence) {
@@ -333,9 +295,7 @@ void shipping::close_all(refusal reason, const std::string& sentence) {
 serial shipping::held_by_all() const {
   serial out = shared_.position().last;
   for (const auto& [id, slave] : sessions_) {
-    if (slave.holds_answers()) {
-      out = std::min(out, slave.matched);
-    }
+    if (slave.holds_answers()) out = std::min(out, slave.matched);
   }
   return out;
 }
@@ -353,9 +313,7 @@ serial shipping::log_needed_after() const {
   serial out = shared_.position().last;
   for (const auto& [id, slave] : sessions_) {
     const bool reads = slave.stage != session_stage::waiting || slave.plan == catch_up_plan::log;
-    if (reads && slave.purpose == open_purpose::follow) {
-      out = std::min(out, slave.matched);
-    }
+    if (reads && slave.purpose == open_purpose::follow) out = std::min(out, slave.matched);
   }
   return out;
 }
@@ -368,9 +326,7 @@ bool shipping::is_active(peer_id peer) const {
 
 std::optional<peer_id> shipping::peer_of(std::string_view name) const {
   for (const auto& [id, slave] : sessions_) {
-    if (slave.stage == session_stage::active && slave.info.name == name) {
-      return slave.peer;
-    }
+    if (slave.stage == session_stage::active && slave.info.name == name) return slave.peer;
   }
   return std::nullopt;
 }

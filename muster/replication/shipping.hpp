@@ -75,7 +75,7 @@ class shipping {
   /// Whether the log still holds the changes that the slave needs. If not, drops the slave.
   [[nodiscard]] bool keeps_up(slave_session& slave, instant now);
   void send_append(slave_session& slave, std::vector<log_entry> entries, instant now);
-  /// Whether the slave holds every change that callers have been told is done.
+  /// Whether the slave holds every change that was confirmed to a caller.
   [[nodiscard]] bool may_be_active(const slave_session& slave, instant now) const;
   void become_active(slave_session& slave, instant now);
   /// When the slave exceeds its time limit, either for its next answer or for the oldest change that it delays. The

@@ -70,12 +70,8 @@ struct slave_session {
 
   /// When the next heartbeat is due, or the next repetition of an unanswered message.
   [[nodiscard]] instant next_send(const options& options) const noexcept {
-    if (stage == session_stage::copying) {
-      return snapshot->resend_due();
-    }
-    if (!reads_log()) {
-      return instant_never;
-    }
+    if (stage == session_stage::copying) return snapshot->resend_due();
+    if (!reads_log()) return instant_never;
     return last_sent + (sent_through ? options.resend_interval : options.heartbeat_interval);
   }
 

@@ -7,9 +7,7 @@ namespace muster::replication {
 bool snapshot_receiver::offer(snapshot_chunk&& chunk) {
   // A correct sender has only a few chunks in flight, so a chunk far ahead is ignored.
   constexpr std::uint64_t early_chunks_max = 64;
-  if (chunk.index < next_index_) {
-    return false;
-  }
+  if (chunk.index < next_index_) return false;
   if (chunk.index < next_index_ + early_chunks_max) {
     const std::uint64_t index = chunk.index;
     early_.try_emplace(index, std::move(chunk));
@@ -19,17 +17,13 @@ bool snapshot_receiver::offer(snapshot_chunk&& chunk) {
 
 std::optional<snapshot_chunk> snapshot_receiver::take_next() {
   auto found = early_.extract(next_index_);
-  if (found.empty()) {
-    return std::nullopt;
-  }
+  if (found.empty()) return std::nullopt;
   return std::move(found.mapped());
 }
 
 result<std::vector<row_write>> snapshot_receiver::rows_of(const snapshot_chunk& chunk) {
   std::vector<row_write> rows;
-  if (auto added = sink_->add(chunk.content.view(), rows); !added) {
-    return fail(std::move(added).error());
-  }
+  if (auto added = sink_->add(chunk.content.view(), rows); !added) return fail(std::move(added).error());
   return rows;
 }
 

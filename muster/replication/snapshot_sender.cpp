@@ -13,9 +13,7 @@ void snapshot_sender::handle_received(std::uint64_t next_index, instant now) {
     on_their_way_.pop_front();
     last_progress_ = now;
   }
-  if (finished()) {
-    source_.reset();
-  }
+  if (finished()) source_.reset();
 }
 
 void snapshot_sender::poll_chunks(session_id session, instant now, std::vector<message>& out) {

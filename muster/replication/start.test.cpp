@@ -340,7 +340,7 @@ TEST_F(start, of_a_slave_of_the_promoted_master_does_not_give_way_to_what_the_fi
   EXPECT_EQ(g_.at("M").tails.size(), 1U);
 }
 
-TEST_F(start, that_is_refused_or_only_looks_deposes_nobody) {
+TEST_F(start, that_is_refused_or_only_looks_deposes_no_master) {
   for (const bool has_written : {false, true}) {
     SCOPED_TRACE(has_written);
     g_ = cluster{};
@@ -351,9 +351,7 @@ TEST_F(start, that_is_refused_or_only_looks_deposes_nobody) {
     g_.cut("A", "B");
     begin("A", role::master);
     ASSERT_TRUE(serves("A"));
-    if (has_written) {
-      g_.propose("A", "apart=1");
-    }
+    if (has_written) g_.propose("A", "apart=1");
     g_.run(seconds{1});
     g_.crash("A");
     g_.mend_all();

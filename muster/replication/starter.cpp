@@ -92,9 +92,7 @@ void starter::decide() {
     after_.history.database = uuid::random(shared_.random);
   }
   if (verdict.new_term_number) {
-    if (!after_.terms_before && verdict.kind != start_kind::fresh) {
-      after_.terms_before = after_.history.terms;
-    }
+    if (!after_.terms_before && verdict.kind != start_kind::fresh) after_.terms_before = after_.history.terms;
     const term begun{.number = *verdict.new_term_number, .id = uuid::random(shared_.random)};
     after_.history.terms.begin(begun, next(after_.history.last));
     after_.given_up = verdict.given_up;
@@ -130,9 +128,7 @@ void starter::handle_committed(const result<void>& outcome) {
     return;
   }
   step_ = step::done;
-  if (!told_when_durable_.empty()) {
-    shared_.report(event_kind::term_begun, shared_.options.name, told_when_durable_);
-  }
+  if (!told_when_durable_.empty()) shared_.report(event_kind::term_begun, shared_.options.name, told_when_durable_);
 }
 
 void starter::refuse(const std::string& sentence) {

@@ -94,14 +94,10 @@ class cluster {
         return {};
       }
     } reading{from, *target.machine};
-    if (!target.disk.load(reading)) {
-      return false;
-    }
+    if (!target.disk.load(reading)) return false;
     target.random = std::make_unique<prng>(random_());
     auto made = replica::make(std::move(options), std::move(from), *target.machine, *target.random, now_);
-    if (!made) {
-      return false;
-    }
+    if (!made) return false;
     target.replica = *std::move(made);
     target.process = peer_id{++last_process_};
     by_process_[*target.process] = target.name;
@@ -112,12 +108,8 @@ class cluster {
   /// kill -9. A step to the store that was in progress may or may not have reached the disk.
   void crash(const std::string& name, bool connections_break = true) {
     node& target = nodes_.at(name);
-    if (!target.replica) {
-      return;
-    }
-    if (target.storing && random_.chance(1, 2)) {
-      (void)target.disk.commit(*std::move(target.storing));
-    }
+    if (!target.replica) return;
+    if (target.storing && random_.chance(1, 2)) (void)target.disk.commit(*std::move(target.storing));
     target.storing.reset();
     target.replica.reset();
     const peer_id gone = *std::exchange(target.process, std::nullopt);
@@ -241,9 +233,7 @@ class cluster {
   };
 
   void tell(node& target, std::function<void()> input) {
-    if (!target.replica) {
-      return;
-    }
+    if (!target.replica) return;
     if (target.paused) {
       target.missed.push_back(std::move(input));
       return;
@@ -253,29 +243,21 @@ class cluster {
   }
 
   void pump(node& target) {
-    if (target.paused || !target.replica) {
-      return;
-    }
+    if (target.paused || !target.replica) return;
     for (ready effects = target.replica->poll_ready(now_); !effects.empty();
          effects = target.replica->poll_ready(now_)) {
       for (auto& message : effects.messages) {
         send(target, message);
       }
       for (auto& done : effects.completions) {
-        if (on_answer) {
-          on_answer(target, done);
-        }
+        if (on_answer) on_answer(target, done);
         target.answers.insert_or_assign(done.id.value(), std::move(done.outcome));
       }
       for (auto& event : effects.events) {
         target.events.push_back(std::move(event));
       }
-      if (effects.replicas) {
-        target.replicas = *effects.replicas;
-      }
-      if (effects.ask) {
-        ask_all(target, *effects.ask);
-      }
+      if (effects.replicas) target.replicas = *effects.replicas;
+      if (effects.ask) ask_all(target, *effects.ask);
       if (effects.tail) {
         target.tails.push_back(*effects.tail);
         target.replica->handle_tail_saved("/tmp/" + effects.tail->suggested_name, now_);
@@ -290,9 +272,7 @@ class cluster {
               duration{static_cast<duration::rep>(random_.below(static_cast<std::uint64_t>(faults.store_max.count())))};
         }
       }
-      if (after_turn) {
-        after_turn(target);
-      }
+      if (after_turn) after_turn(target);
     }
   }
 
@@ -319,12 +299,8 @@ class cluster {
       sent_elsewhere.push_back(message);
       return;
     }
-    if (on_send) {
-      on_send(from.name, to->second, message.content);
-    }
-    if (cuts_.contains(std::minmax(from.name, to->second))) {
-      return;
-    }
+    if (on_send) on_send(from.name, to->second, message.content);
+    if (cuts_.contains(std::minmax(from.name, to->second))) return;
     for (bytes& frame : to_frames(encode(message.content, message.version), ++last_message_, 4096)) {
       const std::uint64_t copies = random_.chance(faults.lost_percent, 100)      ? 0
                                    : random_.chance(faults.doubled_percent, 100) ? 2
@@ -371,9 +347,7 @@ class cluster {
       }
     }
     for (auto& [name, target] : nodes_) {
-      if (!target.replica || target.paused) {
-        continue;
-      }
+      if (!target.replica || target.paused) continue;
       if (target.storing && target.stored_at <= now_) {
         commit step = *std::exchange(target.storing, std::nullopt);
         target.replica->handle_committed(target.disk.commit(std::move(step)), now_);
@@ -388,18 +362,12 @@ class cluster {
 
   void arrive(const flight& arriving) {
     const auto to = by_process_.find(arriving.to);
-    if (to == by_process_.end()) {
-      return;
-    }
+    if (to == by_process_.end()) return;
     node& target = nodes_.at(to->second);
     auto whole = assemblies_[{arriving.from, arriving.to}].add(arriving.frame);
-    if (!whole || !*whole) {
-      return;
-    }
+    if (!whole || !*whole) return;
     auto decoded = decode(**whole);
-    if (!decoded) {
-      return;
-    }
+    if (!decoded) return;
     tell(target, [this, &target, from = arriving.from, message = *std::move(decoded)] {
       target.replica->handle_message(from, message, now_);
     });

@@ -52,15 +52,9 @@ class word_machine final : public state_machine {
     const std::string key = all.substr(0, sign);
     std::string value = all.substr(sign + 1);
     const auto old = staged.find(key);
-    if (value.empty() && old == staged.end()) {
-      return fail(errc::not_found, "there is no '{}'", key);
-    }
-    if (old != staged.end() && old->second.value == value) {
-      return {};
-    }
-    if (old != staged.end()) {
-      rows.push_back({1, old->second.by.value(), std::nullopt});
-    }
+    if (value.empty() && old == staged.end()) return fail(errc::not_found, "there is no '{}'", key);
+    if (old != staged.end() && old->second.value == value) return {};
+    if (old != staged.end()) rows.push_back({1, old->second.by.value(), std::nullopt});
     if (value.empty()) {
       staged.erase(key);
       return {};
@@ -100,9 +94,7 @@ class word_machine final : public state_machine {
         out.string(at_->second.value);
         ++at_;
       }
-      if (out.written_bytes() == 0) {
-        return std::nullopt;
-      }
+      if (out.written_bytes() == 0) return std::nullopt;
       return std::move(out).take();
     }
 
@@ -149,9 +141,7 @@ class memory_store final : public store {
       replacement.reset();
       return fail(*refuses);
     }
-    if (step.operation != commit::kind::changes && (step.replacement_begins || !replacement)) {
-      replacement.emplace();
-    }
+    if (step.operation != commit::kind::changes && (step.replacement_begins || !replacement)) replacement.emplace();
     copy& target = step.operation == commit::kind::changes ? present : *replacement;
     for (auto& row : step.rows) {
       if (row.value) {
@@ -160,9 +150,7 @@ class memory_store final : public store {
         target.rows.erase({row.table, row.key});
       }
     }
-    if (step.operation == commit::kind::replacement_rows) {
-      return {};
-    }
+    if (step.operation == commit::kind::replacement_rows) return {};
     for (auto& entry : step.log_append) {
       target.log[entry.number] = entry.change;
     }
@@ -171,30 +159,20 @@ class memory_store final : public store {
       target.log.erase(target.log.begin(), target.log.lower_bound(step.log_needed_from));
     }
     target.meta = std::move(step.meta);
-    if (step.operation == commit::kind::replacement_swap) {
-      present = *std::exchange(replacement, std::nullopt);
-    }
+    if (step.operation == commit::kind::replacement_swap) present = *std::exchange(replacement, std::nullopt);
     ++steps;
     return {};
   }
 
   result<void> load(load_visitor& visitor) override {
     replacement.reset();
-    if (!present.meta) {
-      return {};
-    }
-    if (auto done = visitor.meta(*present.meta); !done) {
-      return done;
-    }
+    if (!present.meta) return {};
+    if (auto done = visitor.meta(*present.meta); !done) return done;
     for (const auto& [key, value] : present.rows) {
-      if (auto done = visitor.row(key.first, key.second, value); !done) {
-        return done;
-      }
+      if (auto done = visitor.row(key.first, key.second, value); !done) return done;
     }
     for (const auto& [number, change] : present.log) {
-      if (auto done = visitor.log(number, change.view()); !done) {
-        return done;
-      }
+      if (auto done = visitor.log(number, change.view()); !done) return done;
     }
     return {};
   }

@@ -70,17 +70,13 @@ message some_message() {
       out.entries = some_entries(out.previous);
       out.acknowledged = serial{number()};
       out.active = *rc::gen::arbitrary<bool>();
-      if (*rc::gen::arbitrary<bool>()) {
-        out.replicas = some_roster();
-      }
+      if (*rc::gen::arbitrary<bool>()) out.replicas = some_roster();
       out.roster_version = number();
       return out;
     }
     case 6: {
       appended out{session, serial{number()}, number()};
-      if (*rc::gen::arbitrary<bool>()) {
-        out.endpoints = some_bytes();
-      }
+      if (*rc::gen::arbitrary<bool>()) out.endpoints = some_bytes();
       return out;
     }
     case 7: {
@@ -208,9 +204,7 @@ RC_GTEST_PROP(framing, brings_messages_whole_in_whatever_order_their_frames_come
     sent.push_back(some_bytes());
     for (auto& frame : to_frames(sent.back(), number, 5)) {
       frames.push_back(frame);
-      if (*rc::gen::inRange(0, 4) == 0) {
-        frames.push_back(frame);
-      }
+      if (*rc::gen::inRange(0, 4) == 0) frames.push_back(frame);
     }
   }
   prng order{*rc::gen::arbitrary<std::uint64_t>()};
@@ -222,9 +216,7 @@ RC_GTEST_PROP(framing, brings_messages_whole_in_whatever_order_their_frames_come
   for (const auto& frame : frames) {
     auto whole = assembly.add(frame);
     RC_ASSERT(whole.has_value());
-    if (*whole) {
-      arrived.push_back(**whole);
-    }
+    if (*whole) arrived.push_back(**whole);
   }
   for (const auto& message : sent) {
     RC_ASSERT(std::ranges::count(arrived, message) >= 1);

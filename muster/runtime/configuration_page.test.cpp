@@ -1,4 +1,4 @@
-// docs/configuration.md against the code: the page that says which settings there are.
+// Compares docs/configuration.md with the code.
 
 #include <gtest/gtest.h>
 
@@ -19,11 +19,11 @@
 namespace muster::cluster {
 namespace {
 
-const joining_process reader{.system = "shop", .node = "a", .host = "web", .distinction = "1"};
+const joining_process reader{.system = "shop", .node = "a", .host = "web", .unique_suffix = "1"};
 
 /// What a row of the table of settings says.
 struct row {
-  std::string fallback;  ///< without the marks of code; empty where it is a sentence
+  std::string fallback;  ///< without backticks; empty if the default is described in words
   std::string allowed;
 };
 
@@ -51,7 +51,7 @@ std::map<std::string, row> documented() {
   return out;
 }
 
-/// The names that an objection to an unknown one offers.
+/// The names that the error for an unknown property lists.
 std::set<std::string> offered(const std::string& objection, std::string_view before, const std::string& prefix) {
   std::set<std::string> out;
   std::string list = objection.substr(objection.find(before) + before.size());

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/actor/kernel_state.hpp"
 #include "muster/ice/cluster/cluster_transport.hpp"
 #include "muster/ice/cluster/message_streams.hpp"
 #include "muster/message/inbound.hpp"
@@ -17,15 +18,15 @@
 namespace muster::cluster {
 namespace {
 
-/// The log of an actor system, for those who may outlive it: nothing is written then.
+/// Forwards to an actor system's log. It may outlive the system, and then drops events.
 class system_log final : public event_log {
  public:
-  explicit system_log(std::shared_ptr<actor_kernel::system_core> core) : core_{std::move(core)} {}
+  explicit system_log(std::shared_ptr<actor_kernel::kernel_state> kernel) : kernel_{std::move(kernel)} {}
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
-  void write(const event& what) override { core_->write(what); }
+  void write(const event& entry) override { kernel_->write(entry); }
 
  private:
-  const std::shared_ptr<actor_kernel::system_core> core_;
+  const std::shared_ptr<actor_kernel::kernel_state> kernel_;
 };
 
 named_seeds::lookup make_lookup(bool is_needed) {
@@ -37,15 +38,16 @@ named_seeds::lookup make_lookup(bool is_needed) {
 
 }  // namespace
 
-result<std::shared_ptr<node>> try_join(actor_system& system, join_options how) {
-  auto codecs = std::move(how.codecs);
-  constexpr std::uint64_t distinctions = 1U << 24U;
-  auto plan = plan_join(std::move(how), {.system = system.name(),
-                                         .node = system.node().name,
-                                         .host = os::host_name(),
-                                         .distinction = fmt::format("{:06x}", os::entropy_seed() % distinctions)});
+result<std::shared_ptr<node>> try_join(actor_system& system, join_options settings) {
+  auto codecs = std::move(settings.codecs);
+  constexpr std::uint64_t suffix_count = 1U << 24U;
+  auto plan =
+      plan_join(std::move(settings), {.system = system.name(),
+                                      .node = system.node().name,
+                                      .host = os::host_name(),
+                                      .unique_suffix = fmt::format("{:06x}", os::entropy_seed() % suffix_count)});
   if (!plan) return fail(std::move(plan).error());
-  auto log = std::make_shared<system_log>(system.core());
+  auto log = std::make_shared<system_log>(system.kernel());
   if (codecs == nullptr) {
     codecs = message::inbound_messages(std::make_shared<ice::message_streams>(plan->wire.properties, log));
   }
@@ -61,8 +63,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options how) {
                              .seed = os::entropy_seed()});
 }
 
-std::shared_ptr<node> join(actor_system& system, join_options how) {
-  auto joined = try_join(system, std::move(how));
+std::shared_ptr<node> join(actor_system& system, join_options settings) {
+  auto joined = try_join(system, std::move(settings));
   if (!joined) throw refused{std::move(joined).error()};
   return *std::move(joined);
 }

@@ -14,14 +14,14 @@ namespace {
 
 struct order {
   static constexpr std::string_view message_name = "test.order";
-  std::string what;
+  std::string product;
   actor_ref<std::string> answer_to;
 };
 
 const service_key<order> order_key{"orders"};
 
 /// Keeps texts; any thread may look.
-class notebook {
+class text_recorder {
  public:
   void write(std::string text) {
     const std::lock_guard lock{mutex_};
@@ -37,21 +37,21 @@ class notebook {
   std::vector<std::string> texts_;
 };
 
-actor_ref<std::string> spawn_notebook(actor_system& system, notebook& into) {
+actor_ref<std::string> spawn_recorder(actor_system& system, text_recorder& into) {
   return system.spawn<std::string>("", [&into](std::string text) { into.write(std::move(text)); });
 }
 
 actor_ref<order> spawn_kitchen(actor_system& system, const std::string& name) {
-  return system.spawn<order>(name, [name](const order& one) { one.answer_to.tell(one.what + " from " + name); });
+  return system.spawn<order>(name, [name](const order& one) { one.answer_to.tell(one.product + " from " + name); });
 }
 
-/// Tells the notebook of the end of what it watches.
-class mourner : public actor<std::variant<actor_ref<order>, terminated>> {
+/// Records when a watched actor stops.
+class stop_watcher : public actor<std::variant<actor_ref<order>, terminated>> {
  public:
-  explicit mourner(notebook* into) : into_{into} {}
+  explicit stop_watcher(text_recorder* into) : into_{into} {}
   void receive(context& self, std::variant<actor_ref<order>, terminated> message) override {
-    if (const auto* whom = std::get_if<actor_ref<order>>(&message)) {
-      self.watch(*whom);
+    if (const auto* target = std::get_if<actor_ref<order>>(&message)) {
+      self.watch(*target);
       into_->write("watching");
     } else {
       into_->write(std::get<terminated>(message).ref.path());
@@ -59,7 +59,7 @@ class mourner : public actor<std::variant<actor_ref<order>, terminated>> {
   }
 
  private:
-  notebook* const into_;
+  text_recorder* const into_;
 };
 
 TEST(join, two_programs_become_one_cluster_whose_actors_find_and_tell_each_other) {
@@ -68,20 +68,20 @@ TEST(join, two_programs_become_one_cluster_whose_actors_find_and_tell_each_other
   ASSERT_TRUE(are_one_cluster(a, b));
 
   const auto kitchen = spawn_kitchen(*a.system, "kitchen");
-  a.desk->tell(receptionist::register_{order_key, kitchen});
-  ASSERT_TRUE(eventually([&] { return b.desk->lookup(order_key).refs.size() == 1; }));
-  const auto far = b.desk->lookup(order_key).refs[0];
+  a.services->tell(receptionist::register_{order_key, kitchen});
+  ASSERT_TRUE(eventually([&] { return b.services->lookup(order_key).refs.size() == 1; }));
+  const auto far = b.services->lookup(order_key).refs[0];
   EXPECT_TRUE(far.is_remote());
 
-  notebook answers;
-  const auto me = spawn_notebook(*b.system, answers);
+  text_recorder answers;
+  const auto me = spawn_recorder(*b.system, answers);
   constexpr std::size_t orders = 200;
   for (std::size_t i = 0; i < orders; ++i) far.tell({std::to_string(i), me});
   ASSERT_TRUE(eventually([&] { return answers.texts().size() == orders; }));
   for (std::size_t i = 0; i < orders; ++i) EXPECT_EQ(answers.texts()[i], fmt::format("{} from kitchen", i));
 
-  a.desk->tell(receptionist::deregister{order_key, kitchen});
-  EXPECT_TRUE(eventually([&] { return b.desk->lookup(order_key).refs.empty(); }));
+  a.services->tell(receptionist::deregister{order_key, kitchen});
+  EXPECT_TRUE(eventually([&] { return b.services->lookup(order_key).refs.empty(); }));
 }
 
 TEST(join, three_programs_that_start_at_once_with_the_same_seeds_become_one_cluster) {
@@ -131,13 +131,13 @@ TEST(join, the_end_of_an_actor_elsewhere_is_told_once_and_so_is_the_end_of_its_n
   ASSERT_TRUE(are_one_cluster(a, *b));
   const auto first = spawn_kitchen(*b->system, "first");
   const auto second = spawn_kitchen(*b->system, "second");
-  b->desk->tell(receptionist::register_{order_key, first});
-  b->desk->tell(receptionist::register_{order_key, second});
-  ASSERT_TRUE(eventually([&] { return a.desk->lookup(order_key).refs.size() == 2; }));
+  b->services->tell(receptionist::register_{order_key, first});
+  b->services->tell(receptionist::register_{order_key, second});
+  ASSERT_TRUE(eventually([&] { return a.services->lookup(order_key).refs.size() == 2; }));
 
-  notebook ends;
-  const auto watcher = a.system->spawn<mourner>("", &ends);
-  for (const auto& one : a.desk->lookup(order_key).refs) watcher.tell(one);
+  text_recorder ends;
+  const auto watcher = a.system->spawn<stop_watcher>("", &ends);
+  for (const auto& one : a.services->lookup(order_key).refs) watcher.tell(one);
   ASSERT_TRUE(eventually([&] { return ends.texts().size() == 2; }));
   b->system->stop(first);
   ASSERT_TRUE(eventually([&] { return ends.texts().size() == 3; }));
@@ -145,7 +145,7 @@ TEST(join, the_end_of_an_actor_elsewhere_is_told_once_and_so_is_the_end_of_its_n
   b.reset();
   ASSERT_TRUE(eventually([&] { return ends.texts().size() == 4; }));
   EXPECT_EQ(ends.texts().back(), "/user/second");
-  EXPECT_TRUE(eventually([&] { return a.desk->lookup(order_key).all_refs.empty(); }));
+  EXPECT_TRUE(eventually([&] { return a.services->lookup(order_key).all_refs.empty(); }));
 }
 
 TEST(join, a_node_that_leaves_is_gone_at_once) {
@@ -186,7 +186,8 @@ TEST(join, a_program_that_ends_while_an_actor_is_busy_is_gone_all_the_same) {
   EXPECT_TRUE(eventually([&] { return a.members() == 1; }, 5s));
   release.set_value();
   ASSERT_FALSE(ended);
-  EXPECT_EQ(ended.error().message, "of the actors of 'shop' 1 did not stop within 2000 ms: /user/busy");
+  EXPECT_EQ(ended.error().message,
+            "in the actor system 'shop', 1 of the actors did not stop within 2000 ms: /user/busy");
 }
 
 TEST(join, a_successor_at_the_same_address_takes_its_place_at_once) {
@@ -212,15 +213,15 @@ TEST(join, speaks_over_tls_with_the_names_in_the_certificates) {
   program b{"b", with("b", {a.node->address()})};
   ASSERT_TRUE(are_one_cluster(a, b));
   const auto kitchen = spawn_kitchen(*a.system, "kitchen");
-  a.desk->tell(receptionist::register_{order_key, kitchen});
-  ASSERT_TRUE(eventually([&] { return b.desk->lookup(order_key).refs.size() == 1; }));
-  notebook answers;
-  b.desk->lookup(order_key).refs[0].tell({"soup", spawn_notebook(*b.system, answers)});
+  a.services->tell(receptionist::register_{order_key, kitchen});
+  ASSERT_TRUE(eventually([&] { return b.services->lookup(order_key).refs.size() == 1; }));
+  text_recorder answers;
+  b.services->lookup(order_key).refs[0].tell({"soup", spawn_recorder(*b.system, answers)});
   EXPECT_TRUE(eventually([&] { return !answers.texts().empty(); }));
 
-  // One that calls itself by another name than its certificate does.
+  // A node whose name differs from its certificate.
   const program intruder{"c", with("b", {a.node->address()})};
-  EXPECT_TRUE(a.log.wait_for("impersonated", "it spoke as 'c'"));
+  EXPECT_TRUE(a.log.wait_for("impersonated", "it claimed to be 'c'"));
   EXPECT_EQ(a.members(), 2U);
 }
 

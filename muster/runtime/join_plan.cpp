@@ -33,7 +33,7 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
 }
 
-/// The pieces between the separators, without blanks around them and without empty ones.
+/// Splits at the separator, trims each piece and drops empty ones.
 std::vector<std::string> pieces(std::string_view text, char separator) {
   std::vector<std::string> out;
   while (!text.empty()) {
@@ -59,14 +59,13 @@ result<std::vector<std::string>> read_seeds_file(const std::string& path) {
   return out;
 }
 
-/// Each endpoint is a seed of its own, and one at a name is looked up at each attempt.
+/// Adds each endpoint as a separate seed, and records the host names that need resolving.
 result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& to) {
   const auto read = ice::parse_cluster_address(seed);
   if (!read) return fail(errc::invalid_argument, "the seed {}", read.error().message);
   if (read->is_encrypted != is_encrypted) {
-    return fail(errc::invalid_argument,
-                "the seed '{}' does not speak as this node does, which listens {} TLS; allowed is {}", seed,
-                is_encrypted ? "with" : "without", is_encrypted ? "ssl or wss" : "tcp or ws");
+    return fail(errc::invalid_argument, "the seed '{}' does not match this node, which listens {} TLS; allowed is {}",
+                seed, is_encrypted ? "with" : "without", is_encrypted ? "ssl or wss" : "tcp or ws");
   }
   const auto endpoints = config::parse_endpoints(read->text);
   for (const auto& one : *endpoints) {
@@ -79,6 +78,9 @@ result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& to)
 }
 
 void read_settings(property_reader& from, options& node, ice::cluster_transport_options& wire) {
+  std::string roles;
+  from.text("roles", roles);
+  if (!roles.empty()) node.roles = pieces(roles, ',');
   auto& membership = node.membership;
   from.time("probe-interval", membership.probe_interval);
   from.time("probe-timeout", membership.probe_timeout);
@@ -94,10 +96,10 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
   from.time("majority-delay", membership.majority_delay);
   from.bytes("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
              fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
-  // What has no property of its own makes room for it.
+  // These limits have no property, so raise them to fit one frame.
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, node.frame_bytes_max);
-  // The transport takes whatever the node sends.
+  // The transport must fit the largest frame that the node sends.
   wire.frame_bytes_max =
       std::max({node.frame_bytes_max, node.gossip.message_bytes_max, membership::any_message_bytes_max}) +
       frame_overhead_bytes_max;
@@ -117,27 +119,26 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
   wire.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
 }
 
-/// Names must be unique in the cluster, and a program that runs on many machines has one name for its system. With TLS
-/// a name made up here could not stand in the certificate.
-result<std::string> name_of(std::string given, bool is_encrypted, const joining_process& who) {
+/// Chooses the node's name. The system's name will not do, because all copies of a program share it. With TLS no name
+/// is generated, because it would not match the certificate.
+result<std::string> name_of(std::string given, bool is_encrypted, const joining_process& process) {
   if (!given.empty()) return given;
-  if (who.node != who.system) return who.node;
+  if (process.node != process.system) return process.node;
   if (is_encrypted) {
-    return fail(errc::invalid_argument,
-                "cluster.node-name is not set; allowed is the name that stands in this node's certificate");
+    return fail(errc::invalid_argument, "cluster.node-name is not set; allowed is the name in this node's certificate");
   }
   constexpr std::size_t host_bytes_max = 64;
-  std::string host = who.host.substr(0, host_bytes_max);
+  std::string host = process.host.substr(0, host_bytes_max);
   std::ranges::replace_if(
       host,
       [](char c) {
         return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && c != '.' && c != '-';
       },
       '-');
-  return fmt::format("{}-{}", host, who.distinction);
+  return fmt::format("{}-{}", host, process.unique_suffix);
 }
 
-/// What depends on another setting, or has its default from elsewhere.
+/// Checks the settings that depend on each other or have a computed default.
 result<void> check_together(const options& node) {
   const auto& membership = node.membership;
   if (auto named =
@@ -169,12 +170,12 @@ result<void> check_together(const options& node) {
 
 }  // namespace
 
-result<join_plan> plan_join(join_options how, const joining_process& who) {
+result<join_plan> plan_join(join_options settings, const joining_process& process) {
   join_plan out;
-  out.node = std::move(how.more);
+  out.node = std::move(settings.more);
   out.wire.now = os::now;
 
-  property_reader properties{how.properties};
+  property_reader properties{settings.properties};
   std::string name;
   std::string cluster;
   std::string listen{loopback};
@@ -196,36 +197,40 @@ result<join_plan> plan_join(join_options how, const joining_process& who) {
   const auto prefer = [](std::string& option, std::string& property) {
     return option.empty() ? std::move(property) : std::move(option);
   };
-  out.wire.listen = prefer(how.listen, listen);
-  out.wire.published = prefer(how.published, published);
-  if (how.probe_interval) out.node.membership.probe_interval = *how.probe_interval;
-  if (how.removal_timeout) out.node.membership.removal_timeout = *how.removal_timeout;
-  if (how.keep_majority) out.node.membership.keep_majority = *how.keep_majority;
-  if (!how.meta.empty()) out.node.meta = std::move(how.meta);
+  out.wire.listen = prefer(settings.listen, listen);
+  out.wire.published = prefer(settings.published, published);
+  if (settings.probe_interval) out.node.membership.probe_interval = *settings.probe_interval;
+  if (settings.removal_timeout) out.node.membership.removal_timeout = *settings.removal_timeout;
+  if (settings.keep_majority) out.node.membership.keep_majority = *settings.keep_majority;
+  if (!settings.meta.empty()) out.node.meta = std::move(settings.meta);
+  if (!settings.roles.empty()) out.node.roles = std::move(settings.roles);
 
   const auto endpoints = config::parse_endpoints(out.wire.listen, config::cluster_transports);
   if (!endpoints) return fail(errc::invalid_argument, "cluster.listen: {}", endpoints.error().message);
   const bool is_encrypted = endpoints->front().is_encrypted();
-  if (how.only_from_origin) only_from_origin = how.only_from_origin;
+  if (settings.only_from_origin) only_from_origin = settings.only_from_origin;
   if (only_from_origin || is_encrypted) {
     out.node.gossip.taken_from =
         only_from_origin.value_or(true) ? gossip::news_source::origin_only : gossip::news_source::any_member;
   }
-  auto named = name_of(!how.name.empty() ? how.name : !name.empty() ? name : out.node.name, is_encrypted, who);
+  auto named = name_of(!settings.name.empty() ? settings.name
+                       : !name.empty()        ? name
+                                              : out.node.name,
+                       is_encrypted, process);
   if (!named) return fail(std::move(named).error());
   out.node.name = *std::move(named);
-  if (!how.cluster.empty()) {
-    out.node.cluster = std::move(how.cluster);
+  if (!settings.cluster.empty()) {
+    out.node.cluster = std::move(settings.cluster);
   } else if (!cluster.empty()) {
     out.node.cluster = std::move(cluster);
   } else if (out.node.cluster.empty()) {
-    out.node.cluster = who.system;
+    out.node.cluster = process.system;
   }
 
   std::vector<std::string> all = std::exchange(out.node.seeds, {});
-  // Explicit seeds stand for those of the properties; those of a file are added.
-  std::ranges::move(how.seeds.empty() ? pieces(seeds, ',') : std::move(how.seeds), std::back_inserter(all));
-  if (const auto& file = how.seeds_file.empty() ? seeds_file : how.seeds_file; !file.empty()) {
+  // Explicit seeds replace those of the property. Seeds from a file are added.
+  std::ranges::move(settings.seeds.empty() ? pieces(seeds, ',') : std::move(settings.seeds), std::back_inserter(all));
+  if (const auto& file = settings.seeds_file.empty() ? seeds_file : settings.seeds_file; !file.empty()) {
     auto more = read_seeds_file(file);
     if (!more) return fail(std::move(more).error());
     std::ranges::move(*more, std::back_inserter(all));
@@ -235,7 +240,7 @@ result<join_plan> plan_join(join_options how, const joining_process& who) {
   }
   if (auto sound = check_together(out.node); !sound) return fail(std::move(sound).error());
 
-  out.wire.properties = std::move(how.properties);
+  out.wire.properties = std::move(settings.properties);
   return out;
 }
 

@@ -10,9 +10,9 @@
 
 namespace muster::cluster {
 
-/// A host name among the seeds: an address as the node knows it, and what it is made of.
+/// A seed that is given by host name.
 struct seed_name {
-  std::string address;  ///< as the node is told
+  std::string address;  ///< as it appears in the node's seeds
   std::string transport;
   std::string host;
   std::string port;
@@ -20,23 +20,23 @@ struct seed_name {
   friend bool operator==(const seed_name&, const seed_name&) = default;
 };
 
-/// Options of a join as they hold: what the node and its transport are told. Inside the folder only.
+/// The resolved settings of a node and its transport. Internal to this folder.
 struct join_plan {
   options node;
   ice::cluster_transport_options wire;
-  std::vector<seed_name> names;  ///< of the node's seeds
+  std::vector<seed_name> names;  ///< the seeds that need resolving
 };
 
-/// The process that joins, for what the options leave open.
+/// Facts about this process, from which defaults are derived.
 struct joining_process {
-  std::string system;       ///< the actor system's name
-  std::string node;         ///< what its node is called; the same where nobody has said
-  std::string host;         ///< this machine's name
-  std::string distinction;  ///< what tells a node from others on this machine
+  std::string system;         ///< the actor system's name
+  std::string node;           ///< its node name; equal to `system` unless one was set
+  std::string host;           ///< this machine's name
+  std::string unique_suffix;  ///< distinguishes nodes on the same machine
 };
 
-/// Checks the options and reads the properties and the file of seeds. `invalid_argument` with one sentence that names
-/// the option or property, its value and what is allowed; what the file system says of a file that cannot be read.
-[[nodiscard]] result<join_plan> plan_join(join_options how, const joining_process& who);
+/// Combines and checks the options, the properties and the seeds file. Fails with `invalid_argument` for a bad setting,
+/// or with the error of `os::read_file`.
+[[nodiscard]] result<join_plan> plan_join(join_options settings, const joining_process& process);
 
 }  // namespace muster::cluster

@@ -12,10 +12,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const joining_process shop{.system = "shop", .node = "shop", .host = "web_7", .distinction = "0a1b2c"};
+const joining_process shop{.system = "shop", .node = "shop", .host = "web_7", .unique_suffix = "0a1b2c"};
 
-std::string why_not(join_options how, const joining_process& who = shop) {
-  const auto plan = plan_join(std::move(how), who);
+std::string why_not(join_options settings, const joining_process& process = shop) {
+  const auto plan = plan_join(std::move(settings), process);
   return plan ? std::string{} : plan.error().message;
 }
 
@@ -30,22 +30,22 @@ TEST(join_plan, of_nothing_is_a_cluster_of_one_at_the_loopback_address) {
 }
 
 TEST(join_plan, option_beats_property_beats_default) {
-  join_options how;
-  how.properties = {{"cluster.node-name", "from-property"},
-                    {"cluster.name", "bazaar"},
-                    {"cluster.listen", "tcp -h 127.0.0.1 -p 4070"},
-                    {"cluster.probe-interval", "700ms"},
-                    {"cluster.removal-timeout", "5 minutes"},
-                    {"cluster.keep-majority", "true"},
-                    {"cluster.frame-bytes-max", "65536"},
-                    {"cluster.silence-timeout", "1500ms"},
-                    {"cluster.receptionist.gossip-interval", "2s"},
-                    {"cluster.published", ""},
-                    {"Something.Else", "x"}};
-  how.removal_timeout = 90s;
-  how.more.membership.probe_interval = 1s;
-  how.more.membership.probe_timeout = 2s;
-  const auto plan = plan_join(how, shop);
+  join_options settings;
+  settings.properties = {{"cluster.node-name", "from-property"},
+                         {"cluster.name", "bazaar"},
+                         {"cluster.listen", "tcp -h 127.0.0.1 -p 4070"},
+                         {"cluster.probe-interval", "700ms"},
+                         {"cluster.removal-timeout", "5 minutes"},
+                         {"cluster.keep-majority", "true"},
+                         {"cluster.frame-bytes-max", "65536"},
+                         {"cluster.silence-timeout", "1500ms"},
+                         {"cluster.receptionist.gossip-interval", "2s"},
+                         {"cluster.published", ""},
+                         {"Something.Else", "x"}};
+  settings.removal_timeout = 90s;
+  settings.more.membership.probe_interval = 1s;
+  settings.more.membership.probe_timeout = 2s;
+  const auto plan = plan_join(settings, shop);
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_EQ(plan->node.name, "from-property");
   EXPECT_EQ(plan->node.cluster, "bazaar");
@@ -57,23 +57,23 @@ TEST(join_plan, option_beats_property_beats_default) {
   EXPECT_EQ(plan->node.frame_bytes_max, 65536U);
   EXPECT_EQ(plan->wire.silence_timeout, 2s);
 
-  how.name = "from-option";
-  how.cluster = "market";
-  how.keep_majority = false;
-  const auto other = plan_join(how, shop);
+  settings.name = "from-option";
+  settings.cluster = "market";
+  settings.keep_majority = false;
+  const auto other = plan_join(settings, shop);
   EXPECT_EQ(other->node.name, "from-option");
   EXPECT_EQ(other->node.cluster, "market");
   EXPECT_FALSE(other->node.membership.keep_majority);
 }
 
-TEST(join_plan, believes_of_a_node_only_itself_with_tls_or_where_told_so) {
+TEST(join_plan, accepts_registrations_only_from_their_origin_with_tls_or_on_request) {
   using gossip::news_source;
   const auto taken_from = [](const std::string& listen, const std::string& property, std::optional<bool> option,
                              news_source more = news_source::any_member) {
-    join_options how{.name = "a", .listen = listen, .properties = {{"cluster.only-from-origin", property}}};
-    how.only_from_origin = option;
-    how.more.gossip.taken_from = more;
-    return plan_join(how, shop)->node.gossip.taken_from;
+    join_options settings{.name = "a", .listen = listen, .properties = {{"cluster.only-from-origin", property}}};
+    settings.only_from_origin = option;
+    settings.more.gossip.taken_from = more;
+    return plan_join(settings, shop)->node.gossip.taken_from;
   };
   const std::string plain = "tcp -h 127.0.0.1";
   const std::string encrypted = "ssl -h 127.0.0.1";
@@ -95,10 +95,10 @@ TEST(join_plan, takes_the_name_that_the_systems_node_was_given) {
 }
 
 TEST(join_plan, takes_seeds_apart_and_keeps_names_to_be_looked_up) {
-  join_options how;
-  how.seeds = {"tcp -p 4070 -h 10.0.0.1", "tcp -h Seeds.Example -p 4070:tcp -h 10.0.0.1 -p 4070",
-               "tcp -h \"::1\" -p 4071"};
-  const auto plan = plan_join(how, shop);
+  join_options settings;
+  settings.seeds = {"tcp -p 4070 -h 10.0.0.1", "tcp -h Seeds.Example -p 4070:tcp -h 10.0.0.1 -p 4070",
+                    "tcp -h \"::1\" -p 4071"};
+  const auto plan = plan_join(settings, shop);
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_EQ(plan->node.seeds, (std::vector<std::string>{"tcp -h 10.0.0.1 -p 4070", "tcp -h seeds.example -p 4070",
                                                         "tcp -h \"::1\" -p 4071"}));
@@ -106,10 +106,10 @@ TEST(join_plan, takes_seeds_apart_and_keeps_names_to_be_looked_up) {
 }
 
 TEST(join_plan, gives_the_transport_room_for_whatever_the_node_sends) {
-  join_options how;
-  how.more.frame_bytes_max = std::size_t{64} * 1024 * 1024;
-  const auto plan = plan_join(how, shop);
-  EXPECT_GT(plan->wire.frame_bytes_max, how.more.frame_bytes_max);
+  join_options settings;
+  settings.more.frame_bytes_max = std::size_t{64} * 1024 * 1024;
+  const auto plan = plan_join(settings, shop);
+  EXPECT_GT(plan->wire.frame_bytes_max, settings.more.frame_bytes_max);
   EXPECT_GE(plan->wire.in_flight_bytes_max, 2 * plan->wire.frame_bytes_max);
 }
 
@@ -146,7 +146,14 @@ TEST(join_plan, has_one_length_for_the_names_of_nodes) {
   EXPECT_EQ(why_not(crowded), "cluster.seeds and cluster.seeds-file give 65 addresses; allowed is up to 64");
 }
 
-TEST(join_plan, names_what_cannot_be) {
+TEST(join_plan, takes_roles_from_the_option_or_else_the_property) {
+  join_options given{.properties = {{"cluster.roles", "web, worker"}}};
+  EXPECT_EQ(plan_join(given, shop)->node.roles, (std::vector<std::string>{"web", "worker"}));
+  given.roles = {"store"};
+  EXPECT_EQ(plan_join(given, shop)->node.roles, given.roles);
+}
+
+TEST(join_plan, names_the_invalid_setting) {
   EXPECT_EQ(why_not({.properties = {{"cluster.probe-interval", "soon"}}}),
             "cluster.probe-interval is 'soon'; allowed is a duration from 1ms to 24h, such as 500ms or 3s");
   EXPECT_EQ(why_not({.properties = {{"cluster.keep-majority", "maybe"}}}),
@@ -160,7 +167,8 @@ TEST(join_plan, names_what_cannot_be) {
   EXPECT_EQ(why_not({.listen = "carrier-pigeon"}),
             "cluster.listen: carrier-pigeon is no transport; allowed are tcp, ssl, ws and wss");
   EXPECT_EQ(why_not({.seeds = {"udp -h 10.0.0.1 -p 1"}}),
-            "the seed 'udp -h 10.0.0.1 -p 1' is no address: udp cannot be used here; allowed are tcp, ssl, ws and wss");
+            "the seed 'udp -h 10.0.0.1 -p 1' is not a valid address: udp cannot be used here; allowed are tcp, ssl, ws "
+            "and wss");
   EXPECT_NE(why_not({.seeds = {"tcp -h 10.0.0.1"}}).find("the seed 'tcp -h 10.0.0.1' names no port"),
             std::string::npos);
   EXPECT_NE(why_not({.seeds = {"ssl -h 10.0.0.1 -p 1"}}).find("which listens without TLS; allowed is tcp or ws"),

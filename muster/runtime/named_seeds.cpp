@@ -9,7 +9,7 @@
 namespace muster::cluster {
 namespace {
 
-/// Frames to one name that wait for its addresses. Greetings: the next come by themselves.
+/// The most frames queued for a name that is being resolved. Dropping more is safe, because the node retries its join.
 constexpr std::size_t waiting_max = 8;
 
 }  // namespace
@@ -82,7 +82,7 @@ bool named_seeds::take(const std::string& address, channel on, const shared_fram
     auto& one = known->second;
     if (is_stopped_) return true;
     if (one.waiting.size() < waiting_max) one.waiting.emplace_back(on, frame);
-    if (std::exchange(one.is_asked, true)) return true;
+    if (std::exchange(one.is_resolving, true)) return true;
     host = one.name.host;
   }
   look_up_(host, [weak = weak_from_this(), address](const result<std::vector<std::string>>& hosts) {
@@ -94,14 +94,14 @@ bool named_seeds::take(const std::string& address, channel on, const shared_fram
 void named_seeds::handle_found(const std::string& address, const result<std::vector<std::string>>& hosts) {
   std::vector<std::pair<channel, shared_frame>> frames;
   std::vector<std::string> to;
-  bool complains = false;
+  bool must_warn = false;
   {
     const std::lock_guard lock{mutex_};
     auto& one = names_.at(address);
-    one.is_asked = false;
+    one.is_resolving = false;
     frames.swap(one.waiting);
-    complains = !hosts && !one.is_complained_of && !is_stopped_;
-    one.is_complained_of = !hosts;
+    must_warn = !hosts && !one.has_warned && !is_stopped_;
+    one.has_warned = !hosts;
     if (is_stopped_) return;
     if (hosts) {
       for (const auto& host : *hosts) {
@@ -110,11 +110,11 @@ void named_seeds::handle_found(const std::string& address, const result<std::vec
       }
     }
   }
-  if (complains) {
+  if (must_warn) {
     log_->write(event{severity::warning, "seed_not_found"}.with("seed", address).with("why", hosts.error().message));
   }
   for (const auto& one : to) {
-    // What there is no room for is lost, as on any way; the next greeting comes by itself.
+    // A refused frame may be dropped, because the node retries its join.
     for (const auto& [on, frame] : frames) (void)over_->send(one, on, frame);
   }
 }

@@ -8,7 +8,7 @@ namespace muster::cluster {
 namespace {
 
 /// Keeps what is sent.
-class paper_trail final : public transport {
+class recording_transport final : public transport {
  public:
   result<std::string> start(std::shared_ptr<transport_receiver>) override { return address; }
   void stop() override { ++stops; }
@@ -41,7 +41,7 @@ class named_seeds_test : public ::testing::Test {
   using letters = std::vector<std::pair<std::string, std::string>>;
   const std::string name_{"tcp -h seeds.example -p 4070"};
   const std::shared_ptr<tests::event_recorder> log_ = std::make_shared<tests::event_recorder>();
-  const std::shared_ptr<paper_trail> trail_ = std::make_shared<paper_trail>();
+  const std::shared_ptr<recording_transport> trail_ = std::make_shared<recording_transport>();
   std::vector<std::pair<std::string, named_seeds::found>> asked_;
   const std::shared_ptr<named_seeds> seeds_ = std::make_shared<named_seeds>(
       log_, trail_, std::vector<seed_name>{{name_, "tcp", "seeds.example", "4070"}},
@@ -83,7 +83,7 @@ TEST_F(named_seeds_test, complain_once_of_a_name_that_is_unknown) {
   EXPECT_EQ(log_->lines().size(), 2U);
 }
 
-TEST_F(named_seeds_test, leave_alone_what_is_no_name_and_who_is_a_member_by_that_name) {
+TEST_F(named_seeds_test, pass_through_numeric_addresses_and_members) {
   start();
   send("tcp -h 10.0.0.9 -p 4070", "x");
   seeds_->expect(name_, "a");

@@ -31,19 +31,19 @@ inline std::shared_ptr<actor_executor> make_pool() {
   return *made;
 }
 
-/// What a program is that joins a cluster: an actor system, a node, a receptionist.
+/// A program in a cluster: an actor system, a node and a receptionist.
 class program {
  public:
-  explicit program(const std::string& name, join_options how = {},
+  explicit program(const std::string& name, join_options settings = {},
                    std::shared_ptr<actor_executor> runs_on = make_pool())
       : system{
             std::make_unique<actor_system>("shop", actor_system_options{.runs_on = std::move(runs_on), .log = &log})} {
-    how.name = name;
-    auto joined = try_join(*system, std::move(how));
+    settings.name = name;
+    auto joined = try_join(*system, std::move(settings));
     EXPECT_TRUE(joined) << (joined ? "" : joined.error().message);
     if (!joined) return;
     node = *std::move(joined);
-    desk = std::make_unique<receptionist::handle>(receptionist::start(*system, node));
+    services = std::make_unique<receptionist::handle>(receptionist::start(*system, node));
   }
   program(const program&) = delete;
   program& operator=(const program&) = delete;
@@ -60,7 +60,7 @@ class program {
   tests::event_recorder log;  // before the system, which writes to it
   std::unique_ptr<actor_system> system;
   std::shared_ptr<cluster::node> node;
-  std::unique_ptr<receptionist::handle> desk;
+  std::unique_ptr<receptionist::handle> services;
 };
 
 /// All programs see each other.

@@ -25,7 +25,7 @@ void property_reader::time(std::string_view leaf, duration& setting, duration le
   if (read && *read >= least && *read <= most) {
     setting = *read;
   } else {
-    object(fmt::format("{}{}", prefix, leaf), *value,
+    reject(fmt::format("{}{}", prefix, leaf), *value,
            fmt::format("a duration from {} to {}h, such as 500ms or 3s", to_duration_text(least), most.count()));
   }
 }
@@ -38,7 +38,7 @@ void property_reader::flag(std::string_view leaf, bool& setting) {
   } else if (*value == "false" || *value == "no" || *value == "off" || *value == "0") {
     setting = false;
   } else {
-    object(fmt::format("{}{}", prefix, leaf), *value, "true or false");
+    reject(fmt::format("{}{}", prefix, leaf), *value, "true or false");
   }
 }
 
@@ -56,7 +56,7 @@ void property_reader::bytes(std::string_view leaf, std::size_t& setting, std::si
   if (failed == std::errc{} && at == end && read >= least && read <= most) {
     setting = read;
   } else {
-    object(fmt::format("{}{}", prefix, leaf), *value, allowed);
+    reject(fmt::format("{}{}", prefix, leaf), *value, allowed);
   }
 }
 
@@ -65,7 +65,7 @@ void property_reader::refuse_unknown() {
     if (one->second.empty() || one->first.starts_with(receptionist_prefix) || asked_.contains(one->first)) continue;
     std::string known;
     for (const auto& name : asked_) known += fmt::format("{}{}", known.empty() ? "" : ", ", name.substr(prefix.size()));
-    object(one->first, one->second, fmt::format("below cluster. only receptionist. and {}", known));
+    reject(one->first, one->second, fmt::format("below cluster. only receptionist. and {}", known));
   }
 }
 
@@ -77,7 +77,7 @@ const std::string* property_reader::find(std::string_view leaf) {
   return found == all_.end() || found->second.empty() ? nullptr : &found->second;
 }
 
-void property_reader::object(std::string_view name, std::string_view value, std::string_view allowed) {
+void property_reader::reject(std::string_view name, std::string_view value, std::string_view allowed) {
   if (outcome_) outcome_ = fail(errc::invalid_argument, "{} is '{}'; allowed is {}", name, value, allowed);
 }
 

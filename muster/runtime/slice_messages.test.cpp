@@ -22,24 +22,24 @@ struct visit {
 
 const service_key<visit> visit_key{"visits"};
 
-/// Goes in by the door, looks around the house, and says what it saw.
+/// Calls the proxy, walks the instances, and reports the results.
 actor_ref<visit> spawn_visitor(actor_system& system) {
-  return system.spawn<visit>("visitor", [](const visit& what) {
+  return system.spawn<visit>("visitor", [](const visit& received) {
     std::string seen;
     try {
-      what.door.front->open();
+      received.door.front->open();
       seen = "open";
     } catch (const std::exception& failed) {
       seen = failed.what();
     }
-    const auto& hall = what.house.first;
+    const auto& hall = received.house.first;
     const auto& room = hall->next.at(0);
     seen += ", " + hall->name + ", " + room->name;
     if (std::dynamic_pointer_cast<MusterTest::Hall>(hall) != nullptr) seen += ", a hall";
-    if (room == what.house.second) seen += ", the same room";
+    if (room == received.house.second) seen += ", the same room";
     if (room->next.at(0) == hall) seen += ", round";
     room->next.clear();
-    what.answer_to.tell(seen);
+    received.answer_to.tell(seen);
   });
 }
 
@@ -47,8 +47,8 @@ class visits : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_TRUE(are_one_cluster(a_, b_));
-    a_.desk->tell(receptionist::register_{visit_key, spawn_visitor(*a_.system)});
-    ASSERT_TRUE(eventually([&] { return b_.desk->lookup(visit_key).refs.size() == 1; }));
+    a_.services->tell(receptionist::register_{visit_key, spawn_visitor(*a_.system)});
+    ASSERT_TRUE(eventually([&] { return b_.services->lookup(visit_key).refs.size() == 1; }));
   }
 
   [[nodiscard]] result<std::string> visit_from_b() {
@@ -59,7 +59,7 @@ class visits : public ::testing::Test {
     hall->next = {room};
     room->next = {hall};
     auto answer = b_.system->ask<std::string>(
-        b_.desk->lookup(visit_key).refs[0],
+        b_.services->lookup(visit_key).refs[0],
         [&](auto answer_to) {
           return visit{{"door", gates_.proxy(), nullptr, {}, 1}, {2, hall, room, "street"}, answer_to};
         },

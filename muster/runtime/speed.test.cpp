@@ -23,7 +23,7 @@ double median_us(std::vector<duration>& times) {
   return std::chrono::duration<double, std::micro>{*middle}.count();
 }
 
-/// Sends back what comes, or tells that it has come.
+/// Echoes each frame, or signals its arrival.
 class echo final : public transport_receiver {
  public:
   void handle_frame(bytes frame, std::string_view) override {
@@ -43,7 +43,7 @@ class echo final : public transport_receiver {
   std::binary_semaphore has_come{0};
 };
 
-/// From one process's transport to the other's, half of there and back.
+/// The one-way latency between two transports: half a round trip.
 double one_way_us() {
   tests::event_recorder log;
   const auto here = std::make_shared<echo>();
@@ -88,24 +88,24 @@ double register_to_listing_us() {
     arrived = os::now();
     has_come.release();
   });
-  b.desk->tell(receptionist::subscribe{product_key, subscriber});
+  b.services->tell(receptionist::subscribe{product_key, subscriber});
   has_come.acquire();
   const auto offer = a.system->spawn<product>("", [](const product&) {});
   std::vector<duration> times;
   for (int i = 0; i < 2000; ++i) {
     wanted = 1;
     const instant begin = os::now();
-    a.desk->tell(receptionist::register_{product_key, offer});
+    a.services->tell(receptionist::register_{product_key, offer});
     has_come.acquire();
     times.push_back(arrived.load() - begin);
     wanted = 0;
-    a.desk->tell(receptionist::deregister{product_key, offer});
+    a.services->tell(receptionist::deregister{product_key, offer});
     has_come.acquire();
   }
   return median_us(times);
 }
 
-// What it is on an idle machine, ./dev bench measures. Here: that nothing waits for a timer on the way.
+// ./dev bench measures the latency. This test checks only that no step waits for a timer.
 TEST(speed, a_registration_is_in_the_listing_of_another_node_without_waiting_for_any_interval) {
   const double raw = one_way_us();
   const double whole = register_to_listing_us();

@@ -81,12 +81,18 @@ result<session_info> session_table::destroy(session_id id) {
   return take(found);
 }
 
-std::vector<session_info> session_table::expire(instant now) {
+std::vector<session_info> session_table::expire(instant now, const std::function<bool(session_id)>& is_spared) {
   std::vector<session_info> ended;
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
     const auto found = sessions_.find(deadlines_.begin()->second);
     MUSTER_INVARIANT(found != sessions_.end(), "each deadline belongs to a session");
-    ended.push_back(take(found));
+    if (is_spared && is_spared(found->first)) {
+      deadlines_.erase(deadlines_.begin());
+      found->second.last_keep_alive = now;
+      deadlines_.emplace(deadline(found->second), found->first);
+    } else {
+      ended.push_back(take(found));
+    }
   }
   return ended;
 }

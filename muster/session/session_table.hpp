@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -65,8 +66,9 @@ class session_table {
   /// Ends a session and returns its last state. `not_found` if it had already ended.
   [[nodiscard]] result<session_info> destroy(session_id id);
 
-  /// Ends every session whose time has run out, and returns them, the longest overdue first.
-  [[nodiscard]] std::vector<session_info> expire(instant now);
+  /// Ends every session whose time has run out, and returns them, the longest overdue first. If `is_spared` says
+  /// so, a session starts its timeout again instead. That function must not change the table.
+  [[nodiscard]] std::vector<session_info> expire(instant now, const std::function<bool(session_id)>& is_spared = {});
 
   /// When the next session ends unless a keep-alive comes; `instant_never` if no session has a timeout.
   [[nodiscard]] instant next_deadline() const noexcept;

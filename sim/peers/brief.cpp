@@ -31,14 +31,14 @@ std::string_view kind(const std::array<std::string_view, N>& names, byte_view pa
 std::string brief(const bytes& frame) {
   const auto read = cluster::decode_frame(frame);
   if (!read) return fmt::format("{} bytes that are no frame", frame.size());
-  std::string_view what = "?";
+  std::string_view text = "?";
   if (read->header.about == cluster::channel::actors) {
     const auto envelope = cluster::decode_actor_envelope(read->payload);
-    if (envelope) what = actor_kinds.at(envelope->what.index());
+    if (envelope) text = actor_kinds.at(envelope->message.index());
   }
-  if (read->header.about == cluster::channel::membership) what = kind(membership_kinds, read->payload);
-  if (read->header.about == cluster::channel::gossip) what = kind(gossip_kinds, read->payload);
-  return fmt::format("{} {} of {}#{}, {} B", to_string(read->header.about), what, read->header.name,
+  if (read->header.about == cluster::channel::membership) text = kind(membership_kinds, read->payload);
+  if (read->header.about == cluster::channel::gossip) text = kind(gossip_kinds, read->payload);
+  return fmt::format("{} {} of {}#{}, {} B", to_string(read->header.about), text, read->header.name,
                      read->header.incarnation, frame.size());
 }
 

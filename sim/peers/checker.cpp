@@ -15,112 +15,111 @@ using cluster::registration_news;
 using cluster::to_node;
 using cluster::to_origin;
 
-std::string_view to_string(checker::happening what) noexcept {
-  using happening = checker::happening;
-  switch (what) {
-    case happening::up: return "up";
-    case happening::unreachable: return "unreachable";
-    case happening::reachable: return "reachable";
-    case happening::left: return "left";
-    case happening::removed: return "removed";
-    case happening::came_back: return "came_back";
-    case happening::ended_by_others: return "ended_by_others";
-    case happening::whole_installed: return "whole_installed";
-    case happening::in_chunks: return "in_chunks";
-    case happening::gap: return "gap";
-    case happening::left_out: return "left_out";
-    case happening::message_delivered: return "message_delivered";
-    case happening::told_by_listing: return "told_by_listing";
-    case happening::actor_ended: return "actor_ended";
-    case happening::actor_lost: return "actor_lost";
-    case happening::watch_given_up: return "watch_given_up";
+std::string_view to_string(checker::situation kind) noexcept {
+  using situation = checker::situation;
+  switch (kind) {
+    case situation::up: return "up";
+    case situation::unreachable: return "unreachable";
+    case situation::reachable: return "reachable";
+    case situation::left: return "left";
+    case situation::removed: return "removed";
+    case situation::came_back: return "came_back";
+    case situation::ended_by_others: return "ended_by_others";
+    case situation::whole_installed: return "whole_installed";
+    case situation::in_chunks: return "in_chunks";
+    case situation::gap: return "gap";
+    case situation::left_out: return "left_out";
+    case situation::message_delivered: return "message_delivered";
+    case situation::told_by_listing: return "told_by_listing";
+    case situation::actor_ended: return "actor_ended";
+    case situation::actor_lost: return "actor_lost";
+    case situation::watch_given_up: return "watch_given_up";
   }
   return "?";
 }
 
-// --- what happens ---
+// --- inputs ---
 
 void checker::on_started(node_index at, const cluster::node_core& core) {
-  view& of = views_[at];
-  of = view{};
-  of.name = core.self().name;
-  of.self = core.self();
-  of.root = core.registrations().root_hash();
-  addresses_[of.self] = core.address();
-  watches_.on_started(at, of.self);
-  of.listings = std::make_unique<listing_checker>(how_, gossip::node_id{of.name},
-                                                  [this, at](std::string what) { on_violation(at, std::move(what)); });
+  view& state = views_[at];
+  state = view{};
+  state.name = core.self().name;
+  state.self = core.self();
+  state.root = core.registrations().root_hash();
+  addresses_[state.self] = core.address();
+  watches_.on_started(at, state.self);
+  state.listings = std::make_unique<listing_checker>(
+      settings_, gossip::node_id{state.name}, [this, at](std::string text) { on_violation(at, std::move(text)); });
 }
 
-void checker::on_operation(node_index at, const cluster::node_core& core, const gossip::registration& what,
+void checker::on_operation(node_index at, const cluster::node_core& core, const gossip::registration& registration,
                            bool removes) {
   const auto& self = core.registrations().self();
   const auto status = core.registrations().status_of(self.node);
-  const std::string wrong = ledger_.enter(self, status ? status->at : gossip::version{0}, what, removes);
+  const std::string wrong = ledger_.enter(self, status ? status->at : gossip::version{0}, registration, removes);
   require(wrong.empty(), views_[at], "{}", wrong);
 }
 
 void checker::on_turn(node_index at, const cluster::node_core& core, const ready& effects) {
-  view& of = views_[at];
-  of.just_gone.clear();
-  of.just_met.clear();
+  view& state = views_[at];
+  state.just_gone.clear();
+  state.just_met.clear();
   note_verdicts(at, core, effects);
-  check_name(of, core, effects);
+  check_name(state, core, effects);
   if (effects.renamed) {
-    addresses_[of.self] = core.address();
-    watches_.on_renamed(at, of.self);
+    addresses_[state.self] = core.address();
+    watches_.on_renamed(at, state.self);
   }
-  check_members(of, core, effects);
-  check_reach(of, core, effects);
-  check_changes(of, core, effects.news);
-  check_frames(of, effects);
-  check_deliveries(of, effects);
-  check_bounds(of, core);
-  count(of, core, effects);
+  check_members(state, core, effects);
+  check_reach(state, core, effects);
+  check_changes(state, core, effects.news);
+  check_frames(state, effects);
+  check_deliveries(state, effects);
+  check_bounds(state, core);
+  count(state, core, effects);
   messages_.check();
-  if (!effects.news.empty()) of.listings->expect(of.others_sum);
+  if (!effects.news.empty()) state.listings->expect(state.others_sum);
 }
 
 bool checker::has_later_neighbour(const actor_node& than) const {
   const auto address = addresses_.find(than);
-  return address != addresses_.end() && std::ranges::any_of(addresses_, [&](const auto& one) {
-           return one.second == address->second && one.first.incarnation > than.incarnation;
+  return address != addresses_.end() && std::ranges::any_of(addresses_, [&](const auto& entry) {
+           return entry.second == address->second && entry.first.incarnation > than.incarnation;
          });
 }
 
-void checker::on_terminated(node_index at, const cluster::node_core& core, watch_number which) {
+void checker::on_terminated(node_index at, const cluster::node_core& core, watch_number number) {
   using standing = watch_checker::standing;
-  const view& of = views_[at];
-  const actor_node& node = watches_.node_of(at, which);
-  const auto known = of.members.find(node.name);
-  const bool is_member = known != of.members.end() && known->second.life == node.incarnation.value();
-  const auto old = of.old.find(node.name);
-  const bool is_old = old != of.old.end() && old->second == node.incarnation.value();
+  const view& state = views_[at];
+  const actor_node& node = watches_.node_of(at, number);
+  const auto known = state.members.find(node.name);
+  const bool is_member = known != state.members.end() && known->second.life == node.incarnation.value();
+  const auto old = state.old.find(node.name);
+  const bool is_old = old != state.old.end() && old->second == node.incarnation.value();
   standing now = is_member ? standing::member : standing::unknown;
-  // Another one may have seen it go, and said so, before this one knew it; or after this one came back, where it was a
-  // member before.
-  if (of.just_met.contains(node)) now = standing::unknown;
-  if (of.just_gone.contains(node) || core.phase() == phase::ended ||
+  // The node may have learned of the departure from a peer before it ever met that member, or after its own rejoin.
+  if (state.just_met.contains(node)) now = standing::unknown;
+  if (state.just_gone.contains(node) || core.phase() == phase::ended ||
       ((!is_member || is_old) &&
-       (watches_.has_later_life(node) || ledger_.gone_since(to_origin(node)) || has_later_neighbour(node)))) {
+       (watches_.has_later_incarnation(node) || ledger_.gone_since(to_origin(node)) || has_later_neighbour(node)))) {
     now = standing::gone;
   }
   using cause = watch_checker::cause;
-  switch (watches_.on_terminated(at, which, now)) {
-    case cause::stopped: note(happening::actor_ended); return;
-    case cause::node_gone: note(happening::actor_lost); return;
-    case cause::given_up: note(happening::watch_given_up); return;
+  switch (watches_.on_terminated(at, number, now)) {
+    case cause::stopped: note(situation::actor_ended); return;
+    case cause::node_gone: note(situation::actor_lost); return;
+    case cause::given_up: note(situation::watch_given_up); return;
     case cause::other: return;
   }
 }
 
 void checker::on_told_by_listing(node_index at, std::uint64_t number, const actor_address& to) {
-  const view& of = views_[at];
-  const auto known = of.members.find(to.node.name);
-  // Its node may know better already, and the news be on their way to the receptionist.
-  if (known == of.members.end() || known->second.life != to.node.incarnation.value()) return;
+  const view& state = views_[at];
+  const auto known = state.members.find(to.node.name);
+  // The receptionist may lag behind its node.
+  if (known == state.members.end() || known->second.life != to.node.incarnation.value()) return;
   if (!known->second.is_reachable) return;
-  if (messages_.on_told(at, of.self, number, to, known->second.since)) note(happening::told_by_listing);
+  if (messages_.on_told(at, state.self, number, to, known->second.since)) note(situation::told_by_listing);
 }
 
 void checker::on_ended(node_index at) {
@@ -130,331 +129,333 @@ void checker::on_ended(node_index at) {
   views_[at].listings.reset();
 }
 
-void checker::on_violation(node_index at, std::string what) {
-  if (violation_.empty()) violation_ = fmt::format("{}: {}", name_of(at), what);
+void checker::on_violation(node_index at, std::string text) {
+  if (violation_.empty()) violation_ = fmt::format("{}: {}", name_of(at), text);
 }
 
 std::uint64_t checker::listings_told() const noexcept {
   std::uint64_t out = listings_told_;
-  for (const view& one : views_) out += one.listings ? one.listings->told() : 0;
+  for (const view& state : views_) out += state.listings ? state.listings->told() : 0;
   return out;
 }
 
 // --- this node's own name ---
 
-void checker::check_name(view& of, const cluster::node_core& core, const ready& effects) {
-  require(core.self() == of.self || effects.renamed == core.self(), of, "it is called {} without having said so",
-          core.self().incarnation);
-  if (core.self() == of.self) return;
-  require(core.self().incarnation > of.self.incarnation, of, "it goes on as {} after {}", core.self().incarnation,
-          of.self.incarnation);
-  note(happening::came_back);
-  of.self = core.self();
-  // All that it has registered is told anew, in this order.
+void checker::check_name(view& state, const cluster::node_core& core, const ready& effects) {
+  require(core.self() == state.self || effects.renamed == core.self(), state,
+          "it has incarnation {} without having reported it", core.self().incarnation);
+  if (core.self() == state.self) return;
+  require(core.self().incarnation > state.self.incarnation, state, "it goes on as {} after {}", core.self().incarnation,
+          state.self.incarnation);
+  note(situation::came_back);
+  state.self = core.self();
+  // The new incarnation registers everything again, in this order.
   std::uint64_t number = 0;
   const auto& self = core.registrations().self();
-  core.registrations().for_each_registration(self.node, [&](const gossip::shared_text& key, const gossip::entry& what) {
-    const std::string wrong = ledger_.enter(self, gossip::version{++number}, {key, what}, false);
-    require(wrong.empty(), of, "{}", wrong);
-  });
+  core.registrations().for_each_registration(
+      self.node, [&](const gossip::shared_text& key, const gossip::entry& entry) {
+        const std::string wrong = ledger_.enter(self, gossip::version{++number}, {key, entry}, false);
+        require(wrong.empty(), state, "{}", wrong);
+      });
 }
 
 // --- members ---
 
 bool checker::is_past_horizon(const std::string& name, std::uint64_t life) const {
   const auto since = ledger_.gone_since(gossip::make_origin(name, life));
-  return since && clock_.now() - *since >= how_.core.membership.removed_horizon / 2;
+  return since && clock_.now() - *since >= settings_.core.membership.removed_horizon / 2;
 }
 
-void checker::follow(view& of, const cluster::member_event& what) {
-  const std::uint64_t life = what.node.incarnation.value();
-  const auto known = of.members.find(what.node.name);
-  const bool is_this = known != of.members.end() && known->second.life == life;
-  const auto lived = addresses_.find(what.node);
-  require(lived != addresses_.end() && lived->second == what.address, of,
-          "{}#{} is told of as at {}, where it never was", what.node.name, life, what.address);
-  switch (what.kind) {
+void checker::follow(view& state, const cluster::member_event& event) {
+  const std::uint64_t life = event.node.incarnation.value();
+  const auto known = state.members.find(event.node.name);
+  const bool is_this = known != state.members.end() && known->second.life == life;
+  const auto lived = addresses_.find(event.node);
+  require(lived != addresses_.end() && lived->second == event.address, state,
+          "{}#{} is reported at {}, which was never its address", event.node.name, life, event.address);
+  switch (event.kind) {
     case member_event_kind::up: {
-      require(known == of.members.end(), of, "{}#{} is up and #{} has not gone", what.node.name, life,
-              known == of.members.end() ? 0 : known->second.life);
-      const auto gone = of.gone.find(what.node.name);
-      require(gone == of.gone.end() || !gone->second.contains(life) || is_past_horizon(what.node.name, life), of,
-              "{}#{} is up again after it was gone", what.node.name, life);
-      require(what.node.name != of.self.name, of, "it is a member of its own");
-      of.members[what.node.name] = {life, true, clock_.now()};
-      of.just_met.insert(what.node);
-      note(happening::up);
+      require(known == state.members.end(), state, "{}#{} is up and #{} has not gone", event.node.name, life,
+              known == state.members.end() ? 0 : known->second.life);
+      const auto gone = state.gone.find(event.node.name);
+      require(gone == state.gone.end() || !gone->second.contains(life) || is_past_horizon(event.node.name, life), state,
+              "{}#{} is up again after it was gone", event.node.name, life);
+      require(event.node.name != state.self.name, state, "it lists itself as a peer");
+      state.members[event.node.name] = {life, true, clock_.now()};
+      state.just_met.insert(event.node);
+      note(situation::up);
       return;
     }
     case member_event_kind::unreachable:
     case member_event_kind::reachable: {
-      const bool now = what.kind == member_event_kind::reachable;
-      require(is_this && known->second.is_reachable != now, of, "{}#{} is {} and was so, or is no member",
-              what.node.name, life, to_string(what.kind));
+      const bool now = event.kind == member_event_kind::reachable;
+      require(is_this && known->second.is_reachable != now, state, "{}#{} is reported {} twice, or is not a member",
+              event.node.name, life, to_string(event.kind));
       if (is_this) known->second = {life, now, clock_.now()};
-      note(now ? happening::reachable : happening::unreachable);
+      note(now ? situation::reachable : situation::unreachable);
       return;
     }
     case member_event_kind::left:
     case member_event_kind::removed: {
-      require(is_this, of, "{}#{} has {} and is no member", what.node.name, life, to_string(what.kind));
-      if (is_this) of.members.erase(known);
-      of.just_gone.insert(what.node);
-      if (const auto old = of.old.find(what.node.name); old != of.old.end() && old->second == life) {
-        of.old.erase(old);
+      require(is_this, state, "{}#{} has {} and is no member", event.node.name, life, to_string(event.kind));
+      if (is_this) state.members.erase(known);
+      state.just_gone.insert(event.node);
+      if (const auto old = state.old.find(event.node.name); old != state.old.end() && old->second == life) {
+        state.old.erase(old);
       } else {
-        of.gone[what.node.name].insert(life);
+        state.gone[event.node.name].insert(life);
       }
-      ledger_.note_gone(gossip::make_origin(what.node.name, life), clock_.now());
-      note(what.kind == member_event_kind::left ? happening::left : happening::removed);
+      ledger_.note_gone(gossip::make_origin(event.node.name, life), clock_.now());
+      note(event.kind == member_event_kind::left ? situation::left : situation::removed);
       return;
     }
   }
 }
 
-void checker::check_members(view& of, const cluster::node_core& core, const ready& effects) {
-  for (const auto& one : effects.events) follow(of, one);
+void checker::check_members(view& state, const cluster::node_core& core, const ready& effects) {
+  for (const auto& event : effects.events) follow(state, event);
   if (effects.renamed) {
-    // What this turn tells of members was before that.
-    of.gone.clear();
-    of.old.clear();
-    for (const auto& [name, one] : of.members) of.old[name] = one.life;
+    // This turn's member events happened before the rejoin.
+    state.gone.clear();
+    state.old.clear();
+    for (const auto& [name, member] : state.members) state.old[name] = member.life;
   }
-  require(effects.events.empty() || effects.members_changed, of, "members change and it does not say so");
+  require(effects.events.empty() || effects.members_changed, state, "members change and it does not say so");
   if (!effects.members_changed) return;
   const auto made = core.members();
   const auto& list = *made;
-  require(list.self == core.self() && list.members.size() == of.members.size() + 1, of,
-          "its list has {} members and its events tell of {}", list.members.size(), of.members.size() + 1);
+  require(list.self == core.self() && list.members.size() == state.members.size() + 1, state,
+          "its list has {} members and its events tell of {}", list.members.size(), state.members.size() + 1);
   const std::string* before = nullptr;
-  for (const auto& one : list.members) {
-    require(before == nullptr || *before < one.node.name, of, "its list of members is not in the order of names");
-    before = &one.node.name;
-    const auto lived = addresses_.find(one.node);
-    require(lived != addresses_.end() && lived->second == one.address, of,
-            "its list has {}#{} at {}, where it never was", one.node.name, one.node.incarnation, one.address);
-    if (one.node == core.self()) continue;
-    const auto known = of.members.find(one.node.name);
-    require(known != of.members.end() && known->second.life == one.node.incarnation.value() &&
-                known->second.is_reachable == one.is_reachable,
-            of, "its list shows {}#{} as {}reachable and its events do not", one.node.name, one.node.incarnation,
-            one.is_reachable ? "" : "un");
+  for (const auto& member : list.members) {
+    require(before == nullptr || *before < member.node.name, state, "its list of members is not in the order of names");
+    before = &member.node.name;
+    const auto lived = addresses_.find(member.node);
+    require(lived != addresses_.end() && lived->second == member.address, state,
+            "its list has {}#{} at {}, where it never was", member.node.name, member.node.incarnation, member.address);
+    if (member.node == core.self()) continue;
+    const auto known = state.members.find(member.node.name);
+    require(known != state.members.end() && known->second.life == member.node.incarnation.value() &&
+                known->second.is_reachable == member.is_reachable,
+            state, "its list shows {}#{} as {}reachable and its events do not", member.node.name,
+            member.node.incarnation, member.is_reachable ? "" : "un");
   }
-  require(list.phase == core.phase(), of, "its list is of another phase than it");
-  if (list.phase == phase::ended && of.phase != phase::ended && !list.why_ended.empty()) {
-    note(happening::ended_by_others);
+  require(list.phase == core.phase(), state, "its member list has a stale phase");
+  if (list.phase == phase::ended && state.phase != phase::ended && !list.why_ended.empty()) {
+    note(situation::ended_by_others);
   }
-  of.phase = list.phase;
-  require(of.phase != phase::ended || of.members.empty(), of, "it has ended and has members");
+  state.phase = list.phase;
+  require(state.phase != phase::ended || state.members.empty(), state, "it has ended and has members");
 }
 
 void checker::note_verdicts(node_index at, const cluster::node_core& core, const ready& effects) {
-  const view& of = views_[at];
-  if (core.self() != of.self) messages_.on_verdict(at, at);
+  const view& state = views_[at];
+  if (core.self() != state.self) messages_.on_verdict(at, at);
   if (core.phase() == phase::ended) {
-    if (of.phase == phase::ended) return;
+    if (state.phase == phase::ended) return;
     return core.members()->why_ended.empty() ? messages_.on_left(at) : messages_.on_verdict(at, at);
   }
-  for (const auto& one : effects.events) {
-    if (one.kind != member_event_kind::unreachable && one.kind != member_event_kind::removed) continue;
-    if (const auto about = index_of_name(one.node.name)) messages_.on_verdict(at, *about);
+  for (const auto& event : effects.events) {
+    if (event.kind != member_event_kind::unreachable && event.kind != member_event_kind::removed) continue;
+    if (const auto about = index_of_name(event.node.name)) messages_.on_verdict(at, *about);
   }
 }
 
-void checker::check_reach(view& of, const cluster::node_core& core, const ready& effects) {
+void checker::check_reach(view& state, const cluster::node_core& core, const ready& effects) {
   using reach = registration_news::reach;
   const registration_news& news = effects.news;
   std::map<std::string, reach> last;
-  for (const auto& one : news.nodes) last[fmt::format("{}#{}", one.node.name, one.node.incarnation)] = one.now;
-  // Gone and met again in one turn, as when this node comes back: who is met is reachable until told otherwise.
+  for (const auto& node_entry : news.nodes)
+    last[fmt::format("{}#{}", node_entry.node.name, node_entry.node.incarnation)] = node_entry.now;
+  // A member may depart and return in one turn, as during a rejoin. It then counts as reachable.
   std::set<std::string> met;
-  for (const auto& one : effects.events) {
-    const std::string who = fmt::format("{}#{}", one.node.name, one.node.incarnation);
-    if (one.kind == member_event_kind::up) met.insert(who);
-    if (one.kind == member_event_kind::left || one.kind == member_event_kind::removed) met.erase(who);
+  for (const auto& event : effects.events) {
+    const std::string name = fmt::format("{}#{}", event.node.name, event.node.incarnation);
+    if (event.kind == member_event_kind::up) met.insert(name);
+    if (event.kind == member_event_kind::left || event.kind == member_event_kind::removed) met.erase(name);
   }
-  for (const auto& one : news.nodes) {
-    const auto known = of.members.find(one.node.name);
-    const bool is_member = known != of.members.end() && known->second.life == one.node.incarnation.value();
-    const std::string who = fmt::format("{}#{}", one.node.name, one.node.incarnation);
-    const reach now = last.at(who) == reach::gone && met.contains(who) ? reach::reachable : last.at(who);
+  for (const auto& node_entry : news.nodes) {
+    const auto known = state.members.find(node_entry.node.name);
+    const bool is_member = known != state.members.end() && known->second.life == node_entry.node.incarnation.value();
+    const std::string name = fmt::format("{}#{}", node_entry.node.name, node_entry.node.incarnation);
+    const reach now = last.at(name) == reach::gone && met.contains(name) ? reach::reachable : last.at(name);
     require(is_member == (now != reach::gone) &&
-                (!is_member || core.hidden().contains(one.node) == (now != reach::reachable)),
-            of, "its news call {}#{} something else than its events", one.node.name, one.node.incarnation);
+                (!is_member || core.hidden().contains(node_entry.node) == (now != reach::reachable)),
+            state, "its news and its events disagree about {}#{}", node_entry.node.name, node_entry.node.incarnation);
   }
-  for (const auto& [name, member] : of.members) {
+  for (const auto& [name, member] : state.members) {
     const bool is_hidden = core.hidden().contains({name, node_incarnation{member.life}});
-    // With keep_majority a silent one counts as reachable until it has certainly stopped.
+    // With keep_majority a silent member counts as reachable until it has certainly stopped.
     require(is_hidden ? !core.serves() || !member.is_reachable
-                      : core.serves() && (member.is_reachable || how_.core.membership.keep_majority),
-            of, "its observers see {} {}, which is {}reachable", name, is_hidden ? "hidden" : "shown",
+                      : core.serves() && (member.is_reachable || settings_.core.membership.keep_majority),
+            state, "its observers see {} {}, which is {}reachable", name, is_hidden ? "hidden" : "shown",
             member.is_reachable ? "" : "un");
   }
 }
 
 // --- registrations ---
 
-void checker::show(view& of, const gossip::change& what) {
-  const gossip::registration one{what.key, what.what};
-  origin_view& origin = of.origins[what.origin];
-  const bool is_shown = origin.shown.contains(one);
-  require(is_shown == what.vanished, of, "{} of {} under '{}' {}", what.what.path, what.origin, what.key,
-          what.vanished ? "vanishes and was not visible" : "appears and was visible");
-  if (is_shown != what.vanished) return;
-  const bool is_own = what.origin.node.view() == of.name;
-  const std::uint64_t share = share_of(one);
-  const std::uint64_t row_share = is_own ? 0 : share_of_row(what.key.view(), {what.origin, what.what});
-  if (what.vanished) {
-    origin.shown.erase(one);
+void checker::show(view& state, const gossip::change& change) {
+  const gossip::registration registration{change.key, change.entry};
+  origin_view& origin = state.origins[change.origin];
+  const bool is_shown = origin.shown.contains(registration);
+  require(is_shown == change.vanished, state, "{} of {} under '{}' {}", change.entry.path, change.origin, change.key,
+          change.vanished ? "vanishes and was not visible" : "appears and was visible");
+  if (is_shown != change.vanished) return;
+  const bool is_own = change.origin.node.view() == state.name;
+  const std::uint64_t share = share_of(registration);
+  const std::uint64_t row_share = is_own ? 0 : share_of_row(change.key.view(), {change.origin, change.entry});
+  if (change.vanished) {
+    origin.shown.erase(registration);
     origin.sum -= share;
-    of.others_sum -= row_share;
-    origin.vanished[one] = origin.at;
+    state.others_sum -= row_share;
+    origin.vanished[registration] = origin.at;
     return;
   }
-  origin.shown.insert(one);
+  origin.shown.insert(registration);
   origin.sum += share;
-  of.others_sum += row_share;
-  require(ledger_.ever_registered(what.origin, one), of, "{} under '{}' is visible, and {} never registered it",
-          what.what.path, what.key, what.origin);
-  const auto gone = of.gone.find(std::string{what.origin.node.view()});
-  require(gone == of.gone.end() || what.origin.life.value() > *gone->second.rbegin() ||
+  state.others_sum += row_share;
+  require(ledger_.ever_registered(change.origin, registration), state,
+          "{} under '{}' is visible, and {} never registered it", change.entry.path, change.key, change.origin);
+  const auto gone = state.gone.find(std::string{change.origin.node.view()});
+  require(gone == state.gone.end() || change.origin.life.value() > *gone->second.rbegin() ||
               is_past_horizon(gone->first, *gone->second.rbegin()),
-          of, "{} of {} under '{}' is visible again after that incarnation was gone", what.what.path, what.origin,
-          what.key);
+          state, "{} of {} under '{}' is visible again after that incarnation was gone", change.entry.path,
+          change.origin, change.key);
 }
 
-void checker::check_changes(view& of, const cluster::node_core& core, const registration_news& news) {
-  for (const auto& one : news.changes) show(of, one);
+void checker::check_changes(view& state, const cluster::node_core& core, const registration_news& news) {
+  for (const auto& change : news.changes) show(state, change);
   const auto& registrations = core.registrations();
-  // The root hash covers the versions of all origins: where it is as it was, so are they.
-  const bool is_same = registrations.root_hash() == of.root;
-  of.root = registrations.root_hash();
+  // An unchanged root hash means that no origin's version has changed.
+  const bool is_same = registrations.root_hash() == state.root;
+  state.root = registrations.root_hash();
   if (is_same && news.changes.empty() && news.nodes.empty()) return;
-  check_origins(of, core);
-  check_reappearances(of, news);
+  check_origins(state, core);
+  check_reappearances(state, news);
 }
 
-void checker::check_origins(view& of, const cluster::node_core& core) {
+void checker::check_origins(view& state, const cluster::node_core& core) {
   std::size_t visible = 0;
   core.registrations().for_each_origin([&](const gossip::origin_status& status) {
-    check_origin(of, core, status);
+    check_origin(state, core, status);
     visible += status.registrations;
   });
   std::size_t shown = 0;
-  for (auto one = of.origins.begin(); one != of.origins.end();) {
-    const auto status = core.registrations().status_of(one->first.node);
-    shown += one->second.shown.size();
-    if (status && status->origin == one->first) {
-      ++one;
+  for (auto item = state.origins.begin(); item != state.origins.end();) {
+    const auto status = core.registrations().status_of(item->first.node);
+    shown += item->second.shown.size();
+    if (status && status->origin == item->first) {
+      ++item;
       continue;
     }
-    require(one->second.shown.empty(), of, "{} registrations of {} are visible, and it is not known", shown,
-            one->first);
-    one = of.origins.erase(one);
+    require(item->second.shown.empty(), state, "{} registrations of {} are visible, and it is not known", shown,
+            item->first);
+    item = state.origins.erase(item);
   }
-  require(visible == shown, of, "{} registrations are visible and its news tell of {}", visible, shown);
+  require(visible == shown, state, "{} registrations are visible and its news tell of {}", visible, shown);
 }
 
-void checker::check_origin(view& of, const cluster::node_core& core, const gossip::origin_status& status) {
-  origin_view& seen = of.origins[status.origin];
-  require(status.origin == core.registrations().self() || core.is_member(to_node(status.origin)), of,
+void checker::check_origin(view& state, const cluster::node_core& core, const gossip::origin_status& status) {
+  origin_view& seen = state.origins[status.origin];
+  require(status.origin == core.registrations().self() || core.is_member(to_node(status.origin)), state,
           "it knows registrations of {}, which is no member", status.origin);
-  require(status.at >= seen.at, of, "{} falls from version {} to {}", status.origin, seen.at, status.at);
+  require(status.at >= seen.at, state, "{} falls from version {} to {}", status.origin, seen.at, status.at);
   const auto latest = ledger_.latest(status.origin);
-  require(status.at <= latest, of, "it knows version {} of {}, which has made {}", status.at, status.origin, latest);
+  require(status.at <= latest, state, "it knows version {} of {}, which has made {}", status.at, status.origin, latest);
   if (!violation_.empty()) return;
   const ledger::at_version truth = ledger_.at(status.origin, status.at);
-  require(status.registrations == seen.shown.size(), of, "{} has {} registrations and the news tell of {}",
+  require(status.registrations == seen.shown.size(), state, "{} has {} registrations and the news tell of {}",
           status.origin, status.registrations, seen.shown.size());
   if (status.complete) {
-    require(truth.count == seen.shown.size() && truth.sum == seen.sum, of,
-            "what is visible of {} at version {} ({} registrations) is not what it had then ({})", status.origin,
+    require(truth.count == seen.shown.size() && truth.sum == seen.sum, state,
+            "the visible state of {} at version {} ({} registrations) differs from the true one ({})", status.origin,
             status.at, seen.shown.size(), truth.count);
   } else {
-    require(how_.is_crowded(), of, "{} is incomplete, and no bound is near", status.origin);
-    require(seen.shown.size() <= truth.count, of, "more of {} is visible than it had", status.origin);
-    note(happening::left_out);
+    require(settings_.has_tight_bounds(), state, "{} is incomplete, and no bound is near", status.origin);
+    require(seen.shown.size() <= truth.count, state, "more of {} is visible than it had", status.origin);
+    note(situation::left_out);
   }
   seen.at = status.at;
 }
 
-void checker::check_reappearances(view& of, const registration_news& news) {
-  if (how_.is_crowded()) return;  // There a registration may have been left out for a while.
+void checker::check_reappearances(view& state, const registration_news& news) {
+  if (settings_.has_tight_bounds()) return;  // A bound may have hidden a registration for a while.
   for (const auto& change : news.changes) {
-    const gossip::registration one{change.key, change.what};
-    const auto origin = of.origins.find(change.origin);
-    if (origin == of.origins.end()) continue;
+    const gossip::registration registration{change.key, change.entry};
+    const auto origin = state.origins.find(change.origin);
+    if (origin == state.origins.end()) continue;
     auto& [at, sum, shown, vanished] = origin->second;
-    const auto before = vanished.find(one);
+    const auto before = vanished.find(registration);
     if (before == vanished.end()) continue;
-    if (!shown.contains(one)) {
+    if (!shown.contains(registration)) {
       before->second = at;  // It was visible until now.
       continue;
     }
-    require(ledger_.added_between(change.origin, one, before->second, at), of,
+    require(ledger_.added_between(change.origin, registration, before->second, at), state,
             "{} of {} under '{}' has vanished at version {} and is back at {} without having been registered anew",
-            change.what.path, change.origin, change.key, before->second, at);
+            change.entry.path, change.origin, change.key, before->second, at);
     vanished.erase(before);
   }
 }
 
 // --- frames, messages, bounds ---
 
-void checker::check_frames(view& of, const ready& effects) {
-  const auto& membership = how_.core.membership;
-  const auto& gossip = how_.core.gossip;
-  for (const auto& one : effects.frames) {
-    std::size_t most = how_.core.frame_bytes_max;
-    if (one.on == cluster::channel::membership) most = membership.message_bytes_max;
-    if (one.on == cluster::channel::gossip) most = std::max(membership.chunk_bytes_max, gossip.message_bytes_max);
-    require(one.content->size() <= most + cluster::frame_overhead_bytes_max, of,
-            "it sends {} bytes on the channel of {}, where {} are allowed", one.content->size(), to_string(one.on),
+void checker::check_frames(view& state, const ready& effects) {
+  const auto& membership = settings_.core.membership;
+  const auto& gossip = settings_.core.gossip;
+  for (const auto& frame : effects.frames) {
+    std::size_t most = settings_.core.frame_bytes_max;
+    if (frame.on == cluster::channel::membership) most = membership.message_bytes_max;
+    if (frame.on == cluster::channel::gossip) most = std::max(membership.chunk_bytes_max, gossip.message_bytes_max);
+    require(frame.content->size() <= most + cluster::frame_overhead_bytes_max, state,
+            "it sends {} bytes on the channel of {}, where {} are allowed", frame.content->size(), to_string(frame.on),
             most);
   }
 }
 
-void checker::check_deliveries(view& of, const ready& effects) {
-  for (const auto& one : effects.deliveries) {
+void checker::check_deliveries(view& state, const ready& effects) {
+  for (const auto& delivery : effects.deliveries) {
     std::uint64_t number = 0;
-    for (const std::uint8_t octet : one.what.content) number = number << 8U | octet;
-    auto& last = of.delivered[one.from];
-    require(number > last, of, "message {} of {}#{} is handed over after message {}", number, one.from.name,
-            one.from.incarnation, last);
+    for (const std::uint8_t octet : delivery.message.content) number = number << 8U | octet;
+    auto& last = state.delivered[delivery.from];
+    require(number > last, state, "message {} of {}#{} is handed over after message {}", number, delivery.from.name,
+            delivery.from.incarnation, last);
     last = number;
-    messages_.on_delivered(one.from, number);
-    const auto told = told_.find(one.from);
-    require(told != told_.end() && number <= told->second, of, "a message of {}#{} is handed over that was never sent",
-            one.from.name, one.from.incarnation);
-    note(happening::message_delivered);
+    messages_.on_delivered(delivery.from, number);
+    const auto told = told_.find(delivery.from);
+    require(told != told_.end() && number <= told->second, state,
+            "a message of {}#{} is handed over that was never sent", delivery.from.name, delivery.from.incarnation);
+    note(situation::message_delivered);
   }
 }
 
-void checker::check_bounds(view& of, const cluster::node_core& core) {
+void checker::check_bounds(view& state, const cluster::node_core& core) {
   const auto status = core.membership_status();
-  const auto& membership = how_.core.membership;
-  require(status.up + status.unreachable <= membership.members_max, of, "it has {} members",
+  const auto& membership = settings_.core.membership;
+  require(status.up + status.unreachable <= membership.members_max, state, "it has {} members",
           status.up + status.unreachable);
-  require(status.remembered <= membership.removed_max, of, "it remembers {} who are gone", status.remembered);
+  require(status.remembered <= membership.removed_max, state, "it remembers {} departed members", status.remembered);
   const auto& registrations = core.registrations();
-  const auto& gossip = how_.core.gossip;
-  require(registrations.registration_count() <= gossip.registrations_max, of, "it has {} registrations, of {} at most",
-          registrations.registration_count(), gossip.registrations_max);
-  require(registrations.key_count() <= gossip.keys_max, of, "it has {} keys, of {} at most", registrations.key_count(),
-          gossip.keys_max);
+  const auto& gossip = settings_.core.gossip;
+  require(registrations.registration_count() <= gossip.registrations_max, state,
+          "it has {} registrations, of {} at most", registrations.registration_count(), gossip.registrations_max);
+  require(registrations.key_count() <= gossip.keys_max, state, "it has {} keys, of {} at most",
+          registrations.key_count(), gossip.keys_max);
 }
 
-void checker::count(view& of, const cluster::node_core& core, const ready& effects) {
+void checker::count(view& state, const cluster::node_core& core, const ready& effects) {
   const auto counted = core.registrations().counters();
-  if (counted.wholes_installed > of.counted.wholes_installed) note(happening::whole_installed);
-  if (counted.gaps_seen > of.counted.gaps_seen) note(happening::gap);
-  of.counted = counted;
+  if (counted.wholes_installed > state.counted.wholes_installed) note(situation::whole_installed);
+  if (counted.gaps_seen > state.counted.gaps_seen) note(situation::gap);
+  state.counted = counted;
   constexpr std::uint8_t kind_chunk = 6;  // docs/protocols/gossip.md
-  for (const auto& one : effects.frames) {
-    if (one.on != cluster::channel::gossip) continue;
-    const auto frame = cluster::decode_frame(*one.content);
+  for (const auto& outgoing : effects.frames) {
+    if (outgoing.on != cluster::channel::gossip) continue;
+    const auto frame = cluster::decode_frame(*outgoing.content);
     if (frame && frame->header.about == cluster::channel::gossip && frame->payload.size() > 1 &&
         frame->payload[1] == kind_chunk) {
-      note(happening::in_chunks);
+      note(situation::in_chunks);
     }
   }
 }

@@ -20,62 +20,62 @@
 
 namespace muster::sim::peers {
 
-/// Holds what every node shows, and what each turn has changed in it, against the promises of the design (section
-/// "Plane A"). It looks from outside, and believes of the core only the version at which it says an origin to be.
+/// Checks each node's state and effects after every turn. It trusts a node only for the version that it reports of each
+/// origin.
 ///
-/// 1. What is visible of an origin is exactly what it had registered itself at that version, no more and no less (a
-///    part of it where a bound is exceeded); versions never fall within an incarnation, and nobody knows one that was
-///    never made.
-/// 2. Only registrations of members are visible. One of an incarnation that has left, was removed or has a successor
-///    is visible no more from that very turn on, and neither it nor the incarnation comes back within the horizon.
-/// 3. What has vanished comes back only when its origin has registered it anew.
-/// 4. Each incarnation is up, then unreachable and reachable by turns, then left or removed; the list of members says
-///    the same as the events; the news of registrations, too.
-/// 5. A message between actors is handed over at most once, in order, to the incarnation that it was meant for.
-/// 6. Frames, members, registrations and what is remembered keep their bounds.
-/// 7. What a receptionist lists and tells: listing_checker.hpp.
-/// 8. What is told of the ends of watched actors: watch_checker.hpp.
-/// 9. A life of a node is told of with the address at which it listens.
-/// 10. What becomes of messages that are told by a listing: message_checker.hpp.
+/// 1. The visible registrations of an origin are exactly those that it had at that version (a subset if a bound is
+///    exceeded). Versions never decrease, and never exceed the origin's own.
+/// 2. Only members have visible registrations. Those of a departed or replaced incarnation vanish in the same turn.
+///    Neither they nor the incarnation return within the horizon.
+/// 3. A vanished registration returns only if its origin registers it again.
+/// 4. Each incarnation is up, then alternately unreachable and reachable, then left or removed. The member list and the
+///    registration news agree with these events.
+/// 5. An actor message is delivered at most once, in order, to the intended incarnation.
+/// 6. Frames, members, registrations and remembered removals stay within their bounds.
+/// 7. Listings are correct: listing_checker.hpp.
+/// 8. Watches are correct: watch_checker.hpp.
+/// 9. Each incarnation is reported with its real address.
+/// 10. Messages to listed actors arrive: message_checker.hpp.
 class checker {
  public:
-  checker(const scenario& how, const scheduler& clock)
-      : how_{how},
+  checker(const scenario& settings, const scheduler& clock)
+      : settings_{settings},
         clock_{clock},
-        watches_{how, clock, [this](node_index at, std::string what) { on_violation(at, std::move(what)); }},
-        messages_{how, clock, [this](node_index at, std::string what) { on_violation(at, std::move(what)); }},
-        views_(how.nodes) {}
+        watches_{settings, clock, [this](node_index at, std::string text) { on_violation(at, std::move(text)); }},
+        messages_{settings, clock, [this](node_index at, std::string text) { on_violation(at, std::move(text)); }},
+        views_(settings.nodes) {}
   checker(const checker&) = delete;
   checker& operator=(const checker&) = delete;
   ~checker() = default;
 
   void on_started(node_index at, const cluster::node_core& core);
-  /// An operation of this node itself, just made.
-  void on_operation(node_index at, const cluster::node_core& core, const gossip::registration& what, bool removes);
+  /// The node has just made a local operation.
+  void on_operation(node_index at, const cluster::node_core& core, const gossip::registration& registration,
+                    bool removes);
   void on_turn(node_index at, const cluster::node_core& core, const cluster::ready& effects);
-  /// The end of what it watches is told, in the turn that was reported last.
-  void on_terminated(node_index at, const cluster::node_core& core, watch_number which);
+  /// A watch got `terminated` in the last reported turn.
+  void on_terminated(node_index at, const cluster::node_core& core, watch_number number);
   void on_ended(node_index at);
-  /// The number for the next message of this life of a node to any other.
+  /// Returns the next message number of this incarnation.
   [[nodiscard]] std::uint64_t on_tell(const cluster::node_core& from) { return ++told_[from.self()]; }
-  /// That message goes to an actor which this node's receptionist lists as reachable, over links that lose nothing.
+  /// The message goes over lossless links to an actor that the sender's receptionist lists as reachable.
   void on_told_by_listing(node_index at, std::uint64_t number, const actor_address& to);
-  void on_violation(node_index at, std::string what);
+  void on_violation(node_index at, std::string text);
 
-  /// The sentence about the first promise broken; empty as long as none is.
+  /// Describes the first violation; empty if there is none.
   [[nodiscard]] const std::string& violation() const noexcept { return violation_; }
-  /// That of the process that runs there.
+  /// The listing checker of the process on this machine.
   [[nodiscard]] listing_checker& listings(node_index at) { return *views_[at].listings; }
   [[nodiscard]] std::uint64_t listings_told() const noexcept;
-  /// Where that life of a node is, or was.
+  /// The address of a current or past incarnation.
   [[nodiscard]] const std::string& address_of(const actor_node& life) const { return addresses_.at(life); }
   [[nodiscard]] watch_checker& watches() noexcept { return watches_; }
   [[nodiscard]] message_checker& messages() noexcept { return messages_; }
-  /// How often what happened: see `happening`.
-  [[nodiscard]] const std::vector<std::uint64_t>& happened() const noexcept { return happened_; }
+  /// The number of occurrences of each `situation`.
+  [[nodiscard]] const std::vector<std::uint64_t>& coverage() const noexcept { return coverage_; }
 
-  /// What a run must come across to prove anything.
-  enum class happening : std::uint8_t {
+  /// The situations that the seeds must cover for the simulation to prove anything.
+  enum class situation : std::uint8_t {
     up,
     unreachable,
     reachable,
@@ -88,19 +88,19 @@ class checker {
     gap,
     left_out,  ///< over a bound
     message_delivered,
-    told_by_listing,  ///< a message whose loss nothing would excuse
-    actor_ended,      ///< one that was watched has stopped
-    actor_lost,       ///< or its node is gone
-    watch_given_up,   ///< nobody has told of its node
+    told_by_listing,  ///< a message that must arrive
+    actor_ended,      ///< a watched actor has stopped
+    actor_lost,       ///< a watched actor's node is gone
+    watch_given_up,   ///< a watched actor's node stayed unknown
   };
-  static constexpr std::size_t happenings = 16;
-  void note(happening what) { ++happened_[static_cast<std::size_t>(what)]; }
+  static constexpr std::size_t situations = 16;
+  void note(situation kind) { ++coverage_[static_cast<std::size_t>(kind)]; }
 
  private:
   struct member_view {
     std::uint64_t life{0};
     bool is_reachable{true};
-    instant since{};  ///< it is so
+    instant since{};  ///< of the last change
   };
   struct origin_view {
     gossip::version at;
@@ -108,18 +108,18 @@ class checker {
     std::set<gossip::registration> shown;
     std::map<gossip::registration, gossip::version> vanished;
   };
-  /// One process as it has shown itself so far.
+  /// The state of one process, derived from its effects.
   struct view {
     std::string name;
     actor_node self;
     cluster::phase phase{cluster::phase::joining};
     std::map<std::string, member_view> members;
-    /// Incarnations that are gone here, since this node took its present one.
+    /// The incarnations that have departed since this node's last rejoin.
     std::map<std::string, std::set<std::uint64_t>> gone;
-    /// Members when it took its present incarnation: they may go because they are not met again, and be met then.
+    /// The members at the last rejoin. They may be dropped and then return.
     std::map<std::string, std::uint64_t> old;
     std::set<actor_node> just_gone;  ///< in this turn
-    std::set<actor_node> just_met;   ///< after the end of a watch that had waited for it, perhaps
+    std::set<actor_node> just_met;   ///< in this turn; a watch that waited for one may have just timed out
     std::map<gossip::origin_id, origin_view> origins;
     std::uint64_t root{0};
     std::uint64_t others_sum{0};
@@ -129,45 +129,45 @@ class checker {
   };
 
   template <typename... Args>
-  void require(bool holds, const view& of, fmt::format_string<Args...> sentence, Args&&... args) {
+  void require(bool holds, const view& state, fmt::format_string<Args...> sentence, Args&&... args) {
     if (!holds && violation_.empty()) {
-      violation_ = fmt::format("{}: {}", of.name, fmt::format(sentence, std::forward<Args>(args)...));
+      violation_ = fmt::format("{}: {}", state.name, fmt::format(sentence, std::forward<Args>(args)...));
     }
   }
 
-  void check_name(view& of, const cluster::node_core& core, const cluster::ready& effects);
-  void check_members(view& of, const cluster::node_core& core, const cluster::ready& effects);
-  void follow(view& of, const cluster::member_event& what);
-  /// What nodes say of each other may be wrong after troubles of others, and costs messages then.
+  void check_name(view& state, const cluster::node_core& core, const cluster::ready& effects);
+  void check_members(view& state, const cluster::node_core& core, const cluster::ready& effects);
+  void follow(view& state, const cluster::member_event& event);
+  /// A fault elsewhere can make nodes misjudge each other, which excuses lost messages.
   void note_verdicts(node_index at, const cluster::node_core& core, const cluster::ready& effects);
-  void check_reach(view& of, const cluster::node_core& core, const cluster::ready& effects);
-  void check_changes(view& of, const cluster::node_core& core, const cluster::registration_news& news);
-  void show(view& of, const gossip::change& what);
-  void check_origins(view& of, const cluster::node_core& core);
-  void check_origin(view& of, const cluster::node_core& core, const gossip::origin_status& status);
-  void check_reappearances(view& of, const cluster::registration_news& news);
-  void check_frames(view& of, const cluster::ready& effects);
-  void check_deliveries(view& of, const cluster::ready& effects);
-  void check_bounds(view& of, const cluster::node_core& core);
-  void count(view& of, const cluster::node_core& core, const cluster::ready& effects);
-  /// Its address was that of one with a greater incarnation, which then counts as the later one.
+  void check_reach(view& state, const cluster::node_core& core, const cluster::ready& effects);
+  void check_changes(view& state, const cluster::node_core& core, const cluster::registration_news& news);
+  void show(view& state, const gossip::change& change);
+  void check_origins(view& state, const cluster::node_core& core);
+  void check_origin(view& state, const cluster::node_core& core, const gossip::origin_status& status);
+  void check_reappearances(view& state, const cluster::registration_news& news);
+  void check_frames(view& state, const cluster::ready& effects);
+  void check_deliveries(view& state, const cluster::ready& effects);
+  void check_bounds(view& state, const cluster::node_core& core);
+  void count(view& state, const cluster::node_core& core, const cluster::ready& effects);
+  /// Whether a higher incarnation has used the same address, and so counts as its successor.
   [[nodiscard]] bool has_later_neighbour(const actor_node& than) const;
-  /// The incarnation may be a member although it, or a later one, was gone here.
+  /// Whether this incarnation departed so long ago that it may return.
   [[nodiscard]] bool is_past_horizon(const std::string& name, std::uint64_t life) const;
 
-  const scenario& how_;
+  const scenario& settings_;
   const scheduler& clock_;
   watch_checker watches_;
   message_checker messages_;
   ledger ledger_;
-  std::map<actor_node, std::string> addresses_;  ///< of every life that there was
+  std::map<actor_node, std::string> addresses_;  ///< of all incarnations so far
   std::vector<view> views_;
-  std::map<actor_node, std::uint64_t> told_;  ///< by whom: the number of the last message
+  std::map<actor_node, std::uint64_t> told_;  ///< the number of each sender's last message
   std::uint64_t listings_told_{0};
-  std::vector<std::uint64_t> happened_ = std::vector<std::uint64_t>(happenings);
+  std::vector<std::uint64_t> coverage_ = std::vector<std::uint64_t>(situations);
   std::string violation_;
 };
 
-[[nodiscard]] std::string_view to_string(checker::happening what) noexcept;
+[[nodiscard]] std::string_view to_string(checker::situation kind) noexcept;
 
 }  // namespace muster::sim::peers

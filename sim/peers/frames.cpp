@@ -13,7 +13,7 @@ void frames::process_ended(node_index at, bool host_answers) {
   machine& here = machines_[at];
   here.life = 0;
   here.answers = host_answers;
-  for (machine& one : machines_) one.connected.erase(at);
+  for (machine& machine : machines_) machine.connected.erase(at);
   for (const node_index other : std::exchange(here.connected, {})) {
     if (host_answers) tell_lost(other, at);
   }
@@ -40,7 +40,7 @@ void frames::arrive(node_index from, node_index to, std::uint64_t life, const cl
     if (there.answers) tell_refused(from, to);
     return;
   }
-  if (life != 0 && life != there.life) return;  // It went down with the connection to the process before.
+  if (life != 0 && life != there.life) return;  // It was lost with the connection to the previous process.
   if (options_.ends_noticed_percent > 0 && machines_[from].life != 0) there.connected.insert(from);
   receiver_.deliver(to, frame);
 }
@@ -50,19 +50,19 @@ void frames::break_connection(node_index from, node_index to) {
   tell_lost(to, from);
 }
 
-void frames::tell_lost(node_index whom, node_index of) {
-  if (!draws_.chance(options_.ends_noticed_percent, 100)) return;
-  clock_.after(links_.delay(), [this, whom, of, life = machines_[whom].life] {
-    if (life == 0 || life != machines_[whom].life || links_.is_cut(of, whom)) return;
-    receiver_.connection_lost(whom, of);
+void frames::tell_lost(node_index observer, node_index peer) {
+  if (!random_.chance(options_.ends_noticed_percent, 100)) return;
+  clock_.after(links_.delay(), [this, observer, peer, life = machines_[observer].life] {
+    if (life == 0 || life != machines_[observer].life || links_.is_cut(peer, observer)) return;
+    receiver_.connection_lost(observer, peer);
   });
 }
 
-void frames::tell_refused(node_index whom, node_index by) {
-  if (!draws_.chance(options_.ends_noticed_percent, 100)) return;
-  clock_.after(links_.delay(), [this, whom, by, life = machines_[whom].life] {
-    if (life == 0 || life != machines_[whom].life || links_.is_cut(by, whom)) return;
-    receiver_.connection_refused(whom, by);
+void frames::tell_refused(node_index observer, node_index by) {
+  if (!random_.chance(options_.ends_noticed_percent, 100)) return;
+  clock_.after(links_.delay(), [this, observer, by, life = machines_[observer].life] {
+    if (life == 0 || life != machines_[observer].life || links_.is_cut(by, observer)) return;
+    receiver_.connection_refused(observer, by);
   });
 }
 

@@ -13,12 +13,11 @@
 
 namespace muster::sim::peers {
 
-/// The network of the cluster: frames between processes, as `cluster::transport` promises to carry them. They are
-/// delayed, lost, doubled and overtaken; and a process learns, sooner, later or never, that a connection broke or that
-/// nobody listens.
+/// The cluster's network, with the guarantees of `cluster::transport`. Frames are delayed, lost, duplicated and
+/// reordered. Broken and refused connections are reported late or never.
 class frames {
  public:
-  /// Receives what arrives at a live process.
+  /// Receives the input of running processes.
   class receiver {
    public:
     virtual ~receiver() = default;
@@ -29,40 +28,45 @@ class frames {
 
   struct options {
     std::size_t nodes{0};
-    /// As over TCP: what one process sends to another on one channel keeps its order and dies with either of them.
-    /// Else each frame is for itself, and may reach the next process on the same machine.
+    /// If true, a channel behaves like TCP: frames keep their order and are lost with the connection. Otherwise frames
+    /// are independent, and may reach the next process on the same machine.
     bool keeps_order{false};
-    std::uint32_t ends_noticed_percent{100};  ///< how often a broken or refused connection is told
+    std::uint32_t ends_noticed_percent{100};  ///< how often a broken or refused connection is reported
   };
 
-  frames(const options& how, scheduler& clock, prng& draws, receiver& to)
-      : options_{how}, clock_{clock}, draws_{draws}, receiver_{to}, links_{how.nodes, draws}, machines_(how.nodes) {}
+  frames(const options& settings, scheduler& clock, prng& random, receiver& to)
+      : options_{settings},
+        clock_{clock},
+        random_{random},
+        receiver_{to},
+        links_{settings.nodes, random},
+        machines_(settings.nodes) {}
 
   [[nodiscard]] links& between() noexcept { return links_; }
 
   void process_started(node_index at);
-  /// A machine whose host does not answer tells nobody that nobody listens there.
+  /// If the host is down too, peers see silence instead of broken and refused connections.
   void process_ended(node_index at, bool host_answers);
   void send(node_index from, node_index to, cluster::channel on, cluster::shared_frame frame);
   /// A reset: both ends are told.
   void break_connection(node_index from, node_index to);
-  /// Ends of processes are noticed always from now on.
+  /// From now on, broken and refused connections are always reported.
   void set_faithful() noexcept { options_.ends_noticed_percent = 100; }
 
  private:
   struct machine {
     std::uint64_t life{0};  ///< of the process that runs; 0 = none
     bool answers{true};
-    std::set<node_index> connected;  ///< those whose frames have reached this process
+    std::set<node_index> connected;  ///< the peers whose frames have reached this process
   };
 
   void arrive(node_index from, node_index to, std::uint64_t life, const cluster::shared_frame& frame);
-  void tell_lost(node_index whom, node_index of);
-  void tell_refused(node_index whom, node_index by);
+  void tell_lost(node_index observer, node_index peer);
+  void tell_refused(node_index observer, node_index by);
 
   options options_;
   scheduler& clock_;
-  prng& draws_;
+  prng& random_;
   receiver& receiver_;
   links links_;
   std::vector<machine> machines_;

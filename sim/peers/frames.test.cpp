@@ -26,7 +26,7 @@ class recorder final : public frames::receiver {
 
 struct rig {
   explicit rig(bool keeps_order, link_quality quality = {})
-      : net{{.nodes = 3, .keeps_order = keeps_order}, clock, draws, seen} {
+      : net{{.nodes = 3, .keeps_order = keeps_order}, clock, random, seen} {
     net.between().set_quality(quality);
     for (node_index i = 0; i < 3; ++i) net.process_started(i);
   }
@@ -40,7 +40,7 @@ struct rig {
   }
 
   scheduler clock;
-  prng draws{3};
+  prng random{3};
   recorder seen;
   frames net;
 };
@@ -86,7 +86,7 @@ TEST(frames, the_end_of_a_process_is_told_to_those_that_were_connected) {
   EXPECT_EQ(r.seen.lost, (std::vector<std::pair<node_index, node_index>>{{0, 1}}));
 }
 
-TEST(frames, to_where_nobody_listens_are_refused_unless_the_host_is_down_too) {
+TEST(frames, to_a_dead_process_are_refused_unless_the_host_is_down_too) {
   for (const bool host_answers : {true, false}) {
     rig r{false};
     r.net.process_ended(1, host_answers);

@@ -8,57 +8,57 @@
 
 namespace muster::sim::peers {
 
-std::uint64_t share_of(const gossip::registration& what) {
+std::uint64_t share_of(const gossip::registration& registration) {
   digest sum;
-  for (const auto text : {what.key.view(), what.what.path.view(), what.what.type.view()}) {
+  for (const auto text : {registration.key.view(), registration.entry.path.view(), registration.entry.type.view()}) {
     sum.add(std::uint64_t{text.size()});
     sum.add(text);
   }
-  sum.add(what.what.incarnation);
+  sum.add(registration.entry.incarnation);
   return sum.value();
 }
 
-std::string ledger::enter(const gossip::origin_id& by, gossip::version number, const gossip::registration& what,
+std::string ledger::enter(const gossip::origin_id& by, gossip::version number, const gossip::registration& registration,
                           bool removes) {
-  life& of = lives_[by];
-  if (number.value() != of.versions.size()) {
-    return fmt::format("{} makes its version {} after its version {}", by, number, of.versions.size() - 1);
+  life& history = lives_[by];
+  if (number.value() != history.versions.size()) {
+    return fmt::format("{} makes its version {} after its version {}", by, number, history.versions.size() - 1);
   }
-  at_version next = of.versions.back();
-  next.sum += removes ? 0 - share_of(what) : share_of(what);
+  at_version next = history.versions.back();
+  next.sum += removes ? 0 - share_of(registration) : share_of(registration);
   next.count += removes ? 0 - std::uint64_t{1} : 1;
-  of.versions.push_back(next);
-  if (!removes) of.added[what].push_back(number);
+  history.versions.push_back(next);
+  if (!removes) history.added[registration].push_back(number);
   return {};
 }
 
-gossip::version ledger::latest(const gossip::origin_id& of) const {
-  const auto found = lives_.find(of);
+gossip::version ledger::latest(const gossip::origin_id& origin) const {
+  const auto found = lives_.find(origin);
   return gossip::version{found == lives_.end() ? 0 : found->second.versions.size() - 1};
 }
 
-ledger::at_version ledger::at(const gossip::origin_id& of, gossip::version number) const {
-  const auto found = lives_.find(of);
+ledger::at_version ledger::at(const gossip::origin_id& origin, gossip::version number) const {
+  const auto found = lives_.find(origin);
   return found == lives_.end() ? at_version{} : found->second.versions.at(number.value());
 }
 
-bool ledger::ever_registered(const gossip::origin_id& of, const gossip::registration& what) const {
-  const auto found = lives_.find(of);
-  return found != lives_.end() && found->second.added.contains(what);
+bool ledger::ever_registered(const gossip::origin_id& origin, const gossip::registration& registration) const {
+  const auto found = lives_.find(origin);
+  return found != lives_.end() && found->second.added.contains(registration);
 }
 
-bool ledger::added_between(const gossip::origin_id& of, const gossip::registration& what, gossip::version after,
-                           gossip::version until) const {
-  const auto found = lives_.find(of);
+bool ledger::added_between(const gossip::origin_id& origin, const gossip::registration& registration,
+                           gossip::version after, gossip::version until) const {
+  const auto found = lives_.find(origin);
   if (found == lives_.end()) return false;
-  const auto added = found->second.added.find(what);
+  const auto added = found->second.added.find(registration);
   if (added == found->second.added.end()) return false;
   const auto next = std::ranges::upper_bound(added->second, after);
   return next != added->second.end() && *next <= until;
 }
 
-std::optional<instant> ledger::gone_since(const gossip::origin_id& who) const {
-  const auto found = gone_.find(who);
+std::optional<instant> ledger::gone_since(const gossip::origin_id& origin) const {
+  const auto found = gone_.find(origin);
   return found == gone_.end() ? std::nullopt : std::optional{found->second};
 }
 

@@ -11,11 +11,11 @@
 
 namespace muster::sim::peers {
 
-/// A share of the digest of a set of registrations: the digest is the sum, so it does not depend on any order.
-[[nodiscard]] std::uint64_t share_of(const gossip::registration& what);
+/// The hash of one registration. A set's digest is the sum of these, so it is independent of order.
+[[nodiscard]] std::uint64_t share_of(const gossip::registration& registration);
 
-/// What every life of every node has registered, version by version, as it happened: the truth that all others' views
-/// are held against. Only an origin itself writes in here.
+/// The true registrations of every incarnation at every version. Only the origin writes them; the views of all nodes
+/// are checked against them.
 class ledger {
  public:
   struct at_version {
@@ -23,22 +23,22 @@ class ledger {
     std::uint64_t count{0};
   };
 
-  /// The origin's next operation. The sentence about what is wrong with it; empty if nothing is.
-  [[nodiscard]] std::string enter(const gossip::origin_id& by, gossip::version number, const gossip::registration& what,
-                                  bool removes);
+  /// Records the origin's next operation. Returns a description of the error, if any.
+  [[nodiscard]] std::string enter(const gossip::origin_id& by, gossip::version number,
+                                  const gossip::registration& registration, bool removes);
 
   /// The highest version that the origin has made; 0 for one that has made none.
-  [[nodiscard]] gossip::version latest(const gossip::origin_id& of) const;
-  /// What the origin had registered at that version, which it has made.
-  [[nodiscard]] at_version at(const gossip::origin_id& of, gossip::version number) const;
-  [[nodiscard]] bool ever_registered(const gossip::origin_id& of, const gossip::registration& what) const;
-  /// It was added anew after version `after`, not after version `until`.
-  [[nodiscard]] bool added_between(const gossip::origin_id& of, const gossip::registration& what, gossip::version after,
-                                   gossip::version until) const;
+  [[nodiscard]] gossip::version latest(const gossip::origin_id& origin) const;
+  /// The origin's registrations at this version, which must exist.
+  [[nodiscard]] at_version at(const gossip::origin_id& origin, gossip::version number) const;
+  [[nodiscard]] bool ever_registered(const gossip::origin_id& origin, const gossip::registration& registration) const;
+  /// Whether the registration was added at a version in (`after`, `until`].
+  [[nodiscard]] bool added_between(const gossip::origin_id& origin, const gossip::registration& registration,
+                                   gossip::version after, gossip::version until) const;
 
-  /// Somebody has removed that life, or heard that it left; the first time counts.
-  void note_gone(const gossip::origin_id& who, instant now) { gone_.try_emplace(who, now); }
-  [[nodiscard]] std::optional<instant> gone_since(const gossip::origin_id& who) const;
+  /// Records the first time that any node saw this incarnation depart.
+  void note_gone(const gossip::origin_id& origin, instant now) { gone_.try_emplace(origin, now); }
+  [[nodiscard]] std::optional<instant> gone_since(const gossip::origin_id& origin) const;
 
  private:
   struct life {

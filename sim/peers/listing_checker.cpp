@@ -5,52 +5,52 @@
 
 namespace muster::sim::peers {
 
-using receptionist::core;
+using receptionist::listing_table;
 using receptionist::reachability;
 using receptionist::roster_ptr;
 using receptionist::row;
 
-std::uint64_t share_of_row(std::string_view key, const listing_checker::row_id& which) {
-  const auto& [origin, what] = which;
+std::uint64_t share_of_row(std::string_view key, const listing_checker::row_id& id) {
+  const auto& [origin, entry] = id;
   digest sum;
   sum.add(origin.node.view());
   sum.add(origin.life.value());
-  sum.add(share_of({gossip::shared_text{key}, what}));
+  sum.add(share_of({gossip::shared_text{key}, entry}));
   return sum.value();
 }
 
 namespace {
 
-/// One that is unreachable counts otherwise.
+/// An unreachable row gets a different hash.
 std::uint64_t listed(std::uint64_t share, bool is_reachable) { return is_reachable ? share : share * 3; }
 
 }  // namespace
 
-// --- what it is given ---
+// --- inputs ---
 
-void listing_checker::change(const any_key& key, const row_id& which, bool vanished) {
+void listing_checker::change(const any_key& key, const row_id& id, bool vanished) {
   wanted_listing& listing = rows_[key];
-  const bool is_there = listing.rows.contains(which);
-  require(is_there == vanished, "{} of {} under '{}' {}", which.second.path, which.first, key,
+  const bool is_there = listing.rows.contains(id);
+  require(is_there == vanished, "{} of {} under '{}' {}", id.second.path, id.first, key,
           vanished ? "vanishes and was not there" : "appears and was there");
   if (is_there != vanished) return;
-  const std::uint64_t share = share_of_row(key.id(), which);
+  const std::uint64_t share = share_of_row(key.id(), id);
   listing.sum.reset();
   if (vanished) {
-    listing.rows.erase(which);
+    listing.rows.erase(id);
   } else {
-    listing.rows.emplace(which, share);
+    listing.rows.emplace(id, share);
   }
-  auto& count = rows_of_[which.first];
+  auto& count = rows_of_[id.first];
   count += vanished ? 0 - std::size_t{1} : 1;
-  if (count == 0) rows_of_.erase(which.first);
-  if (which.first != own_) others_sum_ += vanished ? 0 - share : share;
+  if (count == 0) rows_of_.erase(id.first);
+  if (id.first != own_) others_sum_ += vanished ? 0 - share : share;
   touched_.insert(key);
 }
 
-void listing_checker::set_reach(const reachability& what) {
-  const bool is_unreachable = what.now == reachability::state::unreachable;
-  const bool differs = is_unreachable ? unreachable_.insert(what.origin).second : unreachable_.erase(what.origin) > 0;
+void listing_checker::set_reach(const reachability& reach) {
+  const bool is_unreachable = reach.now == reachability::state::unreachable;
+  const bool differs = is_unreachable ? unreachable_.insert(reach.origin).second : unreachable_.erase(reach.origin) > 0;
   if (!differs) return;
   for (auto& [key, listing] : rows_) {
     listing.sum.reset();
@@ -58,26 +58,26 @@ void listing_checker::set_reach(const reachability& what) {
   }
 }
 
-void listing_checker::on_own(const any_key& key, const gossip::entry& what, bool is_withdrawn) {
-  change(key, {own_, what}, is_withdrawn);
+void listing_checker::on_own(const any_key& key, const gossip::entry& entry, bool is_withdrawn) {
+  change(key, {own_, entry}, is_withdrawn);
 }
 
 void listing_checker::on_news(const receptionist::directory_news& news) {
-  for (const gossip::change& one : news.changes) {
-    if (one.origin.node != own_.node) change(any_key{one.key}, {one.origin, one.what}, one.vanished);
+  for (const gossip::change& item : news.changes) {
+    if (item.origin.node != own_.node) change(any_key{item.key}, {item.origin, item.entry}, item.vanished);
   }
-  for (const reachability& one : news.reach) {
-    set_reach(one);
-    require(one.now != reachability::state::gone || !rows_of_.contains(one.origin),
-            "{} is gone, and {} of its registrations are listed", one.origin,
-            rows_of_.contains(one.origin) ? rows_of_.at(one.origin) : 0);
+  for (const reachability& reach : news.reach) {
+    set_reach(reach);
+    require(reach.now != reachability::state::gone || !rows_of_.contains(reach.origin),
+            "{} is gone, and {} of its registrations are listed", reach.origin,
+            rows_of_.contains(reach.origin) ? rows_of_.at(reach.origin) : 0);
   }
   if (expected_.empty()) return on_violation_("the receptionist hears news that its node did not tell");
   require(expected_.front() == others_sum_, "the receptionist does not list what its node had told by then");
   expected_.pop_front();
 }
 
-// --- what it shows ---
+// --- outputs ---
 
 std::uint64_t listing_checker::sum_of(const roster_ptr& rows) {
   if (!rows) return 0;
@@ -85,11 +85,11 @@ std::uint64_t listing_checker::sum_of(const roster_ptr& rows) {
   std::uint64_t sum = 0;
   std::size_t count = 0;
   const row* before = nullptr;
-  rows->for_each([&](const row& one) {
-    const row_id which{one.origin->is_own ? own_ : one.origin->id, {one.path, one.incarnation, one.type}};
-    sum += listed(share_of_row(rows->key().view(), which), rows->is_reachable(one));
-    require(before == nullptr || *before < one, "the listing of '{}' is not in order", rows->key());
-    before = &one;
+  rows->for_each([&](const row& row) {
+    const row_id id{row.origin->is_own ? own_ : row.origin->id, {row.path, row.incarnation, row.type}};
+    sum += listed(share_of_row(rows->key().view(), id), rows->is_reachable(row));
+    require(before == nullptr || *before < row, "the listing of '{}' is not in order", rows->key());
+    before = &row;
     ++count;
   });
   require(count > 0 && count == rows->size(), "the listing of '{}' says {} and has {}", rows->key(), rows->size(),
@@ -105,50 +105,54 @@ std::uint64_t listing_checker::expected_sum_of(const any_key& key) {
   auto& [rows, sum] = found->second;
   if (!sum) {
     sum = 0;
-    for (const auto& [which, share] : rows) *sum += listed(share, !unreachable_.contains(which.first));
+    for (const auto& [id, share] : rows) *sum += listed(share, !unreachable_.contains(id.first));
   }
   return *sum;
 }
 
 void listing_checker::on_found(const any_key& key, const roster_ptr& rows) {
-  require(sum_of(rows) == expected_sum_of(key), "what is found under '{}' is not what is registered", key);
+  require(sum_of(rows) == expected_sum_of(key), "the result of finding '{}' differs from the registrations", key);
 }
 
-void listing_checker::on_subscribed(const any_key& key, subscriber_id who, const core::subscribed& outcome) {
+void listing_checker::on_subscribed(const any_key& key, subscriber_id subscriber,
+                                    const listing_table::subscribed& outcome) {
   auto& of_key = told_[key];
-  const auto& bounds = how_.subscribers;
+  const auto& bounds = settings_.subscribers;
   const bool over_key = of_key.size() >= bounds.subscribers_per_key_max;
   const bool over_total = subscriptions_ >= bounds.subscribers_total_max;
-  core::outcome expected = core::outcome::subscribed;
-  if (of_key.contains(who)) {
-    expected = core::outcome::again;
+  listing_table::outcome expected = listing_table::outcome::subscribed;
+  if (of_key.contains(subscriber)) {
+    expected = listing_table::outcome::again;
   } else if (over_key) {
-    expected = core::outcome::over_per_key;
+    expected = listing_table::outcome::over_per_key;
   } else if (over_total) {
-    expected = core::outcome::over_total;
+    expected = listing_table::outcome::over_total;
   }
-  require(outcome.what == expected, "subscriber {} of '{}' is answered {} instead of {}", who, key,
-          static_cast<int>(outcome.what), static_cast<int>(expected));
-  if (outcome.what == core::outcome::over_per_key || outcome.what == core::outcome::over_total) return;
-  subscriptions_ += outcome.what == core::outcome::subscribed ? 1 : 0;
+  require(outcome.status == expected, "subscriber {} of '{}' is answered {} instead of {}", subscriber, key,
+          static_cast<int>(outcome.status), static_cast<int>(expected));
+  if (outcome.status == listing_table::outcome::over_per_key || outcome.status == listing_table::outcome::over_total) {
+    return;
+  }
+  subscriptions_ += outcome.status == listing_table::outcome::subscribed ? 1 : 0;
   on_found(key, outcome.rows);
-  of_key[who] = sum_of(outcome.rows);
+  of_key[subscriber] = sum_of(outcome.rows);
   ++told_count_;
 }
 
-void listing_checker::on_unsubscribed(const any_key& key, subscriber_id who) {
-  subscriptions_ -= told_[key].erase(who);
+void listing_checker::on_unsubscribed(const any_key& key, subscriber_id subscriber) {
+  subscriptions_ -= told_[key].erase(subscriber);
 }
 
-void listing_checker::on_told(const any_key& key, subscriber_id who, const roster_ptr& rows) {
-  const auto subscription = told_[key].find(who);
+void listing_checker::on_told(const any_key& key, subscriber_id subscriber, const roster_ptr& rows) {
+  const auto subscription = told_[key].find(subscriber);
   if (subscription == told_[key].end()) {
-    on_violation_(fmt::format("{} is told of '{}' and does not subscribe to it", who, key));
+    on_violation_(fmt::format("{} is told of '{}' and does not subscribe to it", subscriber, key));
     return;
   }
   const std::uint64_t sum = sum_of(rows);
-  require(sum == expected_sum_of(key), "subscriber {} of '{}' is told something else than is registered", who, key);
-  require(sum != subscription->second, "subscriber {} of '{}' is told what it had been told", who, key);
+  require(sum == expected_sum_of(key), "subscriber {} of '{}' got a listing that differs from the registrations",
+          subscriber, key);
+  require(sum != subscription->second, "subscriber {} of '{}' got the same listing twice", subscriber, key);
   subscription->second = sum;
   ++told_count_;
 }
@@ -156,15 +160,15 @@ void listing_checker::on_told(const any_key& key, subscriber_id who, const roste
 void listing_checker::on_turn(const receptionist::published& shown) {
   for (const any_key& key : std::exchange(touched_, {})) {
     const std::uint64_t sum = sum_of(shown.find(key));
-    require(sum == expected_sum_of(key), "what is published under '{}' is not what is registered", key);
-    for (const auto& [who, told] : told_[key]) {
-      require(told == sum, "subscriber {} of '{}' was told something else than anybody finds", who, key);
+    require(sum == expected_sum_of(key), "the published listing of '{}' differs from the registrations", key);
+    for (const auto& [subscriber, told] : told_[key]) {
+      require(told == sum, "subscriber {} of '{}' has a listing that differs from the published one", subscriber, key);
     }
   }
 }
 
 void listing_checker::check_all(const receptionist::published& shown) {
-  for (std::size_t i = 0; i < how_.keys; ++i) touched_.insert(any_key{key_of(i)});
+  for (std::size_t i = 0; i < settings_.keys; ++i) touched_.insert(any_key{key_of(i)});
   on_turn(shown);
 }
 

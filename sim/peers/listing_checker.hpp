@@ -11,38 +11,38 @@
 
 #include <fmt/format.h>
 
-#include "muster/receptionist/core.hpp"
+#include "muster/receptionist/listing_table.hpp"
 #include "sim/peers/scenario.hpp"
 
 namespace muster::sim::peers {
 
 using receptionist::subscriber_id;
 
-/// Holds one receptionist against what it was given, which it computes a second time with plain sets:
+/// Checks one receptionist against a model that uses plain sets:
 ///
-/// 1. What it publishes, finds and tells is exactly what its node had told it up to that turn, and what its own callers
-///    have registered; reachable is what its node calls reachable.
-/// 2. A subscriber is told at once when it subscribes, then whenever what is published differs from what it was told,
-///    and at no other time: in between it knows what anybody would find.
-/// 3. Nothing of a node that is gone is listed.
-/// 4. Subscriptions keep their bounds, and a rejection has a bound as its reason.
+/// 1. Its listings contain exactly the registrations from its node's news and from its own callers, with the
+///    reachability that its node reported.
+/// 2. A subscriber gets a listing when it subscribes and whenever the listing changes, and at no other time.
+/// 3. No registration of a departed node is listed.
+/// 4. Subscriptions stay within their bounds, and are rejected only at a bound.
 class listing_checker {
  public:
-  using row_id = std::pair<gossip::origin_id, gossip::entry>;  ///< this node's own: of incarnation 0
+  using row_id = std::pair<gossip::origin_id, gossip::entry>;  ///< local rows have incarnation 0
 
-  listing_checker(const scenario& how, gossip::node_id own, std::function<void(std::string)> on_violation)
-      : how_{how}, own_{std::move(own), gossip::incarnation{0}}, on_violation_{std::move(on_violation)} {}
+  listing_checker(const scenario& settings, gossip::node_id own, std::function<void(std::string)> on_violation)
+      : settings_{settings}, own_{std::move(own), gossip::incarnation{0}}, on_violation_{std::move(on_violation)} {}
 
-  /// What the node's checker expects to be listed of others after the next news, `on_news`, in order.
+  /// Queues the expected sum of the remote rows after a later `on_news`.
   void expect(std::uint64_t sum) { expected_.push_back(sum); }
 
-  void on_own(const any_key& key, const gossip::entry& what, bool is_withdrawn);
+  void on_own(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
   void on_news(const receptionist::directory_news& news);
-  void on_subscribed(const any_key& key, subscriber_id who, const receptionist::core::subscribed& outcome);
-  void on_unsubscribed(const any_key& key, subscriber_id who);
+  void on_subscribed(const any_key& key, subscriber_id subscriber,
+                     const receptionist::listing_table::subscribed& outcome);
+  void on_unsubscribed(const any_key& key, subscriber_id subscriber);
   void on_found(const any_key& key, const receptionist::roster_ptr& rows);
-  void on_told(const any_key& key, subscriber_id who, const receptionist::roster_ptr& rows);
-  /// All that had to be told in this turn has been.
+  void on_told(const any_key& key, subscriber_id subscriber, const receptionist::roster_ptr& rows);
+  /// Called after all notifications of a turn.
   void on_turn(const receptionist::published& shown);
 
   /// Compares everything that is published; O(rows).
@@ -54,20 +54,20 @@ class listing_checker {
   void require(bool holds, fmt::format_string<Args...> sentence, Args&&... args) {
     if (!holds) on_violation_(fmt::format(sentence, std::forward<Args>(args)...));
   }
-  void change(const any_key& key, const row_id& which, bool vanished);
-  void set_reach(const receptionist::reachability& what);
-  /// Of a whole listing: its rows, and which of them are reachable.
+  void change(const any_key& key, const row_id& id, bool vanished);
+  void set_reach(const receptionist::reachability& reach);
+  /// The hash of a listing's rows and their reachability.
   [[nodiscard]] std::uint64_t sum_of(const receptionist::roster_ptr& rows);
   [[nodiscard]] std::uint64_t expected_sum_of(const any_key& key);
 
-  const scenario& how_;
+  const scenario& settings_;
   const gossip::origin_id own_;
   std::function<void(std::string)> on_violation_;
 
-  /// What is to be listed under a key, each row with its share of the sum.
+  /// The expected rows of a key, each with its hash.
   struct wanted_listing {
     std::map<row_id, std::uint64_t> rows;
-    std::optional<std::uint64_t> sum;  ///< of all, once it has been asked for
+    std::optional<std::uint64_t> sum;  ///< of all rows; computed on demand
   };
   std::map<any_key, wanted_listing> rows_;
   receptionist::roster_ptr last_summed_;
@@ -77,12 +77,12 @@ class listing_checker {
   std::uint64_t others_sum_{0};
   std::deque<std::uint64_t> expected_;
   std::set<any_key> touched_;
-  std::map<any_key, std::map<subscriber_id, std::uint64_t>> told_;  ///< the sums of what each was told last
+  std::map<any_key, std::map<subscriber_id, std::uint64_t>> told_;  ///< the hash of each subscriber's last listing
   std::size_t subscriptions_{0};
   std::uint64_t told_count_{0};
 };
 
 /// A row's share of the sum over all that is listed.
-[[nodiscard]] std::uint64_t share_of_row(std::string_view key, const listing_checker::row_id& which);
+[[nodiscard]] std::uint64_t share_of_row(std::string_view key, const listing_checker::row_id& id);
 
 }  // namespace muster::sim::peers

@@ -5,51 +5,51 @@
 
 namespace muster::sim::peers {
 
-// --- troubles ---
+// --- faults ---
 
-void message_checker::on_trouble(node_index who) {
-  nodes_[who].troubled = clock_.now();
-  is_troubled_ = true;
+void message_checker::on_fault(node_index index) {
+  nodes_[index].last_fault = clock_.now();
+  has_had_fault_ = true;
 }
 
-void message_checker::on_trouble_everywhere() {
-  for (node_index i = 0; i < nodes_.size(); ++i) on_trouble(i);
+void message_checker::on_fault_everywhere() {
+  for (node_index i = 0; i < nodes_.size(); ++i) on_fault(i);
 }
 
-void message_checker::on_paused(node_index who) {
-  on_trouble(who);
-  nodes_[who].is_paused = true;
+void message_checker::on_paused(node_index index) {
+  on_fault(index);
+  nodes_[index].is_paused = true;
 }
 
-void message_checker::on_resumed(node_index who) {
-  on_trouble(who);
-  nodes_[who].is_paused = false;
+void message_checker::on_resumed(node_index index) {
+  on_fault(index);
+  nodes_[index].is_paused = false;
 }
 
 void message_checker::on_verdict(node_index by, node_index about) {
-  if (!is_troubled_) return;
-  on_trouble(by);
-  on_trouble(about);
+  if (!has_had_fault_) return;
+  on_fault(by);
+  on_fault(about);
 }
 
-void message_checker::on_left(node_index who) {
+void message_checker::on_left(node_index index) {
   if (is_settled_) {
-    nodes_[who].has_left = true;
+    nodes_[index].has_left = true;
   } else {
-    on_trouble(who);
+    on_fault(index);
   }
 }
 
-void message_checker::on_ended(node_index who) {
-  if (!nodes_[who].has_left) on_trouble(who);
-  nodes_[who].has_left = false;
-  nodes_[who].is_paused = false;
+void message_checker::on_ended(node_index index) {
+  if (!nodes_[index].has_left) on_fault(index);
+  nodes_[index].has_left = false;
+  nodes_[index].is_paused = false;
 }
 
 void message_checker::on_settled() {
-  is_troubled_ = false;
+  has_had_fault_ = false;
   is_settled_ = true;
-  for (machine& one : nodes_) one.troubled = {};
+  for (machine& machine : nodes_) machine.last_fault = {};
 }
 
 // --- messages ---
@@ -58,15 +58,15 @@ bool message_checker::on_told(node_index from, const actor_node& as, std::uint64
                               instant found_since) {
   const auto there = index_of_name(to.node.name);
   if (!there || nodes_[from].is_paused || nodes_[*there].is_paused) return false;
-  letter made{from, *there, to, found_since, clock_.now()};
+  tracked_message made{from, *there, to, found_since, clock_.now()};
   if (is_excused(made)) return false;
-  due_.emplace_back(clock_.now() + arrives_within, letter_id{as, number});
+  due_.emplace_back(clock_.now() + arrives_within, message_id{as, number});
   open_.emplace(due_.back().second, std::move(made));
   return true;
 }
 
-bool message_checker::is_excused(const letter& of) const {
-  return std::max(nodes_[of.from].troubled, nodes_[of.to].troubled) >= of.since;
+bool message_checker::is_excused(const tracked_message& message) const {
+  return std::max(nodes_[message.from].last_fault, nodes_[message.to].last_fault) >= message.since;
 }
 
 void message_checker::check() {
@@ -74,10 +74,10 @@ void message_checker::check() {
     const auto late = open_.extract(due_.front().second);
     due_.pop_front();
     if (late.empty() || is_excused(late.mapped())) continue;
-    const letter& lost = late.mapped();
+    const tracked_message& lost = late.mapped();
     const auto ms = [](duration value) { return std::chrono::duration_cast<std::chrono::milliseconds>(value).count(); };
     on_violation_(lost.from, fmt::format("message {} to {}, which it listed as reachable, has not arrived after {} ms",
-                                         late.key().second, lost.whom, ms(clock_.now() - lost.told)));
+                                         late.key().second, lost.target, ms(clock_.now() - lost.told)));
   }
 }
 

@@ -17,72 +17,70 @@
 
 namespace muster::sim::peers {
 
-/// Holds messages against the promise of a listing: whatever it shows in `refs` takes messages from the moment it is
-/// shown.
+/// Checks that an actor accepts messages from the moment that a listing shows it in `refs`.
 ///
-/// 1. What is told to an actor that the teller's receptionist lists as reachable is handed over at the actor's node
-///    within `arrives_within`, unless a trouble has touched either of the two nodes since the teller's found the other.
-/// 2. That a node leaves is no trouble once the cluster is settled: what others tell it arrives for as long as they
-///    list it, and so does what it told them before. Until then, news may take longer than a farewell lasts.
+/// 1. A message to an actor listed as reachable arrives within `arrives_within`, unless a fault has affected either
+///    node since the sender found the receiver.
+/// 2. Once the cluster has settled, a graceful leave excuses no loss in either direction. Before that, news may take
+///    longer than the drain period.
 class message_checker {
  public:
-  message_checker(const scenario& how, const scheduler& clock,
+  message_checker(const scenario& settings, const scheduler& clock,
                   std::function<void(node_index, std::string)> on_violation)
-      : clock_{clock}, on_violation_{std::move(on_violation)}, nodes_(how.nodes) {}
+      : clock_{clock}, on_violation_{std::move(on_violation)}, nodes_(settings.nodes) {}
 
-  // --- troubles ---
+  // --- faults ---
 
-  /// Something begins or ends that may cost messages from it or to it.
-  void on_trouble(node_index who);
-  void on_trouble_everywhere();
-  void on_paused(node_index who);
-  void on_resumed(node_index who);
-  /// One node says of the other that it cannot be reached or is gone. Where there was trouble in the cluster it may be
-  /// wrong about one that had none.
+  /// A fault begins or ends that may lose this node's messages.
+  void on_fault(node_index index);
+  void on_fault_everywhere();
+  void on_paused(node_index index);
+  void on_resumed(node_index index);
+  /// One node declares another unreachable or removed. After a fault anywhere, that may hit a healthy node.
   void on_verdict(node_index by, node_index about);
-  /// It has left its cluster because it was asked to.
-  void on_left(node_index who);
-  void on_ended(node_index who);
-  /// Troubles are over, and the nodes have become one cluster since. From now on nothing excuses a loss but new ones.
+  /// The node has left gracefully.
+  void on_left(node_index index);
+  void on_ended(node_index index);
+  /// The faults have ended and the cluster has converged. Only new faults excuse a loss.
   void on_settled();
 
   // --- messages ---
 
-  /// Told by a listing; `found_since` is when the teller's node found the other one reachable. False if something
-  /// excuses its loss already.
+  /// Tracks a message to a listed actor. `found_since` is when the sender found the receiver reachable. Returns false
+  /// if a fault already excuses its loss.
   bool on_told(node_index from, const actor_node& as, std::uint64_t number, const actor_address& to,
                instant found_since);
   void on_delivered(const actor_node& from, std::uint64_t number) { open_.erase({from, number}); }
-  /// Looks at those that should have arrived by now.
+  /// Reports the messages that are overdue.
   void check();
 
-  /// A frame that came before the news of its sender waits for 2 s at most, and for those before it 200 ms.
+  /// A frame waits at most 2 s for the news of its sender, and 200 ms for earlier frames.
   static constexpr duration arrives_within = std::chrono::seconds{3};
 
  private:
-  struct letter {
+  struct tracked_message {
     node_index from{};
     node_index to{};
-    actor_address whom;
+    actor_address target;
     instant since{};
     instant told{};
   };
   struct machine {
-    instant troubled{};  ///< last
+    instant last_fault{};  ///< the time of the last fault
     bool is_paused{false};
     bool has_left{false};
   };
-  using letter_id = std::pair<actor_node, std::uint64_t>;
+  using message_id = std::pair<actor_node, std::uint64_t>;
 
-  [[nodiscard]] bool is_excused(const letter& of) const;
+  [[nodiscard]] bool is_excused(const tracked_message& message) const;
 
   const scheduler& clock_;
   std::function<void(node_index, std::string)> on_violation_;
   std::vector<machine> nodes_;
-  bool is_troubled_{false};  ///< somebody was, since the cluster was whole
+  bool has_had_fault_{false};  ///< a fault has occurred since the cluster settled
   bool is_settled_{false};
-  std::map<letter_id, letter> open_;
-  std::deque<std::pair<instant, letter_id>> due_;
+  std::map<message_id, tracked_message> open_;
+  std::deque<std::pair<instant, message_id>> due_;
 };
 
 }  // namespace muster::sim::peers

@@ -10,55 +10,55 @@
 #include "muster/cluster/node_core.hpp"
 #include "sim/peers/actors.hpp"
 #include "sim/peers/checker.hpp"
-#include "sim/peers/desk.hpp"
 #include "sim/peers/frames.hpp"
+#include "sim/peers/receptionist_driver.hpp"
 #include "sim/peers/scenario.hpp"
 #include "sim/scheduler.hpp"
 #include "sim/trace.hpp"
 
 namespace muster::sim::peers {
 
-/// What all machines share.
-struct surroundings {
-  const scenario& how;
+/// The parts of a run that all machines share.
+struct environment {
+  const scenario& settings;
   sabotage defect;
   scheduler& clock;
   frames& net;
   trace& log;
-  prng& draws;
+  prng& random;
   checker& watch;
   /// Called when a process is gone, for whatever reason.
   std::function<void(node_index)> on_ended;
 };
 
-/// One machine and, while it runs, its process: a node of the cluster and its receptionist, driven as their actors
-/// drive them, which tell each other what happens a little later. The process has a steady clock of its own, which
-/// starts anywhere and runs a little wrong; the machine has a wall clock that somebody may set.
+/// One machine and its process, which has a cluster node and a receptionist. Like the real actors, the two exchange
+/// messages with a small delay. The process's steady clock starts at a random time and drifts; the machine's wall clock
+/// can be set.
 class node {
  public:
-  node(node_index index, surroundings& around);
+  node(node_index index, environment& env);
   ~node();
   node(const node&) = delete;
   node& operator=(const node&) = delete;
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] node_index index() const noexcept { return index_; }
-  /// Where on the network it is. It moves only while no process runs.
+  /// The machine's position on the network. It changes only while no process runs.
   [[nodiscard]] node_index host() const noexcept { return host_; }
   void set_host(node_index to) noexcept { host_ = to; }
   [[nodiscard]] bool runs() const noexcept { return process_ != nullptr; }
   [[nodiscard]] bool is_paused() const noexcept { return paused_; }
   [[nodiscard]] bool is_leaving() const;
-  /// It is no member of the cluster any more, and waits to be ended.
+  /// Whether the process still runs although it is no longer a member.
   [[nodiscard]] bool has_ended() const;
   /// Null while no process runs.
   [[nodiscard]] const cluster::node_core* core() const noexcept;
-  [[nodiscard]] const desk* front() const noexcept;
+  [[nodiscard]] const receptionist_driver* driver() const noexcept;
 
   void start();
-  /// kill -9; or, if the host goes down with it, the power goes.
+  /// kill -9, or a power failure if `host_goes_down`.
   void kill(bool host_goes_down = false);
-  /// As its owner lets it leave: it takes back what it has registered, serves on for a while, and then goes.
+  /// Leaves gracefully: withdraws the registrations, drains, and then leaves.
   void leave();
   void pause(bool clock_stands = false);
   void resume();
@@ -68,58 +68,57 @@ class node {
   void connection_lost(node_index to_host);
   void connection_refused(node_index to_host);
 
-  /// A caller of the receptionist, on its turn; nothing happens if no process runs.
-  void call(std::function<void(desk&)> what);
-  /// A message to an actor of that node as it is now.
-  void tell(const actor_node& whom);
-  /// A message to an actor that the receptionist lists under the key as reachable, if there is one. With a name:
-  /// to one of that node.
-  void tell_by_listing(const any_key& key, const std::string& of = {});
-  /// One of its actors watches that of another node, which may be gone long since.
-  void watch(const actor_address& whom);
-  /// Any of its watches ends.
+  /// Runs a function on the receptionist's turn. Does nothing if no process runs.
+  void call(std::function<void(receptionist_driver&)> callback);
+  /// Sends a message to an actor of that incarnation.
+  void tell(const actor_node& node);
+  /// Sends a message to a reachable actor listed under the key, if any. A non-empty name restricts it to that node.
+  void tell_by_listing(const any_key& key, const std::string& name = {});
+  /// Watches a remote actor, which may have ended long ago.
+  void watch(const actor_address& target);
+  /// Cancels a random watch.
   void unwatch();
-  /// An actor that may be watched, as others know it; a process runs.
-  [[nodiscard]] actor_address watchable(std::size_t which) const;
-  void stop_watchable(std::size_t which);
+  /// The address of a watchable actor. A process must be running.
+  [[nodiscard]] actor_address watchable(std::size_t index) const;
+  void stop_watchable(std::size_t index);
 
  private:
   struct process;
 
   [[nodiscard]] instant local_now() const;
   [[nodiscard]] std::uint64_t wall_clock_ms() const;
-  void run_node(std::function<void(process&)> what);
-  /// Runs `what` on the given of the two strands of this process after `delay`, in the order of the calls; when the
-  /// process is stopped by a signal, after it goes on; never when it has ended.
-  void post_to_desk(std::function<void(process&)> what);
-  void post_to_node(std::function<void(process&)> what);
-  void post(instant& last, std::function<void(process&)> what);
+  void run_node(std::function<void(process&)> callback);
+  /// Runs a function on one of the process's two strands after a short delay, in call order. A pause delays it, and the
+  /// end of the process cancels it.
+  void post_to_receptionist(std::function<void(process&)> callback);
+  void post_to_node(std::function<void(process&)> callback);
+  void post(instant& last, std::function<void(process&)> callback);
   void plan_turn();
   void turn();
   void plan_tick();
-  void hand_out(const cluster::ready& effects);
-  void hand_out_watches(const cluster::ready& effects);
-  void report_end(const cluster::actor_key& which);
+  void apply_effects(const cluster::ready& effects);
+  void apply_watch_effects(const cluster::ready& effects);
+  void report_end(const cluster::actor_key& key);
   void tamper(cluster::ready& effects);
   void tamper_with_watches(cluster::ready& effects);
   [[nodiscard]] bool swallows(const cluster::outgoing& frame) const;
-  /// A message between actors whose sender has just become a member here, or is none yet.
+  /// Whether this is an actor message from a sender that has just become a member, or is not one yet.
   [[nodiscard]] bool is_of_newcomer(const bytes& frame) const;
-  void end_desk_turn();
-  /// What a caller tells that has just seen the listing.
-  void tell_listed(const actor_address& whom);
-  static void tell(process& by, const actor_address& whom, std::uint64_t number);
+  void end_receptionist_turn();
+  /// Sends a message like a caller that has just seen the listing.
+  void tell_listed(const actor_address& target);
+  static void tell(process& by, const actor_address& target, std::uint64_t number);
   void withdraw_all(process& p);
-  [[nodiscard]] bool is_calm_between(node_index other_host) const;
-  void take_step(const desk::step& what);
+  [[nodiscard]] bool has_lossless_link(node_index other_host) const;
+  void take_step(const receptionist_driver::step& step);
   void end_process(bool host_answers);
-  [[nodiscard]] bool sabotaged(sabotage by) const noexcept { return around_.defect == by; }
+  [[nodiscard]] bool sabotaged(sabotage by) const noexcept { return env_.defect == by; }
   [[nodiscard]] duration up_to(duration most);
 
   node_index index_;
   node_index host_;
   std::string name_;
-  surroundings& around_;
+  environment& env_;
   bool paused_{false};
   bool clock_stands_{false};
   instant paused_since_{};

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "sim/troubles.hpp"
+#include "sim/faults.hpp"
 
 namespace muster::sim::peers {
 
@@ -15,211 +15,217 @@ using std::chrono::seconds;
 
 namespace {
 
-/// Whoever is taken for dead is removed after removal_timeout; removed ones are tried again every heal_interval, a few
-/// of many at a time; whoever hears that it was removed begins anew, and a joiner tries again every join_retry_max.
-duration converges_within(const scenario& how) {
-  return 2 * how.core.membership.removal_timeout + how.core.membership.majority_delay + minutes{2};
+/// Covers removing dead members (removal_timeout), retrying removed ones a few at a time (heal_interval), and their
+/// rejoining (join_retry_max).
+duration converges_within(const scenario& settings) {
+  return 2 * settings.core.membership.removal_timeout + settings.core.membership.majority_delay + minutes{2};
 }
 
-duration leaves_within(const scenario& how) {
-  return how.core.drain_timeout + how.core.membership.leave_timeout + seconds{1};
+duration leaves_within(const scenario& settings) {
+  return settings.core.drain_timeout + settings.core.membership.leave_timeout + seconds{1};
 }
 
-/// What was left out over a bound is asked for again once a minute.
+/// Registrations that were left out over a bound are requested again once a minute.
 constexpr duration fills_within = minutes{2};
 constexpr duration stays_quiet_for = seconds{15};
 constexpr duration comes_up_within = seconds{3};
-/// What is unconfirmed is sent again twice a second.
+/// Unconfirmed notices are resent twice a second.
 constexpr duration ends_are_told_within = seconds{5};
 
 }  // namespace
 
 template <typename Condition>
 bool recovery::wait_until(Condition holds, duration bound) {
-  return step_until(on_, holds, bound, milliseconds{100});
+  return step_until(site_, holds, bound, milliseconds{100});
 }
 
 void recovery::heal() {
-  on_.net().between().set_quality({});
-  on_.net().between().heal_all();
-  if (on_.defect() == sabotage::stays_cut) {
-    // From all others: one cut link alone would be made up for by those who are asked to probe in its stead.
-    const node_index alone = on_.at(0).host();
-    for (node_index i = 0; i < on_.hosts(); ++i) {
+  site_.net().between().set_quality({});
+  site_.net().between().heal_all();
+  if (site_.defect() == sabotage::stays_cut) {
+    // Cut all its links, because indirect probes would bridge a single cut.
+    const node_index alone = site_.at(0).host();
+    for (node_index i = 0; i < site_.hosts(); ++i) {
       if (i == alone) continue;
-      on_.net().between().set_cut(alone, i, true);
-      on_.net().between().set_cut(i, alone, true);
+      site_.net().between().set_cut(alone, i, true);
+      site_.net().between().set_cut(i, alone, true);
     }
   }
-  on_.net().set_faithful();
-  on_.watch().messages().on_trouble_everywhere();
-  on_.set_restart_after(comes_up_within);
-  for (node_index i = 0; i < on_.size(); ++i) {
-    on_.at(i).resume();
-    if (!on_.at(i).runs()) on_.start_later(i, duration{static_cast<duration::rep>(on_.draws().below(1'000'000'000))});
+  site_.net().set_faithful();
+  site_.watch().messages().on_fault_everywhere();
+  site_.set_restart_after(comes_up_within);
+  for (node_index i = 0; i < site_.size(); ++i) {
+    site_.at(i).resume();
+    if (!site_.at(i).runs()) {
+      site_.start_later(i, duration{static_cast<duration::rep>(site_.random().below(1'000'000'000))});
+    }
   }
 }
 
 void recovery::restart_ended() {
-  for (node_index i = 0; i < on_.size(); ++i) {
-    if (on_.at(i).has_ended()) on_.at(i).kill();
+  for (node_index i = 0; i < site_.size(); ++i) {
+    if (site_.at(i).has_ended()) site_.at(i).kill();
   }
 }
 
 bool recovery::is_one_cluster() {
-  for (node_index i = 0; i < on_.size(); ++i) {
-    const auto* core = on_.at(i).core();
+  for (node_index i = 0; i < site_.size(); ++i) {
+    const auto* core = site_.at(i).core();
     if (core == nullptr || core->phase() != cluster::phase::joined) return false;
     const auto status = core->membership_status();
-    if (status.up != on_.size() || status.unreachable != 0) return false;
+    if (status.up != site_.size() || status.unreachable != 0) return false;
   }
-  for (node_index i = 0; i < on_.size(); ++i) {
-    const auto seen = on_.at(i).core()->members();
-    if (seen->members.size() != on_.size()) return false;
-    for (const auto& one : seen->members) {
-      const auto which = index_of_name(one.node.name);
-      if (!which || !one.is_reachable || one.node != on_.at(*which).core()->self()) return false;
-      if (one.address != address_of(on_.at(*which).host())) return false;
+  for (node_index i = 0; i < site_.size(); ++i) {
+    const auto seen = site_.at(i).core()->members();
+    if (seen->members.size() != site_.size()) return false;
+    for (const auto& member : seen->members) {
+      const auto index = index_of_name(member.node.name);
+      if (!index || !member.is_reachable || member.node != site_.at(*index).core()->self()) return false;
+      if (member.address != address_of(site_.at(*index).host())) return false;
     }
   }
   return true;
 }
 
-bool recovery::is_one_truth() {
+bool recovery::listings_are_correct() {
   std::uint64_t sum = 0;
-  for (node_index i = 0; i < on_.size(); ++i) {
-    const auto life = gossip::incarnation{on_.at(i).core()->self().incarnation.value()};
-    for (const auto& one : on_.at(i).front()->own()) {
-      sum += share_of_row(one.key.view(), {{gossip::node_id{on_.at(i).name()}, life}, one.what});
+  for (node_index i = 0; i < site_.size(); ++i) {
+    const auto life = gossip::incarnation{site_.at(i).core()->self().incarnation.value()};
+    for (const auto& registration : site_.at(i).driver()->own()) {
+      sum += share_of_row(registration.key.view(), {{gossip::node_id{site_.at(i).name()}, life}, registration.entry});
     }
   }
-  for (node_index i = 0; i < on_.size(); ++i) {
-    // What it lists of others, and its own under its present incarnation.
-    const auto& self = on_.at(i).core()->registrations().self();
+  for (node_index i = 0; i < site_.size(); ++i) {
+    // Sum all listed rows, with local ones under the current incarnation.
+    const auto& self = site_.at(i).core()->registrations().self();
     std::uint64_t listed = 0;
-    for (std::size_t k = 0; k < on_.how().keys; ++k) {
-      const auto rows = on_.at(i).front()->shown().find(any_key{key_of(k)});
+    for (std::size_t k = 0; k < site_.settings().keys; ++k) {
+      const auto rows = site_.at(i).driver()->shown().find(any_key{key_of(k)});
       if (!rows) continue;
-      rows->for_each([&](const receptionist::row& one) {
-        if (!rows->is_reachable(one)) listed += 1;
+      rows->for_each([&](const receptionist::row& row) {
+        if (!rows->is_reachable(row)) listed += 1;
         listed += share_of_row(rows->key().view(),
-                               {one.origin->is_own ? self : one.origin->id, {one.path, one.incarnation, one.type}});
+                               {row.origin->is_own ? self : row.origin->id, {row.path, row.incarnation, row.type}});
       });
     }
     if (listed != sum) return false;
-    if (on_.at(i).core()->registrations().root_hash() != on_.at(0).core()->registrations().root_hash()) return false;
+    if (site_.at(i).core()->registrations().root_hash() != site_.at(0).core()->registrations().root_hash()) {
+      return false;
+    }
   }
   return true;
 }
 
-std::string recovery::lacking() {
+std::string recovery::describe_all() {
   std::string out;
-  for (node_index i = 0; i < on_.size(); ++i) {
-    const auto* core = on_.at(i).core();
+  for (node_index i = 0; i < site_.size(); ++i) {
+    const auto* core = site_.at(i).core();
     if (core == nullptr) {
-      out += fmt::format("{} is down; ", on_.at(i).name());
+      out += fmt::format("{} is down; ", site_.at(i).name());
       continue;
     }
     const auto status = core->membership_status();
     out += fmt::format("{} is {}, sees {} up and {} unreachable, has {} registrations, lists {} keys; ",
-                       on_.at(i).name(), to_string(core->phase()), status.up, status.unreachable,
-                       core->registrations().registration_count(), on_.at(i).front()->shown().key_count());
+                       site_.at(i).name(), to_string(core->phase()), status.up, status.unreachable,
+                       core->registrations().registration_count(), site_.at(i).driver()->shown().key_count());
     if (out.size() > 1500) break;
   }
   return out;
 }
 
 void recovery::run() {
-  on_.log().line(on_.clock().now(), "sim", "** all troubles end");
+  site_.log().line(site_.clock().now(), "sim", "** all faults end");
   heal();
-  const instant began = on_.clock().now();
-  if (on_.how().is_crowded()) callers_.make_room();
-  // What callers asked for has been done, and who was about to leave has left.
-  static_cast<void>(wait_until([] { return false; }, leaves_within(on_.how())));
+  const instant began = site_.clock().now();
+  if (site_.settings().has_tight_bounds()) callers_.make_room();
+  // Let pending calls and leaves finish.
+  static_cast<void>(wait_until([] { return false; }, leaves_within(site_.settings())));
   const auto is_whole = [this] {
     restart_ended();
-    return is_one_cluster() && is_one_truth();
+    return is_one_cluster() && listings_are_correct();
   };
-  const duration bound = converges_within(on_.how()) + (on_.how().is_crowded() ? fills_within : duration{});
+  const duration bound =
+      converges_within(site_.settings()) + (site_.settings().has_tight_bounds() ? fills_within : duration{});
   if (!wait_until(is_whole, bound)) {
-    on_.watch().on_violation(0, fmt::format("the cluster has not become equal to the truth within {} s: {}",
-                                            std::chrono::duration_cast<seconds>(bound).count(), lacking()));
+    site_.watch().on_violation(0, fmt::format("the cluster has not become equal to the truth within {} s: {}",
+                                              std::chrono::duration_cast<seconds>(bound).count(), describe_all()));
     return;
   }
-  on_.log().line(on_.clock().now(), "sim", "** all is equal, after {} ms",
-                 std::chrono::duration_cast<milliseconds>(on_.clock().now() - began).count());
+  site_.log().line(site_.clock().now(), "sim", "** all is equal, after {} ms",
+                   std::chrono::duration_cast<milliseconds>(site_.clock().now() - began).count());
 
-  const std::uint64_t told = on_.watch().listings_told();
+  const std::uint64_t told = site_.watch().listings_told();
   static_cast<void>(wait_until([] { return false; }, stays_quiet_for));
-  if (!on_.watch().violation().empty()) return;
-  if (!is_one_cluster() || !is_one_truth()) {
-    on_.watch().on_violation(0, fmt::format("the cluster was whole and is no more: {}", lacking()));
-  } else if (on_.watch().listings_told() != told) {
-    on_.watch().on_violation(
-        0, fmt::format("{} listings were told though nothing changed", on_.watch().listings_told() - told));
+  if (!site_.watch().violation().empty()) return;
+  if (!is_one_cluster() || !listings_are_correct()) {
+    site_.watch().on_violation(0, fmt::format("the cluster converged and then diverged: {}", describe_all()));
+  } else if (site_.watch().listings_told() != told) {
+    site_.watch().on_violation(
+        0, fmt::format("{} listings were told though nothing changed", site_.watch().listings_told() - told));
   } else {
     end_watches();
-    if (on_.watch().violation().empty()) serve_listings();
+    if (site_.watch().violation().empty()) serve_listings();
   }
 }
 
 void recovery::serve_listings() {
-  on_.watch().messages().on_settled();
-  // Each to each. Where messages were lost in a trouble, those that come next wait for them a while.
-  for (node_index to = 0; to < on_.size(); ++to) {
-    const auto own = on_.at(to).front()->own();
-    for (node_index from = 0; from < on_.size() && !own.empty(); ++from) {
-      if (from != to) on_.at(from).tell_by_listing(any_key{own.begin()->key}, on_.at(to).name());
+  site_.watch().messages().on_settled();
+  // Send once between each pair, so that gaps from earlier losses time out.
+  for (node_index to = 0; to < site_.size(); ++to) {
+    const auto own = site_.at(to).driver()->own();
+    for (node_index from = 0; from < site_.size() && !own.empty(); ++from) {
+      if (from != to) site_.at(from).tell_by_listing(any_key{own.begin()->key}, site_.at(to).name());
     }
   }
   static_cast<void>(wait_until([] { return false; }, seconds{1}));
 
-  const node_index leaver = on_.draws().below(on_.size());
-  if (on_.draws().chance(1, 3)) {
-    callers_.withdraw_all(leaver);  // Then nobody seeks it.
+  const node_index leaver = site_.random().below(site_.size());
+  if (site_.random().chance(1, 3)) {
+    callers_.withdraw_all(leaver);  // Covers leaving without registrations.
     static_cast<void>(wait_until([] { return false; }, seconds{1}));
   }
-  const auto own = on_.at(leaver).front()->own();
-  on_.log().line(on_.clock().now(), "sim", "** {} leaves while others tell it something", on_.at(leaver).name());
-  for (std::size_t k = 0; k < on_.how().keys; ++k) on_.at(leaver).tell_by_listing(any_key{key_of(k)});
-  // Its callers' last words have come to the node by then.
-  const duration hops = 2 * on_.how().hop_time_max;
+  const auto own = site_.at(leaver).driver()->own();
+  site_.log().line(site_.clock().now(), "sim", "** {} leaves while others tell it something", site_.at(leaver).name());
+  for (std::size_t k = 0; k < site_.settings().keys; ++k) site_.at(leaver).tell_by_listing(any_key{key_of(k)});
+  // Let the last messages reach the node before it leaves.
+  const duration hops = 2 * site_.settings().hop_time_max;
   static_cast<void>(step_until(
-      on_, [] { return false; }, hops, hops));
-  on_.at(leaver).leave();
-  const instant until = on_.clock().now() + leaves_within(on_.how());
-  while (!own.empty() && on_.clock().now() < until && on_.at(leaver).runs() && on_.watch().violation().empty()) {
+      site_, [] { return false; }, hops, hops));
+  site_.at(leaver).leave();
+  const instant until = site_.clock().now() + leaves_within(site_.settings());
+  while (!own.empty() && site_.clock().now() < until && site_.at(leaver).runs() && site_.watch().violation().empty()) {
     for (int callers = 0; callers < 4; ++callers) {
-      const node_index from = on_.draws().below(on_.size());
-      if (from != leaver) on_.at(from).tell_by_listing(any_key{own.begin()->key}, on_.at(leaver).name());
+      const node_index from = site_.random().below(site_.size());
+      if (from != leaver) site_.at(from).tell_by_listing(any_key{own.begin()->key}, site_.at(leaver).name());
     }
     static_cast<void>(step_until(
-        on_, [] { return false; }, milliseconds{3}, milliseconds{3}));
+        site_, [] { return false; }, milliseconds{3}, milliseconds{3}));
   }
   static_cast<void>(wait_until([] { return false; }, message_checker::arrives_within));
-  if (!wait_until([this] { return is_one_cluster() && is_one_truth(); }, converges_within(on_.how()))) {
-    on_.watch().on_violation(0, fmt::format("a node has left and come again, and is not back: {}", lacking()));
+  if (!wait_until([this] { return is_one_cluster() && listings_are_correct(); }, converges_within(site_.settings()))) {
+    site_.watch().on_violation(
+        0, fmt::format("the cluster has not converged after a node left and restarted: {}", describe_all()));
   }
-  on_.watch().messages().check();
+  site_.watch().messages().check();
 }
 
 void recovery::end_watches() {
   callers_.stop_watched();
   const auto remembered = [this] {
     std::size_t out = 0;
-    for (node_index i = 0; i < on_.size(); ++i) {
-      const auto& all = on_.at(i).core()->actors();
+    for (node_index i = 0; i < site_.size(); ++i) {
+      const auto& all = site_.at(i).core()->actors();
       out += all.watch_count() + all.watched_count();
     }
     return out;
   };
   static_cast<void>(
-      wait_until([&] { return remembered() == 0 && on_.watch().watches().overdue().empty(); }, ends_are_told_within));
-  if (!on_.watch().violation().empty()) return;
-  if (const std::string overdue = on_.watch().watches().overdue(); !overdue.empty()) {
-    on_.watch().on_violation(0, overdue);
+      wait_until([&] { return remembered() == 0 && site_.watch().watches().overdue().empty(); }, ends_are_told_within));
+  if (!site_.watch().violation().empty()) return;
+  if (const std::string overdue = site_.watch().watches().overdue(); !overdue.empty()) {
+    site_.watch().on_violation(0, overdue);
   } else if (remembered() != 0) {
-    on_.watch().on_violation(
+    site_.watch().on_violation(
         0, fmt::format("all that was watched has ended, and {} watches are remembered", remembered()));
   }
 }

@@ -7,33 +7,33 @@
 
 namespace muster::sim::peers {
 
-/// The liveness phase: every fault ends, what has ended is started again, nobody calls any more. Within a bound of
-/// virtual time all are one cluster, and every listing everywhere is what the callers have registered. Then nothing
-/// more happens that anybody is told of, but for the ends of watched actors, which all stop at last.
+/// The liveness phase. All faults and calls end, and stopped processes restart. Within a bound of virtual time the
+/// nodes must form one cluster, and every listing must be correct and then stay unchanged. Finally all watched actors
+/// stop.
 class recovery {
  public:
-  recovery(site& on, workload& callers) : on_{on}, callers_{callers} {}
+  recovery(site& on, workload& callers) : site_{on}, callers_{callers} {}
 
-  /// Runs it to its end, or to the first violation, which the checker then has.
+  /// Runs until the end of the phase, or until the checker has a violation.
   void run();
 
  private:
   void heal();
-  /// Runs events for so long, or until `holds`, which is looked at now and then.
+  /// Runs events until `holds` returns true, for at most `bound`.
   template <typename Condition>
   bool wait_until(Condition holds, duration bound);
-  /// Ends those that are no members and wait to be ended, as their owners do.
+  /// Kills the processes that are no longer members, so that they restart.
   void restart_ended();
   [[nodiscard]] bool is_one_cluster();
-  [[nodiscard]] bool is_one_truth();
-  /// Stops every actor that is watched: whoever watches one must be told, and nobody may remember anything of it then.
+  [[nodiscard]] bool listings_are_correct();
+  /// Stops all watchable actors. Every watcher must be told, and no watch may remain.
   void end_watches();
-  /// Everybody tells whomever its listings show, while one node leaves and comes again: all of it must arrive.
+  /// All nodes send to listed actors while one node leaves and returns. Every message must arrive.
   void serve_listings();
-  /// What keeps it from being whole; empty if nothing does.
-  [[nodiscard]] std::string lacking();
+  /// Describes the state of each node, for a failure message.
+  [[nodiscard]] std::string describe_all();
 
-  site& on_;
+  site& site_;
   workload& callers_;
 };
 

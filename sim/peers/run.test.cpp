@@ -28,24 +28,24 @@ TEST(simulation_of_peers, another_seed_gives_another_trace) {
   EXPECT_EQ(traces.size(), 6U);
 }
 
-TEST(simulation_of_peers, subscribers_are_told_much_in_spite_of_all_troubles) {
+TEST(simulation_of_peers, delivers_many_listings_despite_faults) {
   std::uint64_t told = 0;
   for (std::uint64_t seed = 1; seed <= 6; ++seed) told += run_seed(seed, {}).achieved;
   EXPECT_GT(told, 200U) << "a simulation in which nothing happens proves nothing";
 }
 
-TEST(simulation_of_peers, comes_across_all_that_may_happen) {
-  std::vector<std::uint64_t> seen(checker::happenings);
+TEST(simulation_of_peers, covers_every_situation) {
+  std::vector<std::uint64_t> seen(checker::situations);
   for (std::uint64_t seed = 1; seed <= 300 && std::ranges::count(seen, 0U) != 0; ++seed) {
     const auto out = run_seed(seed, {});
     for (std::size_t kind = 0; kind < seen.size(); ++kind) seen[kind] += out.events_of_kind[kind];
   }
   for (std::size_t kind = 0; kind < seen.size(); ++kind) {
-    EXPECT_GT(seen[kind], 0U) << to_string(static_cast<checker::happening>(kind));
+    EXPECT_GT(seen[kind], 0U) << to_string(static_cast<checker::situation>(kind));
   }
 }
 
-/// Proof that the checker bites: a defect outside the cores must be found within so many seeds.
+/// Proves that the checker works: it must find a deliberate defect within a limited number of seeds.
 class sabotaged_simulation_of_peers : public ::testing::TestWithParam<sabotage> {};
 
 TEST_P(sabotaged_simulation_of_peers, is_found_out) {
@@ -54,7 +54,7 @@ TEST_P(sabotaged_simulation_of_peers, is_found_out) {
                               }});
   ASSERT_FALSE(out.failures.empty()) << out.seeds_run << " seeds ran and none found it";
   RecordProperty("seeds", static_cast<int>(out.seeds_run));
-  RecordProperty("found", out.failures.front().what);
+  RecordProperty("found", out.failures.front().violation);
 }
 
 std::vector<sabotage> every_sabotage() {
@@ -64,7 +64,7 @@ std::vector<sabotage> every_sabotage() {
 }
 
 INSTANTIATE_TEST_SUITE_P(every_kind, sabotaged_simulation_of_peers, testing::ValuesIn(every_sabotage()),
-                         [](const auto& one) { return std::string{to_string(one.param)}; });
+                         [](const auto& info) { return std::string{to_string(info.param)}; });
 
 }  // namespace
 }  // namespace muster::sim::peers

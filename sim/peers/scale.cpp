@@ -29,31 +29,31 @@ namespace {
 constexpr duration sampled_every = milliseconds{100};
 constexpr std::size_t seeds = 3;
 
-double in_seconds(duration of) { return std::chrono::duration<double>(of).count(); }
+double in_seconds(duration value) { return std::chrono::duration<double>(value).count(); }
 
 std::size_t heap_bytes_in_use() {
   const auto all = ::mallinfo2();
   return all.uordblks + all.hblkhd;
 }
 
-/// Nodes without callers, clocks of their own or trouble, counted while they run.
-class crowd final : private frames::receiver {
+/// Many nodes without workload, clock drift or network faults, with counters.
+class large_cluster final : private frames::receiver {
  public:
-  explicit crowd(const scale_options& how)
-      : draws_{how.seed},
-        net_{{.nodes = how.nodes + 1, .keeps_order = false, .ends_noticed_percent = 0}, clock_, draws_, *this},
-        nodes_(how.nodes + 1) {
-    how_.membership.pool = &pool_;
-    how_.known_nodes = &known_nodes_;
-    for (node_index i = 0; i < seeds; ++i) how_.seeds.push_back(address_of(i));
-    how_.cluster = "site";
+  explicit large_cluster(const scale_options& settings)
+      : random_{settings.seed},
+        net_{{.nodes = settings.nodes + 1, .keeps_order = false, .ends_noticed_percent = 0}, clock_, random_, *this},
+        nodes_(settings.nodes + 1) {
+    settings_.membership.pool = &pool_;
+    settings_.known_nodes = &known_nodes_;
+    for (node_index i = 0; i < seeds; ++i) settings_.seeds.push_back(address_of(i));
+    settings_.cluster = "site";
   }
 
-  /// Of members and registrations, over all nodes together.
-  struct tally {
+  /// Totals over all nodes.
+  struct totals {
     std::uint64_t up{0};
     std::uint64_t gone{0};
-    std::uint64_t lost{0};  ///< called unreachable, and is
+    std::uint64_t lost{0};  ///< dead nodes reported as unreachable
     std::uint64_t false_alarms{0};
     std::uint64_t shown{0};
     std::uint64_t frames{0};
@@ -61,58 +61,58 @@ class crowd final : private frames::receiver {
   };
 
   [[nodiscard]] scheduler& clock() noexcept { return clock_; }
-  [[nodiscard]] const tally& counted() const noexcept { return counted_; }
-  [[nodiscard]] const cluster::options& how() const noexcept { return how_; }
+  [[nodiscard]] const totals& counted() const noexcept { return counted_; }
+  [[nodiscard]] const cluster::options& settings() const noexcept { return settings_; }
 
-  void start_later(node_index which, duration delay) {
-    clock_.after(delay, [this, which] { start(which); });
+  void start_later(node_index index, duration delay) {
+    clock_.after(delay, [this, index] { start(index); });
   }
-  void leave(node_index which) {
-    nodes_[which].core->handle_leave(clock_.now());
-    pump(which);
+  void leave(node_index index) {
+    nodes_[index].core->handle_leave(clock_.now());
+    pump(index);
   }
-  void lose(node_index which) {
-    nodes_[which].core.reset();
-    net_.process_ended(which, false);
+  void lose(node_index index) {
+    nodes_[index].core.reset();
+    net_.process_ended(index, false);
   }
-  void add(node_index which, std::string_view key) {
+  void add(node_index index, std::string_view key) {
     const auto added =
-        nodes_[which].core->add(key, {gossip::shared_text{"/user/service"}, 1, gossip::shared_text{"sim.message"}});
+        nodes_[index].core->add(key, {gossip::shared_text{"/user/service"}, 1, gossip::shared_text{"sim.message"}});
     MUSTER_INVARIANT(added && *added, "a node has room for one registration");
-    pump(which);
+    pump(index);
   }
   void forget_traffic() {
-    for (one& each : nodes_) each.bytes = 0;
+    for (machine& item : nodes_) item.bytes = 0;
   }
-  /// Nobody has anything left to tell of members.
+  /// Whether no node has membership news left to send.
   [[nodiscard]] bool is_quiet() const {
     return std::ranges::all_of(
-        nodes_, [](const one& each) { return !each.core || each.core->membership_status().pending_news == 0; });
+        nodes_, [](const machine& item) { return !item.core || item.core->membership_status().pending_news == 0; });
   }
   [[nodiscard]] std::uint64_t bytes_of_busiest() const {
-    return std::ranges::max_element(nodes_, {}, &one::bytes)->bytes;
+    return std::ranges::max_element(nodes_, {}, &machine::bytes)->bytes;
   }
 
  private:
-  struct one {
+  struct machine {
     std::unique_ptr<prng> random;
     std::unique_ptr<node_core> core;
     instant tick_planned{instant_never};
     std::uint64_t bytes{0};
   };
 
-  void start(node_index which) {
-    one& here = nodes_[which];
-    here.random = std::make_unique<prng>(draws_());
-    cluster::options how = how_;
-    how.name = name_of(which);
+  void start(node_index index) {
+    machine& here = nodes_[index];
+    here.random = std::make_unique<prng>(random_());
+    cluster::options settings = settings_;
+    settings.name = name_of(index);
     const auto wall_clock = std::chrono::duration_cast<milliseconds>(clock_.now().time_since_epoch()).count();
-    auto made = node_core::make(std::move(how), address_of(which),
+    auto made = node_core::make(std::move(settings), address_of(index),
                                 1'767'225'600'000 + static_cast<std::uint64_t>(wall_clock), *here.random, clock_.now());
     MUSTER_INVARIANT(made, "the options of the scale run make sense");
     here.core = *std::move(made);
-    net_.process_started(which);
-    pump(which);
+    net_.process_started(index);
+    pump(index);
   }
 
   void deliver(node_index at, const cluster::shared_frame& frame) override {
@@ -124,41 +124,41 @@ class crowd final : private frames::receiver {
   void connection_refused(node_index, node_index) override {}
 
   void pump(node_index at) {
-    one& here = nodes_[at];
+    machine& here = nodes_[at];
     const ready effects = here.core->poll_ready(clock_.now());
-    for (const auto& each : effects.frames) {
-      here.bytes += each.content->size();
-      counted_.bytes += each.content->size();
+    for (const auto& item : effects.frames) {
+      here.bytes += item.content->size();
+      counted_.bytes += item.content->size();
       ++counted_.frames;
-      net_.send(at, index_of_address(each.address), each.on, each.content);
+      net_.send(at, index_of_address(item.address), item.on, item.content);
     }
-    // Whoever has left sees nobody any more; that is no news of the others.
+    // A node that has left removes all its peers; do not count those events.
     if (here.core->phase() != cluster::phase::ended) {
-      for (const auto& each : effects.events) count(each);
+      for (const auto& item : effects.events) count(item);
     }
-    for (const auto& each : effects.news.changes) counted_.shown += each.vanished ? 0 : 1;
+    for (const auto& item : effects.news.changes) counted_.shown += item.vanished ? 0 : 1;
     plan_tick(at);
   }
 
-  void count(const cluster::member_event& what) {
-    switch (what.kind) {
+  void count(const cluster::member_event& event) {
+    switch (event.kind) {
       case member_event_kind::up: ++counted_.up; return;
       case member_event_kind::left:
       case member_event_kind::removed: ++counted_.gone; return;
       case member_event_kind::reachable: return;
       case member_event_kind::unreachable:
-        (nodes_[index_of_address(what.address)].core ? counted_.false_alarms : counted_.lost) += 1;
+        (nodes_[index_of_address(event.address)].core ? counted_.false_alarms : counted_.lost) += 1;
         return;
     }
   }
 
   void plan_tick(node_index at) {
-    one& here = nodes_[at];
+    machine& here = nodes_[at];
     const instant due = here.core->next_deadline();
     if (due == instant_never || due >= here.tick_planned) return;
     here.tick_planned = due;
     clock_.at(due, [this, at, due] {
-      one& now = nodes_[at];
+      machine& now = nodes_[at];
       if (now.tick_planned != due) return;
       now.tick_planned = instant_never;
       if (!now.core) return;
@@ -167,22 +167,22 @@ class crowd final : private frames::receiver {
     });
   }
 
-  prng draws_;
+  prng random_;
   scheduler clock_;
   frames net_;
   membership::member_pool pool_;
   cluster::known_node_pool known_nodes_;
-  cluster::options how_;
-  std::vector<one> nodes_;
-  tally counted_;
+  cluster::options settings_;
+  std::vector<machine> nodes_;
+  totals counted_;
 };
 
-/// Does it, then runs the crowd until `heard`, of the tally, has risen by `expected`, or the time is up.
-scale_phase spread(crowd& all, std::string what, const std::function<void()>& happens,
-                   std::uint64_t crowd::tally::*heard, std::uint64_t expected, duration bound) {
+/// Makes a change, then runs until the counter `heard` has risen by `expected` or the time is up.
+scale_phase spread(large_cluster& all, std::string text, const std::function<void()>& happens,
+                   std::uint64_t large_cluster::totals::*heard, std::uint64_t expected, duration bound) {
   scale_phase out;
-  out.what = std::move(what);
-  const crowd::tally before = all.counted();
+  out.label = std::move(text);
+  const large_cluster::totals before = all.counted();
   const instant began = all.clock().now();
   instant sample = began;
   const auto so_far = [&] { return all.counted().*heard - before.*heard; };
@@ -205,10 +205,10 @@ scale_phase spread(crowd& all, std::string what, const std::function<void()>& ha
   return out;
 }
 
-/// What nodes send when nothing happens.
-scale_phase rest(crowd& all, duration lasts) {
+/// Measures the idle traffic.
+scale_phase rest(large_cluster& all, duration lasts) {
   scale_phase out = spread(
-      all, "nothing", [] {}, &crowd::tally::up, 0, lasts);
+      all, "nothing", [] {}, &large_cluster::totals::up, 0, lasts);
   out.spreads = false;
   out.spread.clear();
   return out;
@@ -216,54 +216,54 @@ scale_phase rest(crowd& all, duration lasts) {
 
 }  // namespace
 
-scale_report run_scale(const scale_options& how) {
-  const std::uint64_t nodes = how.nodes;
+scale_report run_scale(const scale_options& settings) {
+  const std::uint64_t nodes = settings.nodes;
   scale_report out;
-  out.nodes = how.nodes;
+  out.nodes = settings.nodes;
   const std::size_t heap_before = heap_bytes_in_use();
-  crowd all{how};
-  out.round = all.how().membership.gossip_interval;
+  large_cluster all{settings};
+  out.round = all.settings().membership.gossip_interval;
 
-  using tally = crowd::tally;
+  using totals = large_cluster::totals;
   const auto all_join = [&] {
-    prng draws{how.seed + 1};
+    prng random{settings.seed + 1};
     for (node_index i = 0; i < nodes; ++i) {
-      all.start_later(i, milliseconds{static_cast<std::int64_t>(draws.below(1000))});
+      all.start_later(i, milliseconds{static_cast<std::int64_t>(random.below(1000))});
     }
   };
-  out.phases.push_back(spread(all, "all join within 1 s", all_join, &tally::up, nodes * (nodes - 1), minutes{5}));
-  // What is still being told of the storm dies away.
+  out.phases.push_back(spread(all, "all join within 1 s", all_join, &totals::up, nodes * (nodes - 1), minutes{5}));
+  // Wait until the gossip about the joins has ended.
   static_cast<void>(rest(all, seconds{30}));
   while (!all.is_quiet() && all.clock().now() - instant{} < minutes{10}) static_cast<void>(rest(all, seconds{1}));
   out.quiet_after = all.clock().now() - instant{};
   out.heap_bytes = heap_bytes_in_use() - heap_before;
   out.phases.push_back(rest(all, seconds{10}));
 
-  const auto then = [&](std::string what, const std::function<void()>& happens, std::uint64_t tally::*heard,
+  const auto then = [&](std::string text, const std::function<void()>& happens, std::uint64_t totals::*heard,
                         std::uint64_t expected) {
-    out.phases.push_back(spread(all, std::move(what), happens, heard, expected, minutes{2}));
+    out.phases.push_back(spread(all, std::move(text), happens, heard, expected, minutes{2}));
     static_cast<void>(rest(all, seconds{10}));
   };
   then(
-      "one registers", [&] { all.add(nodes / 2, "one-service"); }, &tally::shown, nodes);
+      "one registers", [&] { all.add(nodes / 2, "one-service"); }, &totals::shown, nodes);
   then(
-      "one joins", [&] { all.start_later(nodes, duration{}); }, &tally::up, 2 * nodes);
+      "one joins", [&] { all.start_later(nodes, duration{}); }, &totals::up, 2 * nodes);
   then(
-      "one leaves", [&] { all.leave(nodes); }, &tally::gone, nodes);
+      "one leaves", [&] { all.leave(nodes); }, &totals::gone, nodes);
   const std::uint64_t lost = nodes / 10;
   const auto lose_a_tenth = [&] {
     for (node_index i = 0; i < lost; ++i) all.lose(nodes - 1 - i * 10);
   };
-  then("a tenth is lost", lose_a_tenth, &tally::lost, lost * (nodes - lost));
+  then("a tenth is lost", lose_a_tenth, &totals::lost, lost * (nodes - lost));
   out.events = all.clock().events_run();
   return out;
 }
 
-// --- for people ---
+// --- reports ---
 
 namespace {
 
-std::string human(double bytes) {
+std::string byte_size_text(double bytes) {
   if (bytes < 10'000) return fmt::format("{:.0f} B", bytes);
   if (bytes < 10'000'000) return fmt::format("{:.1f} kB", bytes / 1000);
   return fmt::format("{:.1f} MB", bytes / 1'000'000);
@@ -271,33 +271,35 @@ std::string human(double bytes) {
 
 }  // namespace
 
-std::string table_of(const scale_report& what) {
-  const auto nodes = static_cast<double>(what.nodes);
+std::string table_of(const scale_report& report) {
+  const auto nodes = static_cast<double>(report.nodes);
   std::string out = fmt::format(
       "{} nodes; {:.0f} bytes of memory a node and member, {:.1f} MB a node; {} events; nothing of the "
       "joins was left to tell after {:.0f} s\n\n"
       "| what happens | until all know | rounds | messages a node | bytes a node | of the busiest | false alarms |\n"
       "| --- | --- | --- | --- | --- | --- | --- |\n",
-      what.nodes, what.bytes_a_pair(), static_cast<double>(what.heap_bytes) / nodes / 1e6, what.events,
-      in_seconds(what.quiet_after));
-  for (const scale_phase& one : what.phases) {
-    const std::string until = one.spreads
-                                  ? fmt::format("{}{:.2f} s", one.is_whole ? "" : "not in ", in_seconds(one.took))
-                                  : fmt::format("({:.0f} s)", in_seconds(one.took));
-    const std::string rounds = one.spreads ? fmt::format("{:.0f}", in_seconds(one.took) / in_seconds(what.round)) : "";
-    out += fmt::format("| {} | {} | {} | {:.1f} | {} | {} | {} |\n", one.what, until, rounds,
-                       static_cast<double>(one.frames) / nodes, human(static_cast<double>(one.bytes) / nodes),
-                       human(static_cast<double>(one.bytes_of_busiest)), one.false_alarms);
+      report.nodes, report.bytes_a_pair(), static_cast<double>(report.heap_bytes) / nodes / 1e6, report.events,
+      in_seconds(report.quiet_after));
+  for (const scale_phase& phase : report.phases) {
+    const std::string until = phase.spreads
+                                  ? fmt::format("{}{:.2f} s", phase.is_whole ? "" : "not in ", in_seconds(phase.took))
+                                  : fmt::format("({:.0f} s)", in_seconds(phase.took));
+    const std::string rounds =
+        phase.spreads ? fmt::format("{:.0f}", in_seconds(phase.took) / in_seconds(report.round)) : "";
+    out +=
+        fmt::format("| {} | {} | {} | {:.1f} | {} | {} | {} |\n", phase.label, until, rounds,
+                    static_cast<double>(phase.frames) / nodes, byte_size_text(static_cast<double>(phase.bytes) / nodes),
+                    byte_size_text(static_cast<double>(phase.bytes_of_busiest)), phase.false_alarms);
   }
   return out;
 }
 
 std::string picture_of(const std::vector<scale_report>& all) {
   std::vector<plot_line> lines;
-  for (const scale_report& one : all) {
-    for (const scale_phase& phase : one.phases) {
+  for (const scale_report& report : all) {
+    for (const scale_phase& phase : report.phases) {
       if (!phase.spreads) continue;
-      plot_line line{fmt::format("{} of {} nodes", phase.what, one.nodes), {}};
+      plot_line line{fmt::format("{} of {} nodes", phase.label, report.nodes), {}};
       for (const spread_point& point : phase.spread) line.points.emplace_back(point.seconds, point.share * 100);
       lines.push_back(std::move(line));
     }

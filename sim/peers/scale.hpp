@@ -14,21 +14,21 @@ struct scale_options {
   std::uint64_t seed{1};
 };
 
-/// How far something had spread at a moment after it began.
+/// How far a change had spread at some time.
 struct spread_point {
   double seconds{0};
-  double share{0};  ///< of all that had to hear of it, 0 to 1
+  double share{0};  ///< of the nodes that must learn it, 0 to 1
 };
 
-/// One thing that happened to the cluster, until all knew of it.
+/// One change, measured until all nodes know it.
 struct scale_phase {
-  std::string what;
-  bool spreads{true};   ///< false: nothing happened, and the figures are those of `took`
+  std::string label;
+  bool spreads{true};   ///< false for an idle period of length `took`
   bool is_whole{true};  ///< all knew of it within the bound
   duration took{};
   std::uint64_t frames{0};  ///< sent by all nodes meanwhile
   std::uint64_t bytes{0};
-  std::uint64_t bytes_of_busiest{0};  ///< sent by the one that sent most
+  std::uint64_t bytes_of_busiest{0};  ///< the most bytes sent by one node
   std::uint64_t false_alarms{0};      ///< times that a live node was called unreachable by another
   std::vector<spread_point> spread;
 };
@@ -37,7 +37,7 @@ struct scale_report {
   std::size_t nodes{0};
   duration round{};           ///< of the gossip among members
   std::size_t heap_bytes{0};  ///< of all nodes together, when all knew each other
-  duration quiet_after{};     ///< the storm began: nobody told anything of it any more
+  duration quiet_after{};     ///< when the gossip about the initial joins ended
   std::uint64_t events{0};
   std::vector<scale_phase> phases;
 
@@ -46,12 +46,12 @@ struct scale_report {
   }
 };
 
-/// So many nodes (`cluster::node_core`) on a network that loses nothing, in virtual time: all of them join at once,
+/// Runs many nodes (`cluster::node_core`) on a network that loses nothing, in virtual time: all of them join at once,
 /// then single things change, then a tenth of them loses power.
-[[nodiscard]] scale_report run_scale(const scale_options& how);
+[[nodiscard]] scale_report run_scale(const scale_options& settings);
 
-/// A table for people, one line a phase.
-[[nodiscard]] std::string table_of(const scale_report& what);
+/// A Markdown table with one row per phase.
+[[nodiscard]] std::string table_of(const scale_report& report);
 /// How the changes spread, as an SVG picture.
 [[nodiscard]] std::string picture_of(const std::vector<scale_report>& all);
 

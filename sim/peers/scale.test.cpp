@@ -7,23 +7,24 @@
 namespace muster::sim::peers {
 namespace {
 
-TEST(scale_run, spreads_all_that_happens_to_all_and_alarms_nobody) {
+TEST(scale_run, spreads_every_change_without_false_alarms) {
   const scale_report out = run_scale({.nodes = 60, .seed = 3});
   EXPECT_EQ(out.nodes, 60U);
   ASSERT_EQ(out.phases.size(), 6U);
-  for (const scale_phase& one : out.phases) {
-    EXPECT_TRUE(one.is_whole) << one.what;
-    EXPECT_GT(one.frames, 0U) << one.what;
-    EXPECT_EQ(one.false_alarms, 0U) << one.what;
-    EXPECT_TRUE(std::ranges::is_sorted(one.spread, {}, &spread_point::share)) << one.what;
-    EXPECT_EQ(one.spreads, !one.spread.empty()) << one.what;
+  for (const scale_phase& phase : out.phases) {
+    EXPECT_TRUE(phase.is_whole) << phase.label;
+    EXPECT_GT(phase.frames, 0U) << phase.label;
+    EXPECT_EQ(phase.false_alarms, 0U) << phase.label;
+    EXPECT_TRUE(std::ranges::is_sorted(phase.spread, {}, &spread_point::share)) << phase.label;
+    EXPECT_EQ(phase.spreads, !phase.spread.empty()) << phase.label;
   }
 }
 
 TEST(scale_run, of_the_same_seed_gives_the_same_figures) {
-  const auto traffic_of = [](const scale_report& of) {
-    std::vector<std::uint64_t> out{of.events};
-    for (const scale_phase& one : of.phases) out.insert(out.end(), {one.frames, one.bytes, one.bytes_of_busiest});
+  const auto traffic_of = [](const scale_report& report) {
+    std::vector<std::uint64_t> out{report.events};
+    for (const scale_phase& phase : report.phases)
+      out.insert(out.end(), {phase.frames, phase.bytes, phase.bytes_of_busiest});
     return out;
   };
   EXPECT_EQ(traffic_of(run_scale({.nodes = 30})), traffic_of(run_scale({.nodes = 30})));

@@ -18,75 +18,76 @@ using std::chrono::seconds;
 
 constexpr std::string_view address_prefix = "tcp -h h";
 
-/// Usually nothing; else a weight from 1 to 4.
-std::uint32_t weight(prng& draws, std::uint64_t chosen_percent) {
-  return draws.chance(chosen_percent, 100) ? 1 + static_cast<std::uint32_t>(draws.below(4)) : 0;
+/// A weight from 1 to 4 with the given probability, otherwise 0.
+std::uint32_t weight(prng& random, std::uint64_t chosen_percent) {
+  return random.chance(chosen_percent, 100) ? 1 + static_cast<std::uint32_t>(random.below(4)) : 0;
 }
 
 template <typename T, std::size_t N>
-T one_of(prng& draws, const std::array<T, N>& values) {
-  return values[draws.below(N)];
+T one_of(prng& random, const std::array<T, N>& values) {
+  return values[random.below(N)];
 }
 
-/// Mostly a handful; now and then so many that changes travel by infection and digests by buckets.
-std::size_t draw_nodes(prng& draws) {
-  const auto sort = draws.below(100);
-  if (sort < 80) return 3 + draws.below(5);
-  if (sort < 97) return 8 + draws.below(13);
-  return 21 + draws.below(80);
+/// Usually a few nodes; sometimes enough for epidemic spreading and bucket digests.
+std::size_t draw_nodes(prng& random) {
+  const auto sort = random.below(100);
+  if (sort < 80) return 3 + random.below(5);
+  if (sort < 97) return 8 + random.below(13);
+  return 21 + random.below(80);
 }
 
-trouble_weights draw_troubles(prng& draws) {
-  trouble_weights out;
-  out.kill = weight(draws, 60);
-  out.lose_host = weight(draws, 25);
-  out.kill_many = weight(draws, 15);
-  out.leave = weight(draws, 30);
-  out.pause = weight(draws, 40);
-  out.suspend = weight(draws, 15);
-  out.partition = weight(draws, 50);
-  out.cut_link = weight(draws, 30);
-  out.reset = weight(draws, 25);
-  out.weather = weight(draws, 40);
-  out.clock_jump = weight(draws, 20);
-  out.move = weight(draws, 20);
-  out.swap = weight(draws, 15);
+fault_weights draw_faults(prng& random) {
+  fault_weights out;
+  out.kill = weight(random, 60);
+  out.lose_host = weight(random, 25);
+  out.kill_many = weight(random, 15);
+  out.leave = weight(random, 30);
+  out.pause = weight(random, 40);
+  out.suspend = weight(random, 15);
+  out.partition = weight(random, 50);
+  out.cut_link = weight(random, 30);
+  out.reset = weight(random, 25);
+  out.degrade = weight(random, 40);
+  out.clock_jump = weight(random, 20);
+  out.move = weight(random, 20);
+  out.swap = weight(random, 15);
   return out;
 }
 
-void draw_core(prng& draws, std::size_t nodes, cluster::options& out) {
+void draw_core(prng& random, std::size_t nodes, cluster::options& out) {
   auto& membership = out.membership;
-  membership.removal_timeout = one_of(draws, std::array<duration, 4>{seconds{2}, seconds{5}, seconds{15}, seconds{60}});
-  membership.keep_majority = draws.chance(1, 6);
+  membership.removal_timeout =
+      one_of(random, std::array<duration, 4>{seconds{2}, seconds{5}, seconds{15}, seconds{60}});
+  membership.keep_majority = random.chance(1, 6);
   membership.majority_delay = std::min<duration>(membership.removal_timeout / 2, seconds{8});
-  membership.message_bytes_max = one_of(draws, std::array<std::size_t, 3>{1024, 1400, 16'384});
-  membership.chunk_bytes_max = one_of(draws, std::array<std::size_t, 2>{2048, 16'384});
-  membership.suspicion_confirmations = draws.below(4);
+  membership.message_bytes_max = one_of(random, std::array<std::size_t, 3>{1024, 1400, 16'384});
+  membership.chunk_bytes_max = one_of(random, std::array<std::size_t, 2>{2048, 16'384});
+  membership.suspicion_confirmations = random.below(4);
 
   // Small bounds, so that each is met within seconds by a few hundred changes.
   auto& gossip = out.gossip;
-  gossip.message_bytes_max = one_of(draws, std::array<std::size_t, 2>{8192, 65'536});
-  gossip.reply_bytes_max = gossip.message_bytes_max * one_of(draws, std::array<std::size_t, 3>{1, 2, 64});
-  gossip.log_operations_max = one_of(draws, std::array<std::size_t, 4>{0, 5, 100, 16'384});
-  gossip.log_bytes_max = one_of(draws, std::array<std::size_t, 2>{1'000, 4'194'304});
-  gossip.push_peers_max = one_of(draws, std::array<std::size_t, 3>{1, 4, 64});
-  gossip.push_fan_out = one_of(draws, std::array<std::size_t, 3>{1, 3, 8});
-  gossip.relay_fan_out = one_of(draws, std::array<std::size_t, 2>{2, 4});
-  gossip.transfer_window_chunks = 1 + draws.below(4);
-  gossip.transfers_max = one_of(draws, std::array<std::size_t, 3>{1, 2, 8});
-  if (draws.chance(1, 6)) gossip.registrations_per_origin_max = 1 + draws.below(30);
-  if (draws.chance(1, 12)) gossip.registrations_max = nodes * (1 + draws.below(10));
-  if (draws.chance(1, 12)) gossip.keys_max = 2 + draws.below(4);
+  gossip.message_bytes_max = one_of(random, std::array<std::size_t, 2>{8192, 65'536});
+  gossip.reply_bytes_max = gossip.message_bytes_max * one_of(random, std::array<std::size_t, 3>{1, 2, 64});
+  gossip.log_operations_max = one_of(random, std::array<std::size_t, 4>{0, 5, 100, 16'384});
+  gossip.log_bytes_max = one_of(random, std::array<std::size_t, 2>{1'000, 4'194'304});
+  gossip.push_peers_max = one_of(random, std::array<std::size_t, 3>{1, 4, 64});
+  gossip.push_fan_out = one_of(random, std::array<std::size_t, 3>{1, 3, 8});
+  gossip.relay_fan_out = one_of(random, std::array<std::size_t, 2>{2, 4});
+  gossip.transfer_window_chunks = 1 + random.below(4);
+  gossip.transfers_max = one_of(random, std::array<std::size_t, 3>{1, 2, 8});
+  if (random.chance(1, 6)) gossip.registrations_per_origin_max = 1 + random.below(30);
+  if (random.chance(1, 12)) gossip.registrations_max = nodes * (1 + random.below(10));
+  if (random.chance(1, 12)) gossip.keys_max = 2 + random.below(4);
 
-  out.frame_bytes_max = one_of(draws, std::array<std::size_t, 2>{4096, 1'048'576});
-  out.reunion_timeout = one_of(draws, std::array<duration, 2>{seconds{1}, seconds{3}});
-  if (draws.chance(1, 10)) out.watches_per_node_max = 1 + draws.below(3);
+  out.frame_bytes_max = one_of(random, std::array<std::size_t, 2>{4096, 1'048'576});
+  out.reunion_timeout = one_of(random, std::array<duration, 2>{seconds{1}, seconds{3}});
+  if (random.chance(1, 10)) out.watches_per_node_max = 1 + random.below(3);
 }
 
 }  // namespace
 
-std::string_view to_string(sabotage what) noexcept {
-  switch (what) {
+std::string_view to_string(sabotage defect) noexcept {
+  switch (defect) {
     case sabotage::none: return "none";
     case sabotage::loses_changes: return "loses_changes";
     case sabotage::raises_the_dead: return "raises_the_dead";
@@ -112,78 +113,74 @@ std::string_view to_string(sabotage what) noexcept {
   return "?";
 }
 
-scenario scenario::of_seed(prng& draws, bool is_long) {
+scenario scenario::of_seed(prng& random, bool is_long) {
   scenario out;
-  out.nodes = draw_nodes(draws);
+  out.nodes = draw_nodes(random);
   const bool is_big = out.nodes > 20;
-  out.seeds = 1 + draws.below(3);
-  out.troubles = draw_troubles(draws);
-  if (out.troubles.move != 0) out.spare_addresses = 1 + draws.below(2);
-  out.trouble_interval = one_of(draws, std::array<duration, 4>{milliseconds{500}, seconds{2}, seconds{4}, seconds{8}});
-  out.trouble_lasts_max = one_of(draws, std::array<duration, 3>{seconds{1}, seconds{6}, seconds{25}});
-  out.restart_after_max = one_of(draws, std::array<duration, 3>{milliseconds{300}, seconds{4}, seconds{20}});
+  out.seeds = 1 + random.below(3);
+  out.faults = draw_faults(random);
+  if (out.faults.move != 0) out.spare_addresses = 1 + random.below(2);
+  out.fault_interval = one_of(random, std::array<duration, 4>{milliseconds{500}, seconds{2}, seconds{4}, seconds{8}});
+  out.fault_length_max = one_of(random, std::array<duration, 3>{seconds{1}, seconds{6}, seconds{25}});
+  out.restart_after_max = one_of(random, std::array<duration, 3>{milliseconds{300}, seconds{4}, seconds{20}});
 
-  out.quality.delay_min = microseconds{50 + static_cast<std::int64_t>(draws.below(400))};
+  out.quality.delay_min = microseconds{50 + static_cast<std::int64_t>(random.below(400))};
   out.quality.delay_max =
       out.quality.delay_min +
-      one_of(draws, std::array<duration, 4>{microseconds{100}, milliseconds{2}, milliseconds{20}, milliseconds{150}});
-  if (draws.chance(1, 2)) {
-    out.quality.lost_per_thousand = one_of(draws, std::array<std::uint32_t, 4>{1, 10, 50, 200});
-  }
-  if (draws.chance(1, 3)) {
-    out.quality.doubled_per_thousand = one_of(draws, std::array<std::uint32_t, 3>{5, 50, 200});
-  }
-  out.keeps_order = draws.chance(2, 5);
-  out.ends_noticed_percent = one_of(draws, std::array<std::uint32_t, 4>{100, 100, 50, 0});
+      one_of(random, std::array<duration, 4>{microseconds{100}, milliseconds{2}, milliseconds{20}, milliseconds{150}});
+  if (random.chance(1, 2)) out.quality.lost_per_thousand = one_of(random, std::array<std::uint32_t, 4>{1, 10, 50, 200});
+  if (random.chance(1, 3)) out.quality.doubled_per_thousand = one_of(random, std::array<std::uint32_t, 3>{5, 50, 200});
+  out.keeps_order = random.chance(2, 5);
+  out.ends_noticed_percent = one_of(random, std::array<std::uint32_t, 4>{100, 100, 50, 0});
 
-  out.turn_time_max = one_of(draws, std::array<duration, 3>{duration{}, microseconds{100}, milliseconds{20}});
-  out.hop_time_max = one_of(draws, std::array<duration, 3>{microseconds{1}, microseconds{100}, milliseconds{20}});
-  out.clock_drift_ppm_max = draws.chance(1, 3) ? 50'000 : 0;
+  out.turn_time_max = one_of(random, std::array<duration, 3>{duration{}, microseconds{100}, milliseconds{20}});
+  out.hop_time_max = one_of(random, std::array<duration, 3>{microseconds{1}, microseconds{100}, milliseconds{20}});
+  out.clock_drift_ppm_max = random.chance(1, 3) ? 50'000 : 0;
 
-  out.call_interval = one_of(draws, std::array<duration, 3>{milliseconds{60}, milliseconds{250}, milliseconds{1000}});
+  out.call_interval = one_of(random, std::array<duration, 3>{milliseconds{60}, milliseconds{250}, milliseconds{1000}});
   if (is_big) out.call_interval = milliseconds{250};
-  out.burst_max = one_of(draws, std::array<std::size_t, 4>{1, 3, 12, 40});
-  out.keys = one_of(draws, std::array<std::size_t, 3>{2, 6, 30});
-  out.actors = one_of(draws, std::array<std::size_t, 3>{3, 10, 60});
-  out.path_bytes = one_of(draws, std::array<std::size_t, 3>{10, 10, 600});
-  out.calls.tell = draws.chance(1, 2) ? 2 : 0;
-  out.calls.watch = draws.chance(2, 3) ? 1 + static_cast<std::uint32_t>(draws.below(3)) : 0;
-  out.calls.unwatch = out.calls.watch == 0 ? 0 : static_cast<std::uint32_t>(draws.below(3));
-  out.calls.stop_watched = out.calls.watch == 0 ? 0 : static_cast<std::uint32_t>(draws.below(3));
-  out.calls.remove = 1 + static_cast<std::uint32_t>(draws.below(5));
+  out.burst_max = one_of(random, std::array<std::size_t, 4>{1, 3, 12, 40});
+  out.keys = one_of(random, std::array<std::size_t, 3>{2, 6, 30});
+  out.actors = one_of(random, std::array<std::size_t, 3>{3, 10, 60});
+  out.path_bytes = one_of(random, std::array<std::size_t, 3>{10, 10, 600});
+  out.calls.tell = random.chance(1, 2) ? 2 : 0;
+  out.calls.watch = random.chance(2, 3) ? 1 + static_cast<std::uint32_t>(random.below(3)) : 0;
+  out.calls.unwatch = out.calls.watch == 0 ? 0 : static_cast<std::uint32_t>(random.below(3));
+  out.calls.stop_watched = out.calls.watch == 0 ? 0 : static_cast<std::uint32_t>(random.below(3));
+  out.calls.remove = 1 + static_cast<std::uint32_t>(random.below(5));
 
-  out.safety_lasts = seconds{10 + static_cast<std::int64_t>(draws.below(is_big ? 10 : 40))} * (is_long ? 6 : 1);
-  draw_core(draws, out.nodes, out.core);
-  if (draws.chance(1, 4)) {
-    out.subscribers = {.subscribers_per_key_max = 1 + draws.below(3), .subscribers_total_max = 1 + draws.below(12)};
+  out.safety_lasts = seconds{10 + static_cast<std::int64_t>(random.below(is_big ? 10 : 40))} * (is_long ? 6 : 1);
+  draw_core(random, out.nodes, out.core);
+  if (random.chance(1, 4)) {
+    out.subscribers = {.subscribers_per_key_max = 1 + random.below(3), .subscribers_total_max = 1 + random.below(12)};
   }
-  if (draws.chance(1, 3)) out.core.gossip.taken_from = gossip::news_source::origin_only;
-  // Messages tell others of their sender, and might hide that nothing else did.
-  out.greets_newcomers = draws.chance(2, 3);
+  if (random.chance(1, 3)) out.core.gossip.taken_from = gossip::news_source::origin_only;
+  // Not always: a message introduces its sender, which could hide a failure of membership to do so.
+  out.greets_newcomers = random.chance(2, 3);
   return out;
 }
 
 std::string scenario::describe() const {
   const auto ms = [](duration value) { return duration_cast<milliseconds>(value).count(); };
   const auto us = [](duration value) { return duration_cast<microseconds>(value).count(); };
-  const auto& t = troubles;
+  const auto& t = faults;
   const auto& m = core.membership;
   const auto& g = core.gossip;
   return fmt::format(
       "{} nodes, {} of them seeds, frames {} with delays up to {} us, lost {}/1000, doubled {}/1000, ends noticed {}%; "
-      "troubles about every {} ms up to {} ms long: kill {} lose_host {} kill_many {} leave {} pause {} suspend {} "
-      "partition {} cut_link {} reset {} weather {} clock_jump {} move {} swap {}; restarts within {} ms; turns of {} "
+      "faults about every {} ms up to {} ms long: kill {} lose_host {} kill_many {} leave {} pause {} suspend {} "
+      "partition {} cut_link {} reset {} degrade {} clock_jump {} move {} swap {}; restarts within {} ms; turns of {} "
       "us, hops of {} us, drift {} ppm; calls about every {} ms in bursts up to {}, {} keys, {} actors with paths of "
       "{} "
       "B{}; watch {} unwatch {} stop_watched {}, {} watches of a node; membership: "
       "removal {} ms{}, messages {} B, chunks {} B; gossip: messages {} B, replies {} B, log {} / {} B, push {} by {} "
       "and {}, window {}, transfers {}, of an origin {}, of all {}, keys {}{}; subscribers {} a key, {} in all; {} ms",
       nodes, seeds, keeps_order ? "in order" : "out of order", us(quality.delay_max), quality.lost_per_thousand,
-      quality.doubled_per_thousand, ends_noticed_percent, ms(trouble_interval), ms(trouble_lasts_max), t.kill,
-      t.lose_host, t.kill_many, t.leave, t.pause, t.suspend, t.partition, t.cut_link, t.reset, t.weather, t.clock_jump,
-      t.move, t.swap, ms(restart_after_max), us(turn_time_max), us(hop_time_max), clock_drift_ppm_max,
-      ms(call_interval), burst_max, keys, actors, path_bytes, greets_newcomers ? ", newcomers are greeted" : "",
-      calls.watch, calls.unwatch, calls.stop_watched, core.watches_per_node_max, ms(m.removal_timeout),
+      quality.doubled_per_thousand, ends_noticed_percent, ms(fault_interval), ms(fault_length_max), t.kill, t.lose_host,
+      t.kill_many, t.leave, t.pause, t.suspend, t.partition, t.cut_link, t.reset, t.degrade, t.clock_jump, t.move,
+      t.swap, ms(restart_after_max), us(turn_time_max), us(hop_time_max), clock_drift_ppm_max, ms(call_interval),
+      burst_max, keys, actors, path_bytes, greets_newcomers ? ", newcomers are greeted" : "", calls.watch,
+      calls.unwatch, calls.stop_watched, core.watches_per_node_max, ms(m.removal_timeout),
       m.keep_majority ? " keep_majority" : "", m.message_bytes_max, m.chunk_bytes_max, g.message_bytes_max,
       g.reply_bytes_max, g.log_operations_max, g.log_bytes_max, g.push_peers_max, g.push_fan_out, g.relay_fan_out,
       g.transfer_window_chunks, g.transfers_max, g.registrations_per_origin_max, g.registrations_max, g.keys_max,
@@ -193,7 +190,7 @@ std::string scenario::describe() const {
 
 std::string key_of(std::size_t number) { return fmt::format("key-{}", number); }
 
-std::string name_of(node_index which) { return fmt::format("n{}", which); }
+std::string name_of(node_index index) { return fmt::format("n{}", index); }
 
 std::optional<node_index> index_of_name(std::string_view name) {
   node_index out = 0;

@@ -7,16 +7,15 @@
 
 namespace muster::sim::peers {
 
-/// The callers: actors on all machines register, deregister, subscribe, unsubscribe, look something up, stop, tell each
-/// other messages and watch each other; under few keys and by few actors, so that they collide.
+/// Makes random calls on all machines: register, deregister, subscribe, unsubscribe, find, stop, tell and watch. It
+/// uses few keys and actors, so that calls collide.
 class workload {
  public:
-  explicit workload(site& on) : on_{on} {}
+  explicit workload(site& on) : site_{on} {}
 
   void begin();
   void end() noexcept { active_ = false; }
-  /// Where bounds are so tight that nodes need not show the same: on each machine all but one registration goes, so
-  /// that everybody has room for everything.
+  /// Leaves one registration per machine, so that nodes with tight bounds can converge.
   void make_room();
   /// Deregisters all that is registered on that machine.
   void withdraw_all(node_index at);
@@ -24,15 +23,15 @@ class workload {
   void stop_watched();
 
  private:
-  void again();
+  void schedule_next();
   void call_some(node_index at);
   void stop_actor(node_index at, std::uint64_t actor);
-  void tell_somebody(node_index from);
-  void watch_somebody(node_index from);
+  void tell_random_actor(node_index from);
+  void watch_random_actor(node_index from);
   [[nodiscard]] any_key some_key();
   [[nodiscard]] gossip::entry entry_of(std::uint64_t actor);
 
-  site& on_;
+  site& site_;
   bool active_{false};
   std::deque<actor_address> known_;  ///< actors that were watched before: refs may be old
 };

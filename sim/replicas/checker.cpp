@@ -172,7 +172,7 @@ void checker::check_position(node_index at) {
   }
   auto* known = ledger_.find(ledger::at(seen.history, last));
   if (known == nullptr) {
-    require(false, at, "holds change {} of a history that nobody wrote", last);
+    require(false, at, "holds change {} of a history that no master wrote", last);
     return;
   }
   if (!known->rows_known) {
@@ -218,7 +218,7 @@ void checker::on_effects(node_index at, const replication::ready& effects) {
 
 void checker::on_completion(node_index at, ticket id, const result<serial>& outcome) {
   const auto found = waiting_.find(id);
-  require(found != waiting_.end(), at, "answers call {} twice, or one that nobody made", id);
+  require(found != waiting_.end(), at, "answers call {} twice, or one that was never made", id);
   if (!violation_.empty()) return;
   const call asked = std::move(found->second);
   waiting_.erase(found);
@@ -369,7 +369,7 @@ void checker::check_finally(node_index at, bool nothing_answered_may_be_lost) {
   model replayed;
   for (std::uint64_t number = 1; number <= held.last.value() && violation_.empty(); ++number) {
     const auto* known = ledger_.find(ledger::at(held, number));
-    require(known != nullptr, at, "holds change {} that nobody wrote", number);
+    require(known != nullptr, at, "holds change {} that no master wrote", number);
     if (known == nullptr) return;
     if (const auto change = catalog::decode(known->change.view()); change) replayed.apply(*change);
   }

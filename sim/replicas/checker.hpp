@@ -20,7 +20,7 @@ namespace muster::sim::replicas {
 /// the disks and on the answers to callers. It trusts the replicas only where a promise is about their own statement:
 /// which slaves are active.
 ///
-/// 1. A change that a caller was told is done is on the disks of the master and of every slave that was active then.
+/// 1. A change that was confirmed to a caller is on the disks of the master and of every slave that was active then.
 ///    They also publish it. The change leaves a disk only as rule 3 allows.
 /// 2. Equal positions have equal changes and equal rows. A disk holds a prefix of the changes of its lineage. Only one
 ///    machine ever writes in a term.
@@ -59,7 +59,7 @@ class checker {
 
   /// The history on a machine's disk.
   [[nodiscard]] const replication::history& durable_history(node_index at) const { return views_[at].history; }
-  /// Whether the machine's disk holds every change that any caller was ever told is done.
+  /// Whether the machine's disk holds every change that was ever confirmed to a caller.
   [[nodiscard]] bool holds_all_answered(node_index at) const;
   /// Whether the histories of the two justify that `slave` is refused.
   [[nodiscard]] bool may_be_refused(node_index slave, node_index master) const;

@@ -11,14 +11,14 @@ namespace {
 constexpr std::uint64_t events_max = 20'000'000;
 }  // namespace
 
-cluster::cluster(const scenario& settings, sabotage defect, prng& draws, trace& log)
+cluster::cluster(const scenario& settings, sabotage defect, prng& random, trace& log)
     : settings_{settings},
-      draws_{draws},
+      random_{random},
       log_{log},
       net_{
           {.nodes = settings.nodes, .style = settings.transport, .ends_noticed_percent = settings.ends_noticed_percent},
           clock_,
-          draws,
+          random,
           log,
           *this},
       world_{.settings = settings_,
@@ -26,10 +26,10 @@ cluster::cluster(const scenario& settings, sabotage defect, prng& draws, trace& 
              .clock = clock_,
              .net = net_,
              .log = log,
-             .draws = draws,
+             .random = random,
              .watch = *this},
       checker_{nodes_, settings_, clock_},
-      work_{draws, settings.names, settings.invalid_percent},
+      work_{random, settings.names, settings.invalid_percent},
       intended_(settings.nodes) {
   net_.between().set_quality(settings.quality);
   for (node_index index = 0; index < settings.nodes; ++index) {
@@ -60,7 +60,7 @@ void cluster::on_ended(node_index index, bool refused_to_start) {
     // Not within the present turn of the ending process.
     clock_.after(milliseconds{1}, [this, index] { refused_start_(index); });
   }
-  start_later(index, milliseconds{100 + static_cast<std::int64_t>(draws_.below(3000))});
+  start_later(index, milliseconds{100 + static_cast<std::int64_t>(random_.below(3000))});
 }
 
 void cluster::on_completion(node_index index, ticket id, const result<replication::serial>& outcome) {
@@ -92,18 +92,18 @@ void cluster::begin_calls() {
 
 void cluster::call_again() {
   const auto about = static_cast<std::uint64_t>(settings_.change_interval.count());
-  clock_.after(duration{static_cast<duration::rep>(about / 4 + draws_.below(about * 3 / 2))}, [this] {
+  clock_.after(duration{static_cast<duration::rep>(about / 4 + random_.below(about * 3 / 2))}, [this] {
     if (!calling_) return;
     call_again();
     std::vector<node_index> targets;
-    const bool misdirected = draws_.chance(settings_.misdirected_percent, 100);
+    const bool misdirected = random_.chance(settings_.misdirected_percent, 100);
     for (const auto& node : nodes_) {
       if (node->runs() && (misdirected || node->replica()->takes_changes())) targets.push_back(node->index());
     }
     if (targets.empty()) return;
-    const node_index target = targets[draws_.below(targets.size())];
-    for (std::size_t left = 1 + draws_.below(settings_.burst_max); left > 0 && nodes_[target]->runs(); --left) {
-      if (draws_.chance(settings_.barrier_percent, 100)) {
+    const node_index target = targets[random_.below(targets.size())];
+    for (std::size_t left = 1 + random_.below(settings_.burst_max); left > 0 && nodes_[target]->runs(); --left) {
+      if (random_.chance(settings_.barrier_percent, 100)) {
         const ticket id{++tickets_};
         checker_.on_barrier(target, id);
         nodes_[target]->barrier(id);

@@ -15,11 +15,11 @@
 
 namespace muster::sim::replicas {
 
-/// The machines of one run, the network between them, the callers, and the checker. trouble_maker.hpp causes the
+/// The machines of one run, the network between them, the callers, and the checker. fault_injector.hpp causes the
 /// faults, and run.hpp controls the run.
 class cluster final : private network::receiver, private node_observer {
  public:
-  cluster(const scenario& settings, sabotage defect, prng& draws, trace& log);
+  cluster(const scenario& settings, sabotage defect, prng& random, trace& log);
   cluster(const cluster&) = delete;
   cluster& operator=(const cluster&) = delete;
   ~cluster() override;
@@ -27,7 +27,7 @@ class cluster final : private network::receiver, private node_observer {
   [[nodiscard]] const scenario& settings() const noexcept { return settings_; }
   [[nodiscard]] scheduler& clock() noexcept { return clock_; }
   [[nodiscard]] network& net() noexcept { return net_; }
-  [[nodiscard]] prng& draws() noexcept { return draws_; }
+  [[nodiscard]] prng& random() noexcept { return random_; }
   [[nodiscard]] trace& log() noexcept { return log_; }
   [[nodiscard]] checker& watch() noexcept { return checker_; }
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
@@ -50,7 +50,7 @@ class cluster final : private network::receiver, private node_observer {
   /// Lets callers propose changes, about as often as the scenario says, until `end_calls`.
   void begin_calls();
   void end_calls() noexcept { calling_ = false; }
-  /// One change at `which`; its ticket.
+  /// Proposes one change on a machine, and returns its ticket.
   ticket call(node_index index);
   /// The number of events of each kind (replication::event_kind).
   [[nodiscard]] const std::vector<std::uint64_t>& events() const noexcept { return events_; }
@@ -77,7 +77,7 @@ class cluster final : private network::receiver, private node_observer {
   void call_again();
 
   scenario settings_;
-  prng& draws_;
+  prng& random_;
   trace& log_;
   scheduler clock_;
   network net_;

@@ -28,9 +28,7 @@ void disk_image::write(const replication::row_write& row) {
 }
 
 void disk::complain(std::string complaint) {
-  if (broken_contract_.empty()) {
-    broken_contract_ = std::move(complaint);
-  }
+  if (broken_contract_.empty()) broken_contract_ = std::move(complaint);
 }
 
 void disk::check(const replication::commit& step) {
@@ -57,14 +55,12 @@ void disk::check(const replication::commit& step) {
 result<void> disk::commit(replication::commit&& step) {
   MUSTER_INVARIANT(!pending_, "the driver settles each step before the next commit");
   check(step);
-  if (trouble_ == trouble::full) {
-    if (step.operation != kind::changes) {
-      replacement_.reset();
-    }
+  if (fault_ == fault::full) {
+    if (step.operation != kind::changes) replacement_.reset();
     return fail(errc::storage_full, "the simulated disk is full");
   }
-  if (trouble_ == trouble::broken) {
-    trouble_ = trouble::none;
+  if (fault_ == fault::broken) {
+    fault_ = fault::none;
     if (step.operation != kind::replacement_rows && (replacement_ || step.operation == kind::changes)) {
       pending_ = std::move(step);
     }
@@ -74,9 +70,7 @@ result<void> disk::commit(replication::commit&& step) {
     pending_ = std::move(step);
     return {};
   }
-  if (step.replacement_begins || !replacement_) {
-    replacement_.emplace();
-  }
+  if (step.replacement_begins || !replacement_) replacement_.emplace();
   for (const replication::row_write& row : step.rows) {
     replacement_->write(row);
   }
@@ -88,9 +82,7 @@ result<void> disk::commit(replication::commit&& step) {
 }
 
 void disk::settle() {
-  if (!pending_) {
-    return;
-  }
+  if (!pending_) return;
   if (pending_->operation == kind::replacement_swap) {
     durable_ = std::move(*replacement_);
     replacement_.reset();
@@ -111,32 +103,22 @@ void disk::settle() {
   pending_.reset();
 }
 
-bool disk::lose_power(prng& draws) {
-  const bool survives = pending_.has_value() && draws.chance(1, 2);
-  if (survives) {
-    settle();
-  }
+bool disk::lose_power(prng& random) {
+  const bool survives = pending_.has_value() && random.chance(1, 2);
+  if (survives) settle();
   pending_.reset();
   replacement_.reset();
   return survives;
 }
 
 result<void> disk::load(replication::load_visitor& visitor) {
-  if (durable_.meta.empty()) {
-    return {};
-  }
-  if (auto taken = visitor.meta(durable_.meta); !taken) {
-    return taken;
-  }
+  if (durable_.meta.empty()) return {};
+  if (auto taken = visitor.meta(durable_.meta); !taken) return taken;
   for (const auto& [key, value] : durable_.rows) {
-    if (auto taken = visitor.row(key.first, key.second, value); !taken) {
-      return taken;
-    }
+    if (auto taken = visitor.row(key.first, key.second, value); !taken) return taken;
   }
   for (const auto& [number, change] : durable_.log) {
-    if (auto taken = visitor.log(replication::serial{number}, change.view()); !taken) {
-      return taken;
-    }
+    if (auto taken = visitor.log(replication::serial{number}, change.view()); !taken) return taken;
   }
   return {};
 }

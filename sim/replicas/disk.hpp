@@ -29,7 +29,7 @@ struct disk_image {
 /// and only then reports to its replica. A disk outlives the processes that use it.
 class disk final : public replication::store {
  public:
-  enum class trouble : std::uint8_t {
+  enum class fault : std::uint8_t {
     none,
     full,    ///< every step is refused and changes nothing
     broken,  ///< the next step fails with `io_error`, and may or may not take effect
@@ -41,17 +41,17 @@ class disk final : public replication::store {
   /// Makes the last accepted step durable.
   void settle();
   [[nodiscard]] bool unsettled() const noexcept { return pending_.has_value(); }
-  /// The process has ended, or the power has failed. `draws` decides whether an unsettled step becomes durable. Returns
-  /// whether it did.
-  bool lose_power(prng& draws);
+  /// The process has ended, or the power has failed. `random` decides whether an unsettled step becomes durable.
+  /// Returns whether it did.
+  bool lose_power(prng& random);
   /// Drops the unsettled step.
   void forget_unsettled() noexcept { pending_.reset(); }
 
   /// Replaces the content while no process runs.
   void overwrite(disk_image with) { durable_ = std::move(with); }
 
-  void set_trouble(trouble next) noexcept { trouble_ = next; }
-  [[nodiscard]] trouble present_trouble() const noexcept { return trouble_; }
+  void set_fault(fault next) noexcept { fault_ = next; }
+  [[nodiscard]] fault present_fault() const noexcept { return fault_; }
 
   [[nodiscard]] const disk_image& durable() const noexcept { return durable_; }
   /// Describes the first step that broke the contract of `store`; empty if there is none.
@@ -64,7 +64,7 @@ class disk final : public replication::store {
   disk_image durable_;
   std::optional<disk_image> replacement_;
   std::optional<replication::commit> pending_;
-  trouble trouble_{trouble::none};
+  fault fault_{fault::none};
   std::string broken_contract_;
 };
 

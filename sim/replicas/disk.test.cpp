@@ -27,10 +27,10 @@ replication::commit replacement_of(std::uint64_t key, bool begins) {
 
 TEST(disk, a_settled_step_survives_the_loss_of_power) {
   disk storage;
-  prng draws{1};
+  prng random{1};
   ASSERT_TRUE(storage.commit(step_of(1, 7)));
   storage.settle();
-  EXPECT_FALSE(storage.lose_power(draws));
+  EXPECT_FALSE(storage.lose_power(random));
   EXPECT_EQ(storage.durable().meta, bytes{7});
   EXPECT_EQ(storage.durable().rows.size(), 1U);
   EXPECT_EQ(storage.durable().log.size(), 1U);
@@ -40,9 +40,9 @@ TEST(disk, an_unsettled_step_is_there_as_a_whole_or_not_at_all) {
   std::set<bool> seen;
   for (std::uint64_t seed = 0; seed < 40; ++seed) {
     disk storage;
-    prng draws{seed};
+    prng random{seed};
     ASSERT_TRUE(storage.commit(step_of(1, 7)));
-    const bool survived = storage.lose_power(draws);
+    const bool survived = storage.lose_power(random);
     EXPECT_EQ(storage.durable().rows.size(), survived ? 1U : 0U);
     EXPECT_EQ(storage.durable().log.size(), survived ? 1U : 0U);
     EXPECT_EQ(storage.durable().meta.empty(), !survived);
@@ -55,7 +55,7 @@ TEST(disk, a_full_disk_refuses_a_step_and_keeps_what_it_has) {
   disk storage;
   ASSERT_TRUE(storage.commit(step_of(1, 7)));
   storage.settle();
-  storage.set_trouble(disk::trouble::full);
+  storage.set_fault(disk::fault::full);
   const auto refused = storage.commit(step_of(2, 8));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::storage_full);
@@ -65,11 +65,11 @@ TEST(disk, a_full_disk_refuses_a_step_and_keeps_what_it_has) {
 
 TEST(disk, a_replacement_is_nothing_until_it_is_swapped_in) {
   disk storage;
-  prng draws{1};
+  prng random{1};
   ASSERT_TRUE(storage.commit(step_of(1, 7)));
   storage.settle();
   ASSERT_TRUE(storage.commit(replacement_of(50, true)));
-  EXPECT_FALSE(storage.lose_power(draws));
+  EXPECT_FALSE(storage.lose_power(random));
   EXPECT_TRUE(storage.durable().rows.contains({1, 1}));
 
   ASSERT_TRUE(storage.commit(replacement_of(50, true)));

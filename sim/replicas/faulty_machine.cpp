@@ -4,15 +4,24 @@
 
 namespace muster::sim::replicas {
 
+std::optional<result<void>> faulty_machine::fault_at(replication::serial number) {
+  if (std::exchange(fails_next_, false)) {
+    return result<void>{fail(errc::conflict, "the simulated state machine does not take change {}", number)};
+  }
+  if (skip_draws_ != nullptr && skip_draws_->chance(1, 30)) return result<void>{};
+  return std::nullopt;
+}
+
 result<void> faulty_machine::stage(replication::serial number, byte_view change,
                                    std::vector<replication::row_write>& rows) {
-  if (std::exchange(fails_next_, false)) {
-    return fail(errc::conflict, "the simulated state machine does not take change {}", number);
-  }
-  if (skip_draws_ != nullptr && skip_draws_->chance(1, 30)) {
-    return {};
-  }
-  return catalog_.stage(number, change, rows);
+  const auto fault = fault_at(number);
+  return fault ? *fault : catalog_.stage(number, change, rows);
+}
+
+result<void> faulty_machine::stage_proposal(replication::serial number, bytes& change,
+                                            std::vector<replication::row_write>& rows) {
+  const auto fault = fault_at(number);
+  return fault ? *fault : catalog_.stage_proposal(number, change, rows);
 }
 
 }  // namespace muster::sim::replicas

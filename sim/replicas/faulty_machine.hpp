@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "muster/base/prng.hpp"
@@ -18,10 +19,12 @@ class faulty_machine final : public replication::state_machine {
 
   void fail_next_stage() noexcept { fails_next_ = true; }
   /// From now on, accepts about one change in thirty without applying it.
-  void skip_changes(prng& draws) noexcept { skip_draws_ = &draws; }
+  void skip_changes(prng& random) noexcept { skip_draws_ = &random; }
 
   [[nodiscard]] result<void> stage(replication::serial number, byte_view change,
                                    std::vector<replication::row_write>& rows) override;
+  [[nodiscard]] result<void> stage_proposal(replication::serial number, bytes& change,
+                                            std::vector<replication::row_write>& rows) override;
   void publish() override { catalog_.publish(); }
   void discard() override { catalog_.discard(); }
   [[nodiscard]] std::unique_ptr<replication::snapshot_source> capture() const override { return catalog_.capture(); }
@@ -31,6 +34,9 @@ class faulty_machine final : public replication::state_machine {
   void install(std::unique_ptr<replication::snapshot_sink> sink) override { catalog_.install(std::move(sink)); }
 
  private:
+  /// The outcome that a fault gives this change, if there is one.
+  [[nodiscard]] std::optional<result<void>> fault_at(replication::serial number);
+
   registry::catalog_machine catalog_;
   bool fails_next_{false};
   prng* skip_draws_{nullptr};

@@ -31,15 +31,11 @@ std::string ledger::enter(node_index writer, const replication::history& held, s
   made.change = change;
   if (number > 1) {
     const record* before = find(at(held, number - 1));
-    if (before == nullptr) {
-      return fmt::format("change {} follows a change that no machine ever held", number);
-    }
+    if (before == nullptr) return fmt::format("change {} follows a change that no machine ever held", number);
     made.state = before->state;
   }
   const auto decoded = catalog::decode(change.view());
-  if (!decoded) {
-    return fmt::format("change {} cannot be read: {}", number, decoded.error().message);
-  }
+  if (!decoded) return fmt::format("change {} cannot be read: {}", number, decoded.error().message);
   std::vector<catalog::row> rows;
   if (auto applied = catalog::apply(made.state, *decoded, number, rows); !applied) {
     return fmt::format("change {} was committed and does not apply: {}", number, applied.error().message);

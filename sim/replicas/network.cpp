@@ -9,13 +9,13 @@ namespace {
 constexpr duration stall_check_interval = std::chrono::milliseconds{200};
 }
 
-network::network(const options& settings, scheduler& clock, prng& draws, trace& log, receiver& to)
+network::network(const options& settings, scheduler& clock, prng& random, trace& log, receiver& to)
     : options_{settings},
       clock_{clock},
-      draws_{draws},
+      random_{random},
       log_{log},
       receiver_{to},
-      links_{settings.nodes, draws},
+      links_{settings.nodes, random},
       lives_(settings.nodes, 0) {}
 
 network::endpoint network::endpoint_of(peer_id peer) noexcept {
@@ -56,9 +56,7 @@ void network::send(peer_id to, bytes content) {
   const endpoint near = endpoint_of(to);
   const endpoint far{near.index, 1 - near.side};
   connection& used = connections_[near.index];
-  if (used.broken) {
-    return;
-  }
+  if (used.broken) return;
   if (options_.style == style::streams) {
     end& receiving = used.ends[far.side];
     receiving.arriving.push_back(std::move(content));
@@ -67,9 +65,7 @@ void network::send(peer_id to, bytes content) {
     return;
   }
   const bool cut = links_.is_cut(used.ends[near.side].node, used.ends[far.side].node);
-  if (cut || links_.loses()) {
-    return;
-  }
+  if (cut || links_.loses()) return;
   if (links_.doubles()) {
     clock_.after(links_.delay(), [this, far, copy = content]() mutable { arrive(far, std::move(copy)); });
   }
@@ -79,9 +75,7 @@ void network::send(peer_id to, bytes content) {
 void network::stream_arrives(const endpoint& to) {
   end& receiving = connections_[to.index].ends[to.side];
   const end& sending = connections_[to.index].ends[1 - to.side];
-  if (receiving.told || receiving.arriving.empty()) {
-    return;
-  }
+  if (receiving.told || receiving.arriving.empty()) return;
   if (links_.is_cut(sending.node, receiving.node)) {
     if (receiving.stalled_since == instant_never) {
       receiving.stalled_since = clock_.now();
@@ -101,9 +95,7 @@ void network::stream_arrives(const endpoint& to) {
 
 void network::arrive(const endpoint& to, bytes content) {
   end& receiving = connections_[to.index].ends[to.side];
-  if (receiving.told) {
-    return;
-  }
+  if (receiving.told) return;
   const std::uint64_t life = lives_[receiving.node];
   if (receiving.life == 0) {
     if (life == 0) {
@@ -117,23 +109,17 @@ void network::arrive(const endpoint& to, bytes content) {
 }
 
 void network::break_connection(std::size_t index) {
-  if (std::exchange(connections_[index].broken, true)) {
-    return;
-  }
+  if (std::exchange(connections_[index].broken, true)) return;
   for (std::size_t side = 0; side < 2; ++side) {
     const end& end = connections_[index].ends[side];
-    if (end.told || end.life == 0 || !draws_.chance(options_.ends_noticed_percent, 100)) {
-      continue;
-    }
+    if (end.told || end.life == 0 || !random_.chance(options_.ends_noticed_percent, 100)) continue;
     clock_.after(links_.delay(), [this, receiver_end = endpoint{index, side}] { tell_gone(receiver_end, 0); });
   }
 }
 
 void network::tell_gone(const endpoint& receiver_end, int attempts) {
   end& end = connections_[receiver_end.index].ends[receiver_end.side];
-  if (end.told || end.life == 0 || end.life != lives_[end.node]) {
-    return;
-  }
+  if (end.told || end.life == 0 || end.life != lives_[end.node]) return;
   // A cut also stops this notification. After a while the connection times out.
   if (links_.is_cut(connections_[receiver_end.index].ends[1 - receiver_end.side].node, end.node) && attempts < 20) {
     clock_.after(std::chrono::milliseconds{500},
@@ -147,13 +133,9 @@ void network::tell_gone(const endpoint& receiver_end, int attempts) {
 void network::break_random_connection() {
   std::vector<std::size_t> open;
   for (std::size_t index = 0; index < connections_.size(); ++index) {
-    if (!connections_[index].broken && connections_[index].ends[1].life != 0) {
-      open.push_back(index);
-    }
+    if (!connections_[index].broken && connections_[index].ends[1].life != 0) open.push_back(index);
   }
-  if (!open.empty()) {
-    break_connection(open[draws_.below(open.size())]);
-  }
+  if (!open.empty()) break_connection(open[random_.below(open.size())]);
 }
 
 void network::set_faithful() {

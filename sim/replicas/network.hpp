@@ -42,7 +42,7 @@ class network {
     duration stalled_stream_timeout{std::chrono::seconds{8}};
   };
 
-  network(const options& settings, scheduler& clock, prng& draws, trace& log, receiver& to);
+  network(const options& settings, scheduler& clock, prng& random, trace& log, receiver& to);
 
   void process_started(node_index at);
   void process_ended(node_index at);
@@ -92,7 +92,7 @@ class network {
 
   options options_;
   scheduler& clock_;
-  prng& draws_;
+  prng& random_;
   trace& log_;
   receiver& receiver_;
   links links_;

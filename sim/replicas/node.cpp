@@ -37,8 +37,8 @@ class loading final : public replication::load_visitor {
   registry::catalog_machine& machine_;
 };
 
-duration up_to(prng& draws, duration most) {
-  return duration{static_cast<duration::rep>(draws.below(static_cast<std::uint64_t>(most.count()) + 1))};
+duration up_to(prng& random, duration most) {
+  return duration{static_cast<duration::rep>(random.below(static_cast<std::uint64_t>(most.count()) + 1))};
 }
 
 }  // namespace
@@ -57,10 +57,10 @@ std::optional<node_index> node_of_endpoints(byte_view endpoints) {
 }
 
 struct node::process {
-  process(std::uint64_t number, std::uint64_t seed) : life{number}, draws{seed} {}
+  process(std::uint64_t number, std::uint64_t seed) : life{number}, random{seed} {}
 
   std::uint64_t life;
-  prng draws;
+  prng random;
   faulty_machine machine;
   std::unique_ptr<replication::replica> replica;
 
@@ -93,7 +93,7 @@ node::node(node_index index, world& around)
     : index_{index},
       name_{fmt::format("r{}", index)},
       world_{around},
-      files_fail_{around.settings.troubles.disk_full > 0},
+      files_fail_{around.settings.faults.disk_full > 0},
       commit_time_max_{around.settings.commit_time_max} {}
 
 node::~node() = default;
@@ -114,12 +114,12 @@ void node::start(const start_order& order) {
   MUSTER_INVARIANT(!process_, "a machine runs one replica process");
   order_ = order;
   paused_ = false;
-  process_ = std::make_unique<process>(++lives_, world_.draws());
+  process_ = std::make_unique<process>(++lives_, world_.random());
   process& p = *process_;
   p.started = world_.clock.now();
-  p.origin = instant{} + std::chrono::seconds{static_cast<std::int64_t>(p.draws.below(1'000'000))};
+  p.origin = instant{} + std::chrono::seconds{static_cast<std::int64_t>(p.random.below(1'000'000))};
   if (const auto most = static_cast<std::uint64_t>(world_.settings.clock_drift_ppm_max); most != 0) {
-    p.drift_ppm = static_cast<std::int64_t>(p.draws.below(2 * most + 1)) - static_cast<std::int64_t>(most);
+    p.drift_ppm = static_cast<std::int64_t>(p.random.below(2 * most + 1)) - static_cast<std::int64_t>(most);
   }
   world_.log.line(world_.clock.now(), name_, "starts as {}{}{}", to_string(order.role),
                   order.force ? " with --force" : "", order.copy_from ? " as a copy of " + *order.copy_from : "");
@@ -134,7 +134,7 @@ void node::start(const start_order& order) {
     return;
   }
   if (sabotaged(sabotage::slave_skips_changes) && order.role == replication::role::slave) {
-    p.machine.skip_changes(p.draws);
+    p.machine.skip_changes(p.random);
   }
 
   replication::options settings = world_.settings.options;
@@ -143,7 +143,7 @@ void node::start(const start_order& order) {
   settings.force = order.force;
   settings.initdb_from_replica = order.copy_from;
   settings.endpoints = endpoints_of(index_, endpoints_version_);
-  auto made = replication::replica::make(std::move(settings), std::move(from), p.machine, p.draws, local_now());
+  auto made = replication::replica::make(std::move(settings), std::move(from), p.machine, p.random, local_now());
   if (!made) {
     world_.watch.on_violation(fmt::format("{} cannot start: {}", name_, made.error().message));
     return;
@@ -168,11 +168,11 @@ void node::end_process(bool refused_to_start) {
       disk_.forget_unsettled();
       static_cast<void>(disk_.commit(std::move(torn)));
       disk_.settle();
-    } else if (disk_.lose_power(world_.draws)) {
+    } else if (disk_.lose_power(world_.random)) {
       world_.watch.on_durable(index_, process_->committed_step);
     }
   } else {
-    static_cast<void>(disk_.lose_power(world_.draws));
+    static_cast<void>(disk_.lose_power(world_.random));
   }
   process_.reset();
   world_.net.process_ended(index_);
@@ -247,7 +247,7 @@ bool node::intercept(peer_id from, const replication::message& message) {
   const auto* got = std::get_if<replication::append>(&message);
   if (got == nullptr) return false;
   if (sabotaged(sabotage::swallows_heartbeats)) return got->entries.empty();
-  if (!sabotaged(sabotage::acknowledges_unread) || got->entries.empty() || !world_.draws.chance(1, 10)) return false;
+  if (!sabotaged(sabotage::acknowledges_unread) || got->entries.empty() || !world_.random.chance(1, 10)) return false;
   const replication::appended forged{got->session, got->entries.back().number, got->roster_version};
   send(from, forged, replication::supported_versions.max);
   return true;
@@ -324,7 +324,7 @@ void node::pump() {
       send(out.to, out.content, out.version);
     }
     for (auto& done : effects.completions) {
-      if (sabotaged(sabotage::loses_completions) && world_.draws.chance(1, 50)) continue;
+      if (sabotaged(sabotage::loses_completions) && world_.random.chance(1, 50)) continue;
       world_.watch.on_completion(index_, done.id, done.outcome);
     }
     for (const auto& event : effects.events) {
@@ -378,7 +378,7 @@ void node::begin_commit(replication::commit&& step) {
   if (!disk_.broken_contract().empty()) {
     world_.watch.on_violation(fmt::format("{} breaks the contract of its store: {}", name_, disk_.broken_contract()));
   }
-  const duration lasts = microseconds{20} + up_to(world_.draws, commit_time_max_);
+  const duration lasts = microseconds{20} + up_to(world_.random, commit_time_max_);
   const bool early = sabotaged(sabotage::answers_before_durable);
   world_.clock.after(early ? microseconds{10} : lasts, [this, life = p.life] {
     if (!process_ || process_->life != life) return;
@@ -414,11 +414,11 @@ void node::end_commit() {
 void node::save_tail(replication::save_tail&& tail) {
   process& p = *process_;
   world_.log.line(world_.clock.now(), name_, "saves the tail {}", tail.suggested_name);
-  const bool full = disk_.present_trouble() == disk::trouble::full || (files_fail_ && world_.draws.chance(1, 3));
+  const bool full = disk_.present_fault() == disk::fault::full || (files_fail_ && world_.random.chance(1, 3));
   if (!full && !sabotaged(sabotage::tail_is_not_written)) files_[tail.suggested_name] = std::move(tail.content);
   result<std::string> outcome = tail.suggested_name;
   if (full) outcome = fail(errc::storage_full, "the simulated disk is full");
-  world_.clock.after(milliseconds{1} + up_to(world_.draws, milliseconds{400}),
+  world_.clock.after(milliseconds{1} + up_to(world_.random, milliseconds{400}),
                      [this, life = p.life, outcome = std::move(outcome)]() mutable {
                        if (!process_ || process_->life != life) return;
                        input([this, saved = std::move(outcome)](process& alive) {
@@ -444,7 +444,7 @@ void node::ask(const replication::discover& request) {
     const auto known = p.outgoing.find(other);
     peer_id connection;
     if (known != p.outgoing.end() && world_.net.is_open(known->second) && !p.gone.contains(known->second) &&
-        !p.draws.chance(1, 8)) {
+        !p.random.chance(1, 8)) {
       connection = known->second;
     } else {
       connection = world_.net.connect(index_, other);

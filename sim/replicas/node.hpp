@@ -62,7 +62,7 @@ struct world {
   scheduler& clock;
   network& net;
   trace& log;
-  prng& draws;
+  prng& random;
   node_observer& watch;
 };
 
@@ -91,7 +91,7 @@ class node {
   void start(const start_order& order);
   /// kill -9, or a power failure.
   void kill();
-  /// Shuts the process down in good order.
+  /// Shuts the process down cleanly.
   void stop();
   void pause();
   void resume();

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <vector>
 
-#include "sim/troubles.hpp"
+#include "sim/faults.hpp"
 
 namespace muster::sim::replicas {
 
@@ -25,13 +25,14 @@ constexpr duration change_bound = seconds{10};
 void recovery::run() {
   heal();
   master_ = choose_master();
-  on_.on_refused_start([this](node_index index) { refused_start(index); });
-  on_.log().line(on_.clock().now(), "sim", "** all troubles end; {} shall be the master", on_.at(master_).name());
+  cluster_.on_refused_start([this](node_index index) { refused_start(index); });
+  cluster_.log().line(cluster_.clock().now(), "sim", "** all faults end; the operator chooses {} as master",
+                      cluster_.at(master_).name());
   assign_roles();
   for (int round = 0; !wait_until([this] { return converged(); }, refusal_patience); ++round) {
-    if (!on_.watch().violation().empty()) return;
+    if (!cluster_.watch().violation().empty()) return;
     if (round == rounds_max) {
-      on_.watch().on_violation(fmt::format("the cluster has not converged: {}", describe_all()));
+      cluster_.watch().on_violation(fmt::format("the cluster has not converged: {}", describe_all()));
       return;
     }
     treat();
@@ -40,39 +41,40 @@ void recovery::run() {
 }
 
 void recovery::heal() {
-  on_.net().between().heal_all();
-  on_.net().set_faithful();
-  on_.net().between().set_quality({});
-  for (node_index i = 0; i < on_.size(); ++i) {
-    on_.at(i).storage().set_trouble(disk::trouble::none);
-    on_.at(i).set_commit_time(milliseconds{1});
-    on_.at(i).set_files_fail(false);
-    on_.at(i).resume();
+  cluster_.net().between().heal_all();
+  cluster_.net().set_faithful();
+  cluster_.net().between().set_quality({});
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    cluster_.at(i).storage().set_fault(disk::fault::none);
+    cluster_.at(i).set_commit_time(milliseconds{1});
+    cluster_.at(i).set_files_fail(false);
+    cluster_.at(i).resume();
   }
 }
 
 node_index recovery::choose_master() {
   const auto standing = [this](node_index i) {
-    const auto& held = on_.watch().durable_history(i);
-    const bool serves = on_.at(i).runs() && on_.at(i).replica()->takes_changes();
-    return std::tuple{held.has_copy() && on_.watch().holds_all_answered(i), held.terms.current().number, serves,
+    const auto& held = cluster_.watch().durable_history(i);
+    const bool serves = cluster_.at(i).runs() && cluster_.at(i).replica()->takes_changes();
+    return std::tuple{held.has_copy() && cluster_.watch().holds_all_answered(i), held.terms.current().number, serves,
                       held.acknowledged, held.last};
   };
   node_index best = 0;
-  for (node_index i = 1; i < on_.size(); ++i) {
+  for (node_index i = 1; i < cluster_.size(); ++i) {
     if (standing(i) > standing(best)) best = i;
   }
   return best;
 }
 
 void recovery::assign_roles() {
-  for (node_index i = 0; i < on_.size(); ++i) {
+  for (node_index i = 0; i < cluster_.size(); ++i) {
     const role wanted = i == master_ ? role::master : role::slave;
-    on_.intended(i) = {.order = {.role = wanted, .force = false, .copy_from = std::nullopt}, .restarts = true};
-    if (!on_.at(i).runs()) {
-      on_.start_later(i, i == master_ ? milliseconds{1} : milliseconds{50});
-    } else if (on_.at(i).order().role != wanted || on_.at(i).replica()->current_phase() == phase::stepped_down) {
-      on_.at(i).stop();  // It comes back in its role.
+    cluster_.intended(i) = {.order = {.role = wanted, .force = false, .copy_from = std::nullopt}, .restarts = true};
+    if (!cluster_.at(i).runs()) {
+      cluster_.start_later(i, i == master_ ? milliseconds{1} : milliseconds{50});
+    } else if (cluster_.at(i).order().role != wanted ||
+               cluster_.at(i).replica()->current_phase() == phase::stepped_down) {
+      cluster_.at(i).stop();  // It comes back in its role.
     }
   }
 }
@@ -80,35 +82,35 @@ void recovery::assign_roles() {
 void recovery::refused_start(node_index index) {
   if (index != master_ || ++forced_ > 3) return;
   // The operator has chosen this master, even if other replicas have more changes.
-  on_.intended(index).order.force = true;
+  cluster_.intended(index).order.force = true;
 }
 
 template <typename Condition>
 bool recovery::wait_until(Condition holds, duration bound) {
-  return step_until(on_, holds, bound, milliseconds{20});
+  return step_until(cluster_, holds, bound, milliseconds{20});
 }
 
 bool recovery::knows_all(node_index index) {
-  const auto& known = on_.watch().known_replicas(index);
-  if (!known.master_first || known.replicas.size() != on_.size() ||
-      known.replicas.front().name != on_.at(master_).name()) {
+  const auto& known = cluster_.watch().known_replicas(index);
+  if (!known.master_first || known.replicas.size() != cluster_.size() ||
+      known.replicas.front().name != cluster_.at(master_).name()) {
     return false;
   }
   return std::ranges::all_of(known.replicas, [this](const replication::replica_info& listed) {
     const auto at = node_of_endpoints(listed.endpoints);
-    return at && listed.endpoints == endpoints_of(*at, on_.at(*at).endpoints_version());
+    return at && listed.endpoints == endpoints_of(*at, cluster_.at(*at).endpoints_version());
   });
 }
 
 bool recovery::converged() {
-  const auto* master = on_.at(master_).replica();
+  const auto* master = cluster_.at(master_).replica();
   if (master == nullptr || !master->takes_changes()) return false;
   const auto& held = master->history();
   std::size_t active = 0;
   for (const auto& slave : master->status().slaves) active += slave.active ? 1U : 0U;
-  if (active + 1 != on_.size()) return false;
-  for (node_index i = 0; i < on_.size(); ++i) {
-    const auto* replica = on_.at(i).replica();
+  if (active + 1 != cluster_.size()) return false;
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    const auto* replica = cluster_.at(i).replica();
     if (replica == nullptr) return false;
     if (i != master_ && replica->current_phase() != phase::active) return false;
     if (!knows_all(i)) return false;
@@ -122,23 +124,22 @@ bool recovery::converged() {
 }
 
 void recovery::treat() {
-  if (const auto* replica = on_.at(master_).replica();
+  if (const auto* replica = cluster_.at(master_).replica();
       replica != nullptr && replica->current_phase() == phase::stepped_down) {
-    on_.log().line(on_.clock().now(), on_.at(master_).name(), "** has stepped down and is forced to be the master");
-    on_.intended(master_).order.force = true;
-    on_.at(master_).stop();
+    cluster_.log().line(cluster_.clock().now(), cluster_.at(master_).name(),
+                        "** has stepped down and is forced to be the master");
+    cluster_.intended(master_).order.force = true;
+    cluster_.at(master_).stop();
   }
-  for (node_index i = 0; i < on_.size(); ++i) {
+  for (node_index i = 0; i < cluster_.size(); ++i) {
     if (i == master_) continue;
-    const auto* replica = on_.at(i).replica();
+    const auto* replica = cluster_.at(i).replica();
     const bool refused = replica == nullptr || replica->current_phase() == phase::refused ||
                          replica->current_phase() == phase::start_refused;
-    if (!refused || !on_.watch().may_be_refused(i, master_)) continue;
-    on_.log().line(on_.clock().now(), on_.at(i).name(), "** is refused with reason and becomes a copy");
-    on_.intended(i).order.copy_from = on_.at(master_).name();
-    if (replica != nullptr) {
-      on_.at(i).stop();
-    }
+    if (!refused || !cluster_.watch().may_be_refused(i, master_)) continue;
+    cluster_.log().line(cluster_.clock().now(), cluster_.at(i).name(), "** is refused with reason and becomes a copy");
+    cluster_.intended(i).order.copy_from = cluster_.at(master_).name();
+    if (replica != nullptr) cluster_.at(i).stop();
   }
 }
 
@@ -147,40 +148,40 @@ void recovery::check_change_goes_through() {
   std::vector<ticket> tickets;
   const auto one_succeeded = [&] {
     for (const ticket id : tickets) {
-      if (on_.succeeded(id)) return true;
+      if (cluster_.succeeded(id)) return true;
     }
     return false;
   };
   for (int attempt = 0; attempt < 40; ++attempt) {
     // A commit that began on a failing disk may end the master's process only now. The process then restarts.
-    if (on_.at(master_).runs()) tickets.push_back(on_.call(master_));
+    if (cluster_.at(master_).runs()) tickets.push_back(cluster_.call(master_));
     if (wait_until(one_succeeded, change_bound / 40)) break;
-    if (!on_.watch().violation().empty()) return;
+    if (!cluster_.watch().violation().empty()) return;
   }
   if (!one_succeeded()) {
-    on_.watch().on_violation(fmt::format("no change goes through after all has healed: {}", describe_all()));
+    cluster_.watch().on_violation(fmt::format("no change goes through after all has healed: {}", describe_all()));
     return;
   }
-  if (!wait_until([this] { return converged(); }, change_bound) && on_.watch().violation().empty()) {
-    on_.watch().on_violation(fmt::format("the cluster does not stay whole after a change: {}", describe_all()));
+  if (!wait_until([this] { return converged(); }, change_bound) && cluster_.watch().violation().empty()) {
+    cluster_.watch().on_violation(fmt::format("the cluster does not stay whole after a change: {}", describe_all()));
   }
 }
 
 std::string recovery::describe_all() {
   std::string out;
-  for (node_index i = 0; i < on_.size(); ++i) {
-    const auto* replica = on_.at(i).replica();
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    const auto* replica = cluster_.at(i).replica();
     if (replica == nullptr) {
-      out += fmt::format("{} is down; ", on_.at(i).name());
+      out += fmt::format("{} is down; ", cluster_.at(i).name());
       continue;
     }
     const auto status = replica->status();
     std::size_t active = 0;
     for (const auto& slave : status.slaves) active += slave.active ? 1U : 0U;
-    out +=
-        fmt::format("{} {} {} at {} of term {}, {} of {} slaves active{}{}; ", on_.at(i).name(), to_string(status.role),
-                    to_string(status.phase), status.history.last, status.history.terms.current(), active,
-                    status.slaves.size(), status.trouble.empty() ? "" : ": ", status.trouble);
+    out += fmt::format("{} {} {} at {} of term {}, {} of {} slaves active{}{}; ", cluster_.at(i).name(),
+                       to_string(status.role), to_string(status.phase), status.history.last,
+                       status.history.terms.current(), active, status.slaves.size(), status.trouble.empty() ? "" : ": ",
+                       status.trouble);
   }
   return out;
 }

@@ -12,7 +12,7 @@ namespace muster::sim::replicas {
 /// is refused without reason, or is not active in time, that is a violation.
 class recovery {
  public:
-  explicit recovery(cluster& on) : on_{on} {}
+  explicit recovery(cluster& on) : cluster_{on} {}
 
   /// Runs until the end of the phase, or until the checker has a violation.
   void run();
@@ -34,7 +34,7 @@ class recovery {
   void check_change_goes_through();
   [[nodiscard]] std::string describe_all();
 
-  cluster& on_;
+  cluster& cluster_;
   node_index master_{0};
   std::size_t forced_{0};
 };

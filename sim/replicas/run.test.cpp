@@ -26,7 +26,7 @@ TEST(simulation, another_seed_gives_another_trace) {
   EXPECT_EQ(traces.size(), 8U);
 }
 
-TEST(simulation, most_seeds_get_changes_through_in_spite_of_all_troubles) {
+TEST(simulation, most_seeds_get_changes_through_in_spite_of_all_faults) {
   std::uint64_t answered = 0;
   for (std::uint64_t seed = 1; seed <= 8; ++seed) answered += run_seed(seed, {}).achieved;
   EXPECT_GT(answered, 500U) << "a simulation in which nothing happens proves nothing";
@@ -44,7 +44,7 @@ TEST(simulation, every_event_of_the_core_comes_up) {
   }
 }
 
-TEST(simulation, waits_for_a_master_whose_disk_fails_just_as_the_troubles_end) {
+TEST(simulation, waits_for_a_master_whose_disk_fails_just_as_the_faults_end) {
   EXPECT_EQ(run_seed(7822, {}).violation, "");
 }
 
@@ -57,7 +57,7 @@ TEST_P(sabotaged_simulation, is_found_out) {
                               }});
   ASSERT_FALSE(out.failures.empty()) << out.seeds_run << " seeds ran and none found it";
   RecordProperty("seeds", static_cast<int>(out.seeds_run));
-  RecordProperty("found", out.failures.front().what);
+  RecordProperty("found", out.failures.front().violation);
 }
 
 INSTANTIATE_TEST_SUITE_P(every_kind, sabotaged_simulation,

@@ -28,10 +28,10 @@ enum class sabotage : std::uint8_t {
 inline constexpr std::size_t sabotages = 10;
 
 /// The relative frequency of each kind of fault; 0 excludes it from this seed.
-struct trouble_weights {
+struct fault_weights {
   std::uint32_t kill{0};       ///< kill -9 or a power cut, and a restart in the same role
   std::uint32_t kill_all{0};   ///< a power failure of the whole site
-  std::uint32_t stop{0};       ///< a shutdown in good order, and a restart
+  std::uint32_t stop{0};       ///< a shutdown cleanly, and a restart
   std::uint32_t pause{0};      ///< SIGSTOP, and SIGCONT
   std::uint32_t partition{0};  ///< two halves, or one machine alone, or one direction only
   std::uint32_t reset_connection{0};
@@ -62,9 +62,9 @@ enum class operator_habit : std::uint8_t {
 struct scenario {
   std::size_t nodes{2};  ///< the first one starts as master
   operator_habit habit{operator_habit::careful};
-  trouble_weights troubles;
-  duration trouble_interval{std::chrono::seconds{3}};  ///< about
-  duration trouble_lasts_max{std::chrono::seconds{6}};
+  fault_weights faults;
+  duration fault_interval{std::chrono::seconds{3}};  ///< about
+  duration fault_length_max{std::chrono::seconds{6}};
 
   network::style transport{network::style::datagrams};
   link_quality quality;
@@ -74,13 +74,13 @@ struct scenario {
   bool masters_know_locator{true};
 
   duration commit_time_max{std::chrono::milliseconds{2}};
-  /// True: other input waits while a commit is under way, as on the real strand. False: it goes on.
+  /// True: other input waits while a commit is under way, as on the real strand. False: it continues.
   bool commit_blocks{true};
   std::int32_t clock_drift_ppm_max{0};
 
   duration change_interval{std::chrono::milliseconds{100}};  ///< about, between bursts of changes
   std::size_t burst_max{1};
-  std::size_t names{20};  ///< how many different objects (and half so many adapters, a quarter applications) there are
+  std::size_t names{20};  ///< how many different objects (and half as many adapters, a quarter applications) there are
   std::uint32_t invalid_percent{5};
   std::uint32_t misdirected_percent{5};  ///< calls to any replica, not only to a master
   std::uint32_t barrier_percent{5};
@@ -89,7 +89,7 @@ struct scenario {
   /// Common to all processes; name, role, force and initdb_from_replica are set for each one.
   replication::options options;
 
-  [[nodiscard]] static scenario of_seed(prng& draws, bool is_long);
+  [[nodiscard]] static scenario of_seed(prng& random, bool is_long);
   [[nodiscard]] std::string describe() const;
 };
 

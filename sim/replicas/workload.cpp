@@ -19,9 +19,7 @@ std::string odd_name(std::string_view kind, std::size_t number) {
   static constexpr std::array<std::string_view, 6> forms{
       "{}-{}", "{} {}", "{}\"{}'", "{}/@{}", "{}:\u00fcml\u00e4ut {}", "{}.{}"};
   std::string out = fmt::format(fmt::runtime(forms[number % forms.size()]), kind, number);
-  if (number % 17 == 16) {
-    out.append(600, 'x');
-  }
+  if (number % 17 == 16) out.append(600, 'x');
   return out;
 }
 
@@ -58,27 +56,25 @@ std::string workload::unique_text() {
 wanted_change workload::next() {
   unique_ = false;
   wanted_change out;
-  if (draws_.chance(invalid_percent_, 100)) {
+  if (random_.chance(invalid_percent_, 100)) {
     out.encoded = next_invalid();
     out.description = "bytes that make no sense";
   } else {
     out.encoded = next_valid();
     const auto decoded = catalog::decode(out.encoded);
     out.description = decoded ? catalog::describe(*decoded) : decoded.error().message;
-    if (out.description.size() > 60) {
-      out.description.resize(60);
-    }
+    if (out.description.size() > 60) out.description.resize(60);
   }
   out.unique = unique_;
   return out;
 }
 
 bytes workload::next_valid() {
-  const std::size_t number = draws_.below(names_);
+  const std::size_t number = random_.below(names_);
   const auto proxy_of = [&](const Ice::Identity& id) {
     return catalog::encoded_proxy::indirect(catalog::view_of(id), unique_text());
   };
-  switch (draws_.below(14)) {
+  switch (random_.below(14)) {
     case 0:
     case 1:
     case 2:
@@ -100,12 +96,12 @@ bytes workload::next_valid() {
     case 10: return encode(change{catalog::unset_adapter{odd_name("adapter", number % (names_ / 2 + 1))}});
     case 11:
       return encode(change{catalog::remove_adapter{
-          draws_.chance(1, 3) ? odd_name("group", number % 4) : odd_name("adapter", number % (names_ / 2 + 1))}});
+          random_.chance(1, 3) ? odd_name("group", number % 4) : odd_name("adapter", number % (names_ / 2 + 1))}});
     case 12: {
       const std::size_t application = number % (names_ / 4 + 1);
-      auto described = small_application(application, unique_text(), draws_.below(3), names_);
+      auto described = small_application(application, unique_text(), random_.below(3), names_);
       const catalog::edited by{static_cast<std::int64_t>(made_), "sim"};
-      if (draws_.chance(1, 2)) {
+      if (random_.chance(1, 2)) {
         return encode(change{catalog::add_application{unique_text(), by, std::move(described)}});
       }
       return encode(change{catalog::sync_application{by, std::move(described)}});
@@ -115,19 +111,19 @@ bytes workload::next_valid() {
 }
 
 bytes workload::next_invalid() {
-  switch (draws_.below(3)) {
+  switch (random_.below(3)) {
     case 0: return {};
     case 1: {
-      bytes noise(1 + draws_.below(40));
+      bytes noise(1 + random_.below(40));
       for (auto& octet : noise) {
-        octet = static_cast<std::uint8_t>(draws_());
+        octet = static_cast<std::uint8_t>(random_());
       }
       return noise;
     }
     default: {
       bytes cut_short = next_valid();
       unique_ = false;
-      cut_short.resize(draws_.below(cut_short.size()));
+      cut_short.resize(random_.below(cut_short.size()));
       return cut_short;
     }
   }

@@ -21,8 +21,8 @@ struct wanted_change {
 /// and replace and remove each other. Some changes are malformed.
 class workload {
  public:
-  workload(prng& draws, std::size_t names, std::uint32_t invalid_percent) noexcept
-      : draws_{draws}, names_{names}, invalid_percent_{invalid_percent} {}
+  workload(prng& random, std::size_t names, std::uint32_t invalid_percent) noexcept
+      : random_{random}, names_{names}, invalid_percent_{invalid_percent} {}
 
   [[nodiscard]] wanted_change next();
 
@@ -32,7 +32,7 @@ class workload {
   /// Text that occurs only once in a run.
   [[nodiscard]] std::string unique_text();
 
-  prng& draws_;
+  prng& random_;
   std::size_t names_;
   std::uint32_t invalid_percent_;
   std::uint64_t made_{0};

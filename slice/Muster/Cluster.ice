@@ -5,14 +5,14 @@
 
 module Muster
 {
-    /// A frame of the cluster's protocol. Its first byte is the version of the format; who speaks, in which cluster and
-    /// about what stands inside.
+    /// A frame of the cluster's protocol. Its first byte is the version of the format. The frame names its sender, its
+    /// cluster and its channel.
     sequence<byte> Frame;
 
-    /// What a node serves for other nodes on its listening endpoints, as `node`.
+    /// A node serves this to other nodes on its listening endpoints, as `node`.
     interface ClusterNode
     {
-        /// Hand over one frame: a oneway request. Frames over one connection are taken in their order.
+        /// Delivers one frame, as a oneway request. The frames of one connection are handled in order.
         void deliver(["cpp:array"] Frame content);
     }
 }

@@ -10,10 +10,10 @@ module Muster
     /// protocol's own `open`.
     sequence<byte> Message;
 
-    /// A proxy exactly as it stands in a stream of encoding 1.1. A null proxy has two zero bytes.
+    /// A proxy as marshalled in encoding 1.1. A null proxy has two zero bytes.
     sequence<byte> EncodedProxy;
 
-    /// Why a registration that a slave handed on was not done.
+    /// Why a registration that a slave forwarded has failed.
     enum RegistrationFailure
     {
         AdapterUnknown,        // Ice::AdapterNotFoundException
@@ -31,18 +31,18 @@ module Muster
         string reason;
     }
 
-    // Sequences of bytes are taken as arrays ("cpp:array"), which lie where they came in: Ice 3.7 checks their count
-    // with a sum that overflows, and would copy two gigabytes from beyond the message of a peer that means harm.
+    // Byte sequences are mapped to arrays ("cpp:array"), which point into the receive buffer. Ice 3.7 checks a
+    // sequence's size with a sum that can overflow, so a hostile peer could make it copy 2 GB from beyond the message.
 
-    /// What a replica serves for other replicas on its internal endpoints, as `<instance>/MusterReplica`, and what
-    /// a slave serves for its master on the connection that the slave has opened.
+    /// A replica serves this to other replicas on its internal endpoints, as `<instance>/MusterReplica`. A slave also
+    /// serves it to its master, on the connection that the slave has opened.
     interface Replica
     {
-        /// Hand over one message. Its answer, if it has one, comes as a message on the same connection. A message
-        /// from a connection whose peer has no session is taken only if it asks (`describe`, `open`).
+        /// Delivers one message. Its answer, if it has one, comes as a message on the same connection. A message
+        /// from a connection whose peer has no session is accepted only if it is `describe` or `open`.
         void deliver(["cpp:array"] Message content);
 
-        /// A slave hands on a registration that it may not do itself. Returns when every active replica has it.
+        /// A slave forwards a registration to its master. Returns when every active replica has it.
         /// Refused on a connection that carries no session of an active slave.
         void setAdapter(string adapterId, string replicaGroupId, ["cpp:array"] EncodedProxy direct)
             throws RegistrationRefused;
@@ -51,8 +51,12 @@ module Muster
         void setServerProcess(string serverId, ["cpp:array"] EncodedProxy process)
             throws RegistrationRefused;
 
-        /// A master asks the slave at the other end to end its process in good order (an administrator's
+        /// A master asks the slave at the other end to shut down cleanly (an administrator's
         /// `shutdownRegistry`). Ignored unless it comes from the master of the slave's session.
         void shutdown();
+
+        /// A master calls a facet of the slave at the other end, or reads one of its files. The request is an
+        /// `inspection` and the result a `reply`, in version 1 of docs/protocols/nodes.md. Other callers are refused.
+        ["cpp:array"] Message inspect(["cpp:array"] Message request);
     }
 }

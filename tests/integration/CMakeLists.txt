@@ -15,6 +15,28 @@ foreach(file IN LISTS clients)
   list(APPEND client_targets ${name}_client)
 endforeach()
 
+# The server and the IceBox service that nodes run. They have no sanitizer: tests start the server a thousand times, and
+# the stock icebox loads the service.
+find_library(STOCK_ICEBOX_LIBRARY IceBox++11 REQUIRED)
+add_executable(test_server servers/test_server.cpp)
+add_library(test_service MODULE servers/test_service.cpp)
+target_link_libraries(test_service PRIVATE ${STOCK_ICEBOX_LIBRARY})
+set_target_properties(test_service PROPERTIES
+    SUFFIX "++11.so" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+foreach(target test_server test_service)
+  target_link_libraries(${target} PRIVATE muster_warnings muster_ice_runtime)
+  target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
+  target_compile_options(${target} PRIVATE -fno-sanitize=all)
+  target_link_options(${target} PRIVATE -fno-sanitize=all)
+endforeach()
+
+# A member of a cluster that uses the library, for support/members.py.
+file(GLOB member_sources CONFIGURE_DEPENDS member/*.cpp)
+add_executable(test_member ${member_sources})
+muster_compile_together(test_member)
+target_link_libraries(test_member PRIVATE muster_warnings muster_runtime)
+target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
+
 if(tests AND TARGET muster)
   muster_test(integration_test LABEL integration SOURCES ${sources} LIBRARIES muster_slice muster_base fmt::fmt
               PROPERTIES TIMEOUT 300)
@@ -26,18 +48,19 @@ if(tests AND TARGET muster)
 endif()
 
 # Each test_*.py is one test, which starts real processes. The scripts use the stock Python run time of Ice, which
-# belongs to Debian's own interpreter. MUSTER_CLIENTS is the folder of the programs from clients/, MUSTER_BUILD the
-# build to install, and MUSTER_CXX a compiler for programs that use the installed library.
+# belongs to Debian's own interpreter. MUSTER_CLIENTS is the folder of the programs from clients/ and servers/,
+# MUSTER_BUILD the build to install, and MUSTER_CXX a compiler for programs that use the installed library.
 #
 # Packages are made only of a release, and ./dev run is a script, so other builds leave their tests out. Sanitizer
 # builds also leave out tests of installed files and of refused settings: the tests of muster/config cover the latter.
+# IceStorm uses no part of muster that the other tests of nodes do not.
 if(TARGET muster)
   file(GLOB scripts CONFIGURE_DEPENDS test_*.py)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR MUSTER_SANITIZE)
     list(FILTER scripts EXCLUDE REGEX "/test_(packages|dev|subproject)\\.py$")
   endif()
   if(MUSTER_SANITIZE)
-    list(FILTER scripts EXCLUDE REGEX "/test_(cluster_key|config|install)\\.py$")
+    list(FILTER scripts EXCLUDE REGEX "/test_(cluster_key|config|install|node_icestorm)\\.py$")
   endif()
   foreach(script IN LISTS scripts)
     get_filename_component(name ${script} NAME_WE)

@@ -4,7 +4,9 @@ import os
 import subprocess
 import unittest
 
-from support.grid import INSTANCE, Grid, wait_until
+from support.descriptors import application, server
+from support.grid import INSTANCE, wait_until
+from support.nodes import NodeGrid
 
 APPLICATION = """<icegrid>
   <application name="Shop">
@@ -21,10 +23,20 @@ APPLICATION = """<icegrid>
 </icegrid>
 """
 
+TEMPLATES = """<icegrid>
+  <application name="Defaults">
+    <server-template id="Till">
+      <parameter name="index"/>
+      <server id="till-${index}" exe="/bin/till"/>
+    </server-template>
+  </application>
+</icegrid>
+"""
+
 
 class AdminTest(unittest.TestCase):
     def setUp(self):
-        self.grid = self.enterContext(Grid())
+        self.grid = self.enterContext(NodeGrid())
         self.master = self.grid.add("Master").start()
         self.slave = self.grid.add("slave1").start()
         wait_until(lambda: "slave1" in self.admin("registry list").split(), "the master knows the slave's registry")
@@ -86,7 +98,7 @@ class AdminTest(unittest.TestCase):
             self.assertEqual(ask("application list"), "Shop")
             self.assertIn("round-robin", ask("application describe Shop"))
             self.assertEqual(ask("server list"), "shop-1")
-            self.assertIn("the node is not active", ask("server state shop-1", succeeds=False))
+            self.assertIn("node 'node1' is not active", ask("server state shop-1", succeeds=False))
             self.assertIn("shop", ask("object find ::Shop::Service"))
             self.assertEqual(sorted(ask("adapter list").split()), ["ShopAdapter-1", "ShopGroup"])
         self.assertIn("already exists", self.admin(f'application add "{path}"', succeeds=False))
@@ -97,6 +109,33 @@ class AdminTest(unittest.TestCase):
         self.admin("application remove Shop")
         self.assertEqual(self.on_slave("application list"), "")
         self.assertNotIn("shop", self.admin("object list").split())
+
+    def test_default_templates_are_read_at_each_request_and_can_be_instantiated(self) -> None:
+        templates, shop = self.grid.scratch / "templates.xml", self.grid.scratch / "shop.xml"
+        shop.write_text(APPLICATION.replace('name="Shop">', 'name="Shop" import-default-templates="true">'))
+        self.master.stop()
+        self.master.start(f"--IceGrid.Registry.DefaultTemplates={templates}")
+        self.assertIn(str(templates), self.admin(f'application add "{shop}"', succeeds=False))
+        templates.write_text(TEMPLATES)
+        self.admin(f'application add "{shop}"')
+        self.admin("server template instantiate Shop node1 Till index=7")
+        self.assertIn("/bin/till", self.admin("server describe till-7"))
+
+    def test_a_slave_without_its_master_administers_servers_and_nodes(self) -> None:
+        node = self.grid.add_node("node1").start()
+        self.grid.admin().addApplication(application(node1=[server("hello")]))
+        self.master.kill()
+        self.on_slave("server start hello")
+        self.assertRegex(self.on_slave("server state hello"), r"^active \(pid = [1-9]\d*, enabled\)")
+        self.on_slave("server signal hello SIGCONT")
+        self.assertIn("SIGNONE", self.on_slave("server signal hello SIGNONE", succeeds=False))
+        self.on_slave("server disable hello")
+        self.on_slave("server stop hello")
+        self.assertEqual(self.on_slave("server state hello"), "inactive (disabled)")
+        self.assertIn(os.uname().release, self.on_slave("node describe node1"))
+        self.assertIn("load average", self.on_slave("node load node1"))
+        self.on_slave("node shutdown node1")
+        self.assertEqual(node.wait_end(), 0)
 
     def test_adapters_are_listed_and_removed(self):
         from test_locate import hello_server  # pylint: disable=import-outside-toplevel

@@ -101,11 +101,10 @@ class BadValuesTest(DirectoryTest):
     def test_a_misspelt_property_is_refused_with_the_nearest_known_one(self):
         self.refused("IceGrid.Registry.DynamicRegistartion", "1", "did you mean IceGrid.Registry.DynamicRegistration?")
 
-    def test_an_unsupported_property_is_refused_if_it_protects_and_else_causes_a_warning(self):
-        self.refused("IceGrid.Registry.AdminSessionFilters", "1")
+    def test_an_unsupported_property_causes_a_warning(self):
         replica = self.enterContext(Grid()).add("Master")
-        replica.start(**{"IceGrid.Registry.NodeSessionTimeout": "20"})
-        self.assertIn("IceGrid.Registry.NodeSessionTimeout", replica.log())
+        replica.start(**{"IceGrid.Registry.Trace.Patch": "1"})
+        self.assertIn("IceGrid.Registry.Trace.Patch", replica.log())
 
     def test_a_database_path_without_a_parent_is_refused(self):
         self.assert_refused(run(*self.settings(IceGrid__Registry__LMDB__Path=None)), "IceGrid.Registry.LMDB.Path")
@@ -412,7 +411,7 @@ class ExitStatusTest(DirectoryTest):
 
     def test_wrong_usage_of_a_tool(self):
         ping = ["ping", "--locator", f"X/Locator:tcp -h 127.0.0.1 -p {free_port()}"]
-        for arguments in (["nope"], ["node"], ["--bogus"], ["db", "nope"], ["db", "backup", "a"], ["db", "stat"],
+        for arguments in (["nope"], ["--bogus"], ["db", "nope"], ["db", "backup", "a"], ["db", "stat"],
                           ["db", "stat", "a", "b"], ["db", "check", "--bogus", "a"], ["db", "diverged"], ["ping"],
                           [*ping, "--bogus"], [*ping, "--timeout", "0"]):
             self.ends_with(2, *arguments, says=arguments[0])
@@ -439,7 +438,7 @@ class ExitStatusTest(DirectoryTest):
         self.ends_with(1, "ping", *unreachable, f"--IceSSL.CAs={nowhere}", says=f"IceSSL.CAs={nowhere}")
 
     def test_any_refusal_of_a_program_that_runs(self):
-        for verb in ("registry", "receptionist"):
+        for verb in ("registry", "node", "receptionist"):
             self.ends_with(1, verb, "--bogus", says="--bogus")
             self.ends_with(1, verb, "odd", says="odd")
             self.ends_with(1, verb, says="not set")

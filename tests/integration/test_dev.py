@@ -13,6 +13,7 @@ import unittest
 import Ice
 from support.grid import MUSTER, PATIENCE_S, wait_until
 from support.ice_client import admin_session, communicator, locator_of
+from support.nodes import is_alive
 from support.ports import free_ports
 from support.program import Program
 
@@ -41,12 +42,12 @@ class Run(Program):
         os.close(terminal)
         self.process.stdin = os.fdopen(keyboard, "w", buffering=1)
 
-    def __exit__(self, *what):
+    def __exit__(self, *exception):
         if self.process.poll() is None:  # On SIGTERM the script ends the processes that it started.
             self.process.terminate()
             with contextlib.suppress(subprocess.TimeoutExpired):
                 self.process.wait(PATIENCE_S)
-        super().__exit__(*what)
+        super().__exit__(*exception)
 
     def wait_ready(self):
         self.wait_line(r"^  3\. ")
@@ -54,6 +55,12 @@ class Run(Program):
 
     def things_to_try(self):
         return [found[1] for line in self.lines if (found := re.match(r"  (\d)\. ", line))]
+
+    def try_thing(self, number: int) -> str:
+        """Runs the commands of one suggestion in a shell, and returns their output."""
+        commands = re.search(rf"^  {number}\. .*\n((?: {{7}}.*\n)+)", "\n".join(self.lines), re.MULTILINE)[1]
+        return subprocess.check_output(["bash", "-ec", commands], stdin=subprocess.DEVNULL, text=True,
+                                       timeout=PATIENCE_S)
 
     def locators(self):
         return [line.removeprefix("Ice.Default.Locator=") for line in self.lines if "Ice.Default.Locator=" in line[:20]]
@@ -106,16 +113,20 @@ class RunTest(DevTest):
                 self.assertIsNotNone(self.find(port, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
 
-    def test_it_goes_on_after_the_suggested_kill_of_the_master(self):
+    def test_the_suggested_commands_start_the_server_with_and_without_the_master(self):
         first = free_ports(2)
         with Run("--data", self.data, "--port", str(first)) as run:
             run.wait_ready()
             self.add(run.locators()[0], "kept")
-            os.kill(int(run.wait_line(r"kill -9 (\d+)")[1]), signal.SIGKILL)
+            greeting = r"Hello, world! This is hello-1, process (\d+)\.\n"
+            old_pid = re.fullmatch(greeting + r"active \(pid = \1, enabled\)\n", run.try_thing(1))[1]
+            new_pid = re.fullmatch(greeting, run.try_thing(2))[1]
+            self.assertNotEqual(new_pid, old_pid)
             run.wait_error("master has ended (exit code 137)")
             self.assertFalse([line for line in run.errors if "Killed" in line], "bash must not report it either")
             self.assertIsNotNone(self.find(first + 1, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
+        self.assertFalse(is_alive(int(new_pid)))
 
     def test_with_one_replica_the_hints_mention_no_slave(self):
         first = free_ports(1)

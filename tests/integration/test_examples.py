@@ -1,8 +1,10 @@
 """The examples, run as several processes on loopback."""
 
 import os
+import tempfile
 import unittest
 
+from support.grid import wait_until
 from support.program import Program
 from support.receptionists import Cluster
 
@@ -43,6 +45,25 @@ class HelloTest(ExampleTest):
         self.end(anna)
 
 
+class CachesTest(ExampleTest):
+    def test_clients_share_the_cache_of_a_word_until_one_clears_all_caches(self) -> None:
+        anna = self.start("caches", "serve", name="anna")
+        bert = self.start("caches", "serve", name="bert", seed=anna.address)
+        carl, dora = clients = [self.start("caches", "use", name=name, seed=anna.address) for name in ("carl", "dora")]
+        for client in clients:
+            wait_until(lambda: client.say("?") or "2 caches, 2 subscribed" in client.lines, "both caches are found")
+        carl.say("apple")
+        owner = carl.wait_line("^apple: 5, computed by (anna|bert)$")[1]
+        dora.say("apple")
+        dora.wait_line(f"^apple: 5, remembered by {owner}$")
+        carl.say("!")
+        for cache in (anna, bert):
+            cache.wait_line("^cleared by carl$")
+        dora.say("apple")
+        dora.wait_line(f"^apple: 5, computed by {owner}$")
+        self.end(anna, bert, *clients)
+
+
 class WorkersTest(ExampleTest):
     def test_jobs_are_spread_over_the_workers_of_all_nodes(self):
         anna = self.start("workers", "work", name="anna")
@@ -77,7 +98,6 @@ class CoordinatorTest(ExampleTest):
         anna.wait_line("^anna coordinates$")
         for each in (bert, carl):
             each.wait_line("^ticket .* from anna$")
-        # Before a node has met others it is the first of its own list, so only the lines from now on count.
         seen = {each: len(each.lines) for each in (bert, carl)}
         anna.kill()
         bert.wait_line("^bert coordinates$", after=seen[bert])
@@ -94,6 +114,23 @@ class CoordinatorTest(ExampleTest):
         seen = len(bert.lines)
         self.end(anna)
         bert.wait_line("^ticket .* from bert$", after=seen)
+        self.end(bert)
+
+
+class CartsTest(ExampleTest):
+    def test_carts_keep_their_items_when_their_node_leaves(self) -> None:
+        file = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "carts.db")
+        anna = self.start("carts", file, name="anna")
+        bert = self.start("carts", file, name="bert", seed=anna.address)
+        for key in range(1000):
+            bert.say(f"{key} tea")
+            if bert.wait_line(rf"^cart {key}: tea \(on (.*)\)$")[1] == "anna":
+                break
+        else:
+            self.fail("no cart is on anna")
+        self.end(anna)
+        bert.say(f"{key} milk")
+        bert.wait_line(rf"^cart {key}: tea, milk \(on bert\)$")
         self.end(bert)
 
 

@@ -52,7 +52,7 @@ class StoppedSlaveTest(unittest.TestCase):
         self.assertIn("slave1", self.master.log())
 
     def test_two_at_once_delay_many_changes_by_one_timeout(self):
-        # The other slave goes on answering.
+        # The other slave keeps answering.
         third = self.grid.add("slave3").start()
         wait_active_slaves(self.master, 3)
         with administration(self.master) as (made, admin):

@@ -1,9 +1,11 @@
 """Clients and administrators that connect through a stock glacier2router."""
 
+import contextlib
 import os
 import socket
 import subprocess
 import unittest
+from collections.abc import Iterator
 
 import Ice
 from support.certificates import Authority
@@ -24,10 +26,11 @@ CLIENT_SESSIONS = {"IceGrid.Registry.SessionManager.Endpoints": "tcp -h 127.0.0.
 class Router:
     """A stock router that uses this session manager."""
 
-    def __init__(self, grid, manager, **more):
+    def __init__(self, grid, manager, protocol="tcp", **more):
         self.port = free_port()
+        self.endpoint = f"{protocol} -h 127.0.0.1 -p {self.port}"
         properties = {
-            "Glacier2.Client.Endpoints": f"tcp -h 127.0.0.1 -p {self.port}",
+            "Glacier2.Client.Endpoints": self.endpoint,
             "Glacier2.Server.Endpoints": "tcp -h 127.0.0.1",
             "Glacier2.PermissionsVerifier": "Glacier2/NullPermissionsVerifier",
             "Glacier2.SessionManager": f"{grid.instance}/{manager}",
@@ -41,7 +44,14 @@ class Router:
 
     @property
     def proxy(self):
-        return f"Glacier2/router:tcp -h 127.0.0.1 -p {self.port}"
+        return f"Glacier2/router:{self.endpoint}"
+
+    @contextlib.contextmanager
+    def session(self, session_type: type[Ice.ObjectPrx]) -> Iterator[Ice.ObjectPrx]:
+        """The session of a new client that knows only this router."""
+        with communicator(Ice__Default__Router=self.proxy, Ice__Override__CloseTimeout=100) as made:
+            entrance = Glacier2.RouterPrx.uncheckedCast(made.getDefaultRouter())
+            yield session_type.uncheckedCast(entrance.createSession("alice", "any"))
 
     def __enter__(self):
         def answers():

@@ -29,9 +29,19 @@ REGISTERING = """using namespace muster::receptionist;
 void f(const handle& receptionist, const muster::service_key<api_message>& api_key,
        const muster::actor_ref<api_message>& api) {
 """
+PLACED = """struct add_item { static constexpr std::string_view message_name = "shop.add"; std::string name; };
+using cart_message = add_item;
+using ticket_request = add_item;
+struct cart : muster::actor<add_item> { cart(auto...) {} void receive(context&, add_item) override {} };
+using ticket_office = cart;
+void f(muster::actor_system& system, std::shared_ptr<muster::cluster::node> cluster, int database, std::string reply_to,
+       muster::receptionist::handle services, muster::cluster_key<ticket_request> ticket_key) {
+"""
 # Headers with examples in their comments (in lines that begin with "///     "), and the code to put before and after
 # them.
 SHOWN = {
+    "placement/entities.hpp": (f"namespace p {{ {PLACED}", "} }"),
+    "placement/singleton.hpp": (f"namespace q {{ {PLACED}", "} }"),
     "actor/message_name.hpp": ("", ""),
     "message/codec.hpp": (MONEY, ""),
     "actor/actor_system.hpp": (f"namespace a {{ {API} void f() {{", "} }"),
@@ -77,7 +87,7 @@ class InstallTest(unittest.TestCase):
         self.assertEqual(of_tests, FOR_USERS_TESTS)
 
     def test_code_in_comments_of_headers_compiles_against_what_is_installed(self):
-        text = "#include <muster/muster.hpp>\n#include <muster/actor/test_system.hpp>\n"
+        text = "#include <muster/muster.hpp>\n" + "".join(f"#include <muster/{header}>\n" for header in SHOWN)
         for header, (before, after) in SHOWN.items():
             code = "\n".join(re.findall(r"^ *///     (.*)$", read(self.headers, header), re.MULTILINE))
             self.assertNotEqual(code, "", header)

@@ -1,4 +1,5 @@
-"""Sends the same random calls to the stock registry and to Muster, and compares the answers.
+"""Sends the same random calls to the stock registry and to Muster, and compares the answers: first without nodes,
+then with a running node on each side.
 
 The calls use only a few names, so that they often concern the same objects. The comparison ignores the order of lists
 and the intended differences in docs/compatibility.md.
@@ -6,18 +7,20 @@ and the intended differences in docs/compatibility.md.
 
 import contextlib
 import random
-import tempfile
+import re
 import unittest
+from typing import Any
 
 import Ice
-from support.grid import MUSTER, wait_until
-from support.ice_client import IceGrid, admin_session, communicator, locator_of
-from support.ports import free_port
-from support.program import Program
+from support import descriptors
+from support.grid import INSTANCE, wait_until
+from support.ice_client import IceGrid, locator_of
+from support.nodes import NodeGrid
 
-INSTANCE = "TestGrid"
 SEEDS = range(1, 13)
 CALLS = 250
+SEEDS_WITH_NODE = range(1, 5)
+CALLS_WITH_NODE = 150
 
 OBJECTS = ("o1", "o2", "o3", "category/o1")
 ALLOCATABLES = ("seat1", "seat2")
@@ -33,6 +36,9 @@ NODES = ("n1", "n2")
 # loses when a change fails.
 NOT_COMPARED = {"reason", "uuid", "createTime", "updateTime", "updateUser"}
 
+Call = tuple[str, str, tuple]  # the interface, the operation and the arguments
+State = IceGrid.ServerState
+
 
 class Target(str):
     """The text of a proxy among the arguments of a call. Each registry gets a proxy of its own communicator."""
@@ -41,32 +47,15 @@ class Target(str):
 class Registry:
     """One of the two registries, with the same configuration, and proxies to its interfaces."""
 
-    def __init__(self, *program):
-        with contextlib.ExitStack() as stack:
-            directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="muster-like-stock-"))
-            ports = {name: free_port() for name in ("Client", "Server", "Internal")}
-            self._names = {f"-p {port}": f"-p {name}" for name, port in ports.items()}
-            everybody = f"{INSTANCE}/NullPermissionsVerifier"
-            properties = {
-                "InstanceName": INSTANCE, "Registry.LMDB.Path": directory, "Registry.LMDB.MapSize": 100,
-                "Registry.DynamicRegistration": 1, "Registry.Discovery.Enabled": 0,
-                "Registry.PermissionsVerifier": everybody, "Registry.AdminPermissionsVerifier": everybody,
-                **{f"Registry.{name}.Endpoints": f"tcp -h 127.0.0.1 -p {port}" for name, port in ports.items()},
-            }
-            stack.enter_context(Program(*program, *(f"--IceGrid.{name}={value}" for name, value in properties.items())))
-            self._made = stack.enter_context(communicator(f"{INSTANCE}/Locator:tcp -h 127.0.0.1 -p {ports['Client']}"))
-            self.locator = locator_of(self._made)
-            wait_until(self.locator.ice_ids, f"{program[0]} answers")
-            self.registrations = self.locator.getRegistry()
-            self.query = IceGrid.QueryPrx.uncheckedCast(self._made.stringToProxy(f"{INSTANCE}/Query"))
-            self.admin = stack.enter_context(admin_session(self._made, INSTANCE))
-            self._stack = stack.pop_all()
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *what):
-        return self._stack.__exit__(*what)
+    def __init__(self, grid: NodeGrid) -> None:
+        master = grid.add("Master", IceGrid__Registry__LMDB__MapSize=100).start()
+        self._names = {f"-p {master.client_port}": "-p Client", f"-p {master.server_port}": "-p Server",
+                       f"-p {master.internal_port}": "-p Internal", grid.directory: "/grid"}
+        self._made = grid.client()
+        self.locator = locator_of(self._made)
+        self.registrations = self.locator.getRegistry()
+        self.query = IceGrid.QueryPrx.uncheckedCast(self._made.stringToProxy(f"{INSTANCE}/Query"))
+        self.admin = grid.admin()
 
     def answer(self, interface, operation, arguments):
         """The result or exception of the call, as plain values that can be compared."""
@@ -77,16 +66,60 @@ class Registry:
             return type(thrown).__name__, self._plain(vars(thrown))
 
     def _plain(self, value):
-        if isinstance(value, Ice.ObjectPrx):
-            text = value.ice_toString()
-            for port, name in self._names.items():
-                text = text.replace(port, name)
-            return text
+        if isinstance(value, (Ice.ObjectPrx, str)):
+            text = str(value)
+            for own, name in self._names.items():
+                text = text.replace(own, name)
+            return re.sub(r"-p \d{4,}", "-p Any", text)
         if isinstance(value, (list, tuple)):
             return sorted(map(self._plain, value), key=repr)
         if isinstance(value, dict):
             return {name: self._plain(one) for name, one in value.items() if name not in NOT_COMPARED}
         return self._plain(vars(value)) if hasattr(value, "__dict__") else value
+
+
+class RegistryWithNode(Registry):
+    """The same with the running node `n1`. Node `n2` is never started."""
+
+    def __init__(self, grid: NodeGrid) -> None:
+        super().__init__(grid)
+        self._pids: dict[str, int] = {}
+        self._node = grid.add_node("n1").start()
+
+    def servers(self) -> dict[str, Any]:
+        """The servers of the node, once none of them is starting or stopping."""
+        infos = {}
+        for name in self.admin.getAllServerIds():
+            with contextlib.suppress(IceGrid.ServerNotExistException):  # stock may still list a removed server
+                infos[name] = self.admin.getServerInfo(name)
+        self._pids = {name: pid for name, pid in self._pids.items() if name in infos}
+        return {name: self._settled(info.descriptor) for name, info in infos.items() if info.node == "n1"}
+
+    def _settled(self, server: IceGrid.ServerDescriptor) -> dict[str, Any]:
+        name = server.id
+        is_enabled = self.admin.isServerEnabled(name)
+        final = (State.Active,) if is_enabled and server.activation == "always" else (State.Active, State.Inactive)
+        wait_until(lambda: self.admin.getServerState(name) in final, f"{name} is in one of {final}")
+        before, pid = self._pids.get(name, 0), self.admin.getServerPid(name)
+        self._pids[name] = pid
+        # A stock node does not rewrite the files of a running server.
+        files = [] if pid and pid == before else (self._node.server_directory(name) / "config").glob("config*")
+        return {
+            "state": str(self.admin.getServerState(name)),
+            "is_enabled": is_enabled,
+            "has_process": pid != 0,
+            "was_stopped": before not in (0, pid),
+            "files": {file.name: self._plain(self._node.server_properties(name, file.name)) for file in files},
+        }
+
+    def stop_like(self, stock_servers: dict[str, Any]) -> None:
+        """After an update, stops the servers that stock has stopped. On purpose, Muster keeps a server running if only
+        its properties change, and starts a manual one again.
+        """
+        for name, server in stock_servers.items():
+            if server["was_stopped"]:
+                with contextlib.suppress(IceGrid.ServerStopException):
+                    self.admin.stopServer(name)
 
 
 class Draw(random.Random):
@@ -155,8 +188,7 @@ class Draw(random.Random):
             replicaGroups=self.some(self.group, 1), removeReplicaGroups=self.rarely([self.choice(GROUPS)]) or [],
             nodes=self.some(self.node_update, 1), removeNodes=self.rarely([self.choice(NODES)]) or [])
 
-    def call(self):
-        """A random call: the interface, the operation and the arguments."""
+    def call(self) -> Call:
         adapter, name = self.choice((*ADAPTERS, *GROUPS, *DYNAMIC_GROUPS[:2], "unknown")), self.choice
         return self.choice((
             ("registrations", "setAdapterDirectProxy", (name(ADAPTERS), self.server_proxy())),
@@ -184,23 +216,113 @@ class Draw(random.Random):
             ("admin", "getApplicationInfo", (name(APPLICATIONS),)),
             ("admin", "getAllApplicationNames", ()),
             ("admin", "getAllServerIds", ()),
+            ("admin", "getServerInfo", (name(SERVERS),)),
             ("admin", "getServerState", (name(SERVERS),)),
             ("admin", "getAllNodeNames", ()),
             ("admin", "pingNode", (name(NODES),)),
         ))
 
 
+class DrawWithNode(random.Random):
+    """Makes random calls about one application whose servers can run. Its versions differ in few places, so that an
+    update leaves some servers alone, gives others new properties, and restarts the rest.
+
+    The members of the replica group are started by hand, because it is a matter of timing which members a locate
+    request activates. The timeouts of their endpoints tell them apart.
+    """
+
+    SERVERS = ("plain", "plain", "box", "member1", "member2", "member3", "away", "unknown")
+
+    def mostly(self, usual: Any, *others: Any) -> Any:
+        return self.choice(others) if self.randrange(5) == 0 else usual
+
+    def plain(self) -> IceGrid.ServerDescriptor:
+        adapter = descriptors.adapter(objects=[descriptors.well_known("plain")])
+        text = self.mostly("${colour}", "$${colour} #=\\ ", "${node.os} ${server.data}", "${undefined}")
+        return descriptors.server("plain", {"Text": text}, adapters=[adapter], envs=self.mostly([], ["A=b"]),
+                                  activation=self.mostly("on-demand", "manual", "always"))
+
+    def box(self) -> IceGrid.IceBoxDescriptor:
+        services = [descriptors.service(name, {"Text": self.mostly("${service}", "${service.data}")})
+                    for name in self.mostly(["Hello"], ["Other", "Hello"])]
+        return descriptors.icebox("box", services)
+
+    def member(self, index: int) -> IceGrid.ServerInstanceDescriptor:
+        return IceGrid.ServerInstanceDescriptor(
+            "Member", {"index": str(index), **self.mostly({}, {"directory": "/tmp"})},
+            IceGrid.PropertySetDescriptor(self.mostly([], ["Common"]), []))
+
+    def application(self) -> IceGrid.ApplicationDescriptor:
+        policy = IceGrid.OrderedLoadBalancingPolicy(self.choice("012"))
+        made = descriptors.application(groups=[descriptors.group(policy, objects=[descriptors.well_known("any")])],
+                                       n1=[self.plain(), *self.mostly([self.box()], [])],
+                                       n2=[descriptors.server("away")])
+        member = descriptors.member("member${index}", {"Hello.Endpoints": "tcp -h 127.0.0.1 -t 6000${index}"},
+                                    priority="${index}", activation="manual", pwd="${directory}")
+        made.serverTemplates = {"Member": IceGrid.TemplateDescriptor(member, ["index", "directory"], {"directory": ""})}
+        made.propertySets = {"Common": descriptors.property_set({"Colour": "${colour}"})}
+        made.variables = {"colour": self.mostly("red", "green")}
+        made.nodes["n1"].serverInstances = [self.member(index) for index in self.mostly((1, 2), (2, 3))]
+        return made
+
+    def update(self) -> IceGrid.ApplicationUpdateDescriptor:
+        change = self.choice(({"servers": [self.plain()]}, {"servers": [self.box()]},
+                              {"serverInstances": [self.member(self.randint(1, 3))]},
+                              {"removeServers": [self.choice(self.SERVERS)]},
+                              {"variables": {"colour": "blue"}}, {"removeVariables": ["colour"]}))
+        return IceGrid.ApplicationUpdateDescriptor(name="app", nodes=[IceGrid.NodeUpdateDescriptor("n1", **change)])
+
+    def call(self) -> Call:
+        server, node = self.choice(self.SERVERS), self.mostly("n1", "n2", "unknown")
+        adapter = self.choice((f"{server}.Hello", "group"))
+        return self.choice((
+            self.mostly(("admin", "addApplication", (self.application(),)), ("admin", "removeApplication", ("app",))),
+            ("admin", self.choice(("syncApplication", "syncApplicationWithoutRestart")), (self.application(),)),
+            ("admin", self.choice(("updateApplication", "updateApplicationWithoutRestart")), (self.update(),)),
+            ("admin", "instantiateServer", ("app", self.mostly("n1", "unknown"), self.member(self.randint(1, 3)))),
+            ("admin", "startServer", (server,)),
+            ("admin", "startServer", (server,)),
+            ("admin", "stopServer", (server,)),
+            ("admin", "enableServer", (server, self.choice((True, False)))),
+            ("admin", "sendSignal", (server, self.choice(("SIGCONT", "18", "SIGNONE")))),
+            ("admin", self.choice(("getServerInfo", "getServerState", "isServerEnabled")), (server,)),
+            ("admin", "getAdapterInfo", (adapter,)),
+            ("admin", self.choice(("pingNode", "getNodeInfo", "getNodeHostname")), (node,)),
+            ("locator", "findAdapterById", (adapter,)),
+            ("locator", "findAdapterById", (adapter,)),
+            self.choice((("admin", "getApplicationInfo", ("app",)), ("admin", "getAllNodeNames", ()),
+                         ("admin", "patchServer", (server, False)), ("admin", "removeAdapter", (adapter,)),
+                         ("query", "findAllReplicas", (Target("any"),)),
+                         ("query", "findAllObjectsByType", ("::Test::Hello",)))),
+        ))
+
+
 class LikeStockTest(unittest.TestCase):
     maxDiff = None
 
-    def test_random_calls_get_the_answers_of_the_stock_registry(self):
+    def test_random_calls_get_the_answers_of_the_stock_registry(self) -> None:
         for seed in SEEDS:
-            with self.subTest(seed=seed), Registry("icegridregistry", "--nowarn") as stock, \
-                    Registry(MUSTER, "registry", "--nowarn") as ours:
-                draw = Draw(seed)
+            with self.subTest(seed=seed), NodeGrid(is_stock=True) as stock_grid, NodeGrid() as our_grid:
+                stock, ours, draw = Registry(stock_grid), Registry(our_grid), Draw(seed)
                 for number in range(CALLS):
                     call = draw.call()
                     self.assertEqual(ours.answer(*call), stock.answer(*call), f"call {number}: {call}")
+
+    def test_random_calls_have_the_effects_that_they_have_on_a_stock_node(self) -> None:
+        for seed in SEEDS_WITH_NODE:
+            with self.subTest(seed=seed), NodeGrid(is_stock=True) as stock_grid, NodeGrid() as our_grid:
+                stock, ours, draw = RegistryWithNode(stock_grid), RegistryWithNode(our_grid), DrawWithNode(seed)
+                has_run_a_server = False
+                for number in range(CALLS_WITH_NODE):
+                    is_deployed = stock.admin.getAllApplicationNames()
+                    call = draw.call() if is_deployed else ("admin", "addApplication", (draw.application(),))
+                    self.assertEqual(ours.answer(*call), stock.answer(*call), f"call {number}: {call}")
+                    servers = stock.servers()
+                    if call[1] in ("syncApplication", "updateApplication"):
+                        ours.stop_like(servers)
+                    self.assertEqual(ours.servers(), servers, f"after call {number}: {call}")
+                    has_run_a_server |= any(server["has_process"] for server in servers.values())
+                self.assertTrue(has_run_a_server)
 
 
 if __name__ == "__main__":

@@ -243,13 +243,6 @@ class LargeStateTest(unittest.TestCase):
         self.check(self.master)
         wait_active_slaves(self.master, 1)
 
-    def test_a_list_too_large_for_a_message_is_refused_with_a_reason_and_the_session_lives(self):
-        with administration(self.master) as (_, admin):
-            with self.assertRaises(Ice.UnknownException) as refused:
-                admin.getAllObjectInfos("")
-            self.assertIn("Ice.MessageSizeMax", refused.exception.unknown)
-            self.assertEqual(len(admin.getAllObjectInfos(self.name(7))), 1)
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -4,6 +4,7 @@ them. They are only unpacked, not installed."""
 import glob
 import os
 import re
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -22,6 +23,8 @@ find_package(muster 0.1 REQUIRED)
 add_executable(consumer main.cpp)
 target_link_libraries(consumer PRIVATE muster::runtime)
 """
+WITHOUT_REGISTRY_DEPENDENCIES = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
+                                 for name in ("spdlog", "EXPAT", "OpenSSL", "PkgConfig")]
 
 
 def run(*command, **options):
@@ -55,9 +58,9 @@ class PackagesTest(unittest.TestCase):
         listed = [line.split(None, 5) for line in run("dpkg-deb", "-c", self.packages[package]).splitlines()]
         return {fields[5].removeprefix("."): fields[0] for fields in listed if not fields[5].endswith("/")}
 
-    def depends(self, package):
+    def depends(self, package: str, relation: str = "Depends") -> set[str]:
         """The names of the packages that it depends on, with all alternatives."""
-        field = run("dpkg-deb", "-f", self.packages[package], "Depends")
+        field = run("dpkg-deb", "-f", self.packages[package], relation)
         return {re.match(r"[a-z0-9.+-]+", name.strip())[0] for name in re.split(r"[,|]", field)}
 
     def assert_depends(self, package, *patterns):
@@ -77,10 +80,13 @@ class PackagesTest(unittest.TestCase):
     def test_muster_has_the_program_its_manual_unit_and_examples(self):
         self.assertEqual(self.files("muster"), {
             "/usr/bin/muster": "-rwxr-xr-x",
+            "/usr/lib/systemd/system/muster-node@.service": "-rw-r--r--",
             "/usr/lib/systemd/system/muster-registry@.service": "-rw-r--r--",
             "/usr/share/doc/muster/copyright": "-rw-r--r--",
             "/usr/share/doc/muster/examples/master.conf": "-rw-r--r--",
+            "/usr/share/doc/muster/examples/node.conf": "-rw-r--r--",
             "/usr/share/doc/muster/examples/slave.conf": "-rw-r--r--",
+            "/usr/share/doc/muster/icegridnode.md": "-rw-r--r--",
             "/usr/share/doc/muster/icegridregistry.md": "-rw-r--r--",
             "/usr/share/man/man1/muster.1": "-rw-r--r--",
         })
@@ -92,6 +98,23 @@ class PackagesTest(unittest.TestCase):
         # getifaddrs(3) needs netlink. Without it, endpoints without a host cannot be opened, such as those of the
         # examples.
         self.assertIn("AF_NETLINK", families.split("=")[1].split())
+
+    def test_the_example_node_runs_as_icegridnode_and_tells_systemd_that_it_is_ready(self) -> None:
+        folder = tempfile.mkdtemp(dir=self.folder)
+        os.symlink(self.root + "/usr/bin/muster", folder + "/icegridnode")
+        systemd = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        systemd.bind(folder + "/notify")
+        systemd.settimeout(60)
+        absent_registry = self.enterContext(socket.socket())
+        absent_registry.bind(("127.0.0.1", 0))
+        command = ["./icegridnode", f"--Ice.Config={self.root}/usr/share/doc/muster/examples/node.conf",
+                   f"--Ice.Default.Locator=MusterGrid/Locator:tcp -h 127.0.0.1 -p {absent_registry.getsockname()[1]}"]
+        node = self.enterContext(subprocess.Popen(command, cwd=folder, env={"NOTIFY_SOCKET": folder + "/notify"}))
+        self.addCleanup(node.kill)
+        self.assertIn(b"READY=1", systemd.recv(1024))
+        self.assertTrue(os.path.isdir(folder + "/data/servers"))
+        node.terminate()
+        self.assertEqual(node.wait(60), 0)
 
     def test_libmuster_dev_has_the_library_its_headers_and_how_to_find_it(self):
         files = self.files("libmuster-dev")
@@ -123,34 +146,51 @@ class PackagesTest(unittest.TestCase):
             self.assertTrue(found & names, f"{library} is of {found}")
 
     def test_libmuster_dev_depends_on_what_its_pkg_config_file_and_its_cmake_package_look_for(self):
-        self.assert_depends("libmuster-dev", "pkg-config", "libzeroc-ice-dev", "libexpected-dev", r"libboost1\.\d+-dev",
-                            r"libboost-json1\.\d+-dev", "libsystemd-dev")
-        pc = self.read(next(path for path in self.files("libmuster-dev") if path.endswith("/muster.pc")))
-        required = re.search(r"^Requires: (.*)$", pc, re.MULTILINE)[1].split()
-        self.assertIn("openssl", required)
-        names = self.depends("libmuster-dev")
-        for module in required:
-            place = os.path.join(run("pkg-config", "--variable=pcfiledir", module).strip(), module + ".pc")
-            owner = run("dpkg", "-S", place).split(":")[0]
-            self.assertIn(owner, names, f"{module}.pc is of {owner}")
+        self.assert_depends("libmuster-dev", "pkg-config", "libzeroc-ice-dev", "libexpected-dev", r"libboost1\.\d+-dev")
+        self.assertNotIn("liblmdb-dev", self.depends("libmuster-dev"))
+        for own, relation, example in (("muster", "Depends", "fmt"), ("muster-registry", "Recommends", "lmdb")):
+            required = set(self.pkg_config("--print-requires", own)) - {"muster"}
+            self.assertIn(example, required)
+            for module in required:
+                place = os.path.join(*self.pkg_config("--variable=pcfiledir", module), module + ".pc")
+                owner = run("dpkg", "-S", place).split(":")[0]
+                self.assertIn(owner, self.depends("libmuster-dev", relation), f"{module}.pc is of {owner}")
 
-    def test_programs_are_built_by_pkg_config_and_by_cmake(self):
-        folder = os.path.join(self.folder, "consumer")
-        os.makedirs(folder)
-        for name, text in (("main.cpp", CONSUMER), ("CMakeLists.txt", CONSUMER_BUILD)):
+    def pkg_config(self, *arguments: str) -> list[str]:
+        folder, = glob.glob(self.root + "/usr/lib/**/pkgconfig", recursive=True)
+        return run("pkg-config", *arguments, env={**os.environ, "PKG_CONFIG_PATH": folder}).split()
+
+    def consumer(self, build_file: str = CONSUMER_BUILD) -> str:
+        """A new folder with the sources of a program."""
+        folder = tempfile.mkdtemp(dir=self.folder)
+        for name, text in (("main.cpp", CONSUMER), ("CMakeLists.txt", build_file)):
             with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
                 file.write(text)
-        pc = next(path for path in self.files("libmuster-dev") if path.endswith("/muster.pc"))
-        flags = run("pkg-config", "--cflags", "--libs", "muster",
-                    env={**os.environ, "PKG_CONFIG_PATH": self.root + os.path.dirname(pc)}).split()
-        program = os.path.join(folder, "by-pkg-config")
-        run(os.environ["MUSTER_CXX"], os.path.join(folder, "main.cpp"), *flags, "-o", program)
-        run(program)
+        return folder
+
+    def build_with_cmake(self, build_file: str, *options: str) -> None:
+        folder = self.consumer(build_file)
         build = os.path.join(folder, "build")
         run("cmake", "-S", folder, "-B", build, "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={self.root}/usr",
-            f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}")
+            f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}", *options)
         run("ninja", "-C", build)
         run(os.path.join(build, "consumer"))
+
+    def test_each_pkg_config_module_names_all_that_its_archives_need(self) -> None:
+        folder = self.consumer()
+        for module, archive in (("muster", "-lmuster_runtime"), ("muster-registry", "-lmuster_registry")):
+            run(os.environ["MUSTER_CXX"], "main.cpp", "-Wl,--whole-archive", archive, "-Wl,--no-whole-archive",
+                *self.pkg_config("--cflags", "--libs", module), "-o", module, cwd=folder)
+            run(os.path.join(folder, module))
+
+    def test_a_program_with_actors_is_built_without_the_registrys_dependencies(self) -> None:
+        self.build_with_cmake(CONSUMER_BUILD, *WITHOUT_REGISTRY_DEPENDENCIES)
+
+    def test_the_registrys_libraries_are_there_if_their_dependencies_are(self) -> None:
+        self.build_with_cmake(CONSUMER_BUILD.replace("muster::runtime", "muster::ice muster::os"))
+        with self.assertRaisesRegex(AssertionError, "The component registry needs spdlog"):
+            self.build_with_cmake(CONSUMER_BUILD.replace("REQUIRED", "REQUIRED COMPONENTS registry"),
+                                  *WITHOUT_REGISTRY_DEPENDENCIES)
 
     def test_without_dpkg_shlibdeps_there_is_no_package_and_one_sentence_says_why(self):
         packages = os.path.join(self.folder, "none")

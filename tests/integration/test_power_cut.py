@@ -8,6 +8,7 @@ trigger, and writes the surviving content to a separate directory.
 import os
 import shutil
 import threading
+import time
 import unittest
 
 import Ice
@@ -88,7 +89,9 @@ class Adder:
     def run(self, at_count, then):
         """Adds objects until a call fails. Calls `then` once when `at_count` calls have returned."""
         is_called = False
+        deadline = time.monotonic() + PATIENCE_S
         while not self.failed.is_set():
+            assert time.monotonic() < deadline, "no call has failed"
             if not is_called and len(self.acknowledged) >= at_count:
                 is_called = True
                 then()
@@ -118,7 +121,8 @@ def add_until_the_cut(replica, prefix, disk):
 
 class FailingDiskTest(unittest.TestCase):
     def test_a_master_whose_disk_fails_ends_and_loses_nothing(self):
-        with Grid() as grid:
+        # The one failure must hit the database. A master survives a failure of its event log.
+        with Grid(properties={"Muster.Registry.EventLogSizeMax": "0"}) as grid:
             master, slave = grid.add("Master"), grid.add("slave1")
             # The start needs fewer writes and syncs than this, so the failure happens during a change.
             master.start(env={**CutDisk(master, 0).environment(), "POWER_CUT_FAIL_AT": "400"})

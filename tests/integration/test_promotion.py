@@ -113,8 +113,8 @@ class PromotionTest(unittest.TestCase):
 
         shown = subprocess.run([MUSTER, "db", "diverged", tails[0]], capture_output=True, text=True, check=True)
         self.assertIn("tail", shown.stdout)
-        nobody = f"TestGrid/Locator:tcp -h 127.0.0.1 -p {free_port()}"
-        missed = subprocess.run([MUSTER, "db", "diverged", tails[0], "--apply", f"--Ice.Default.Locator={nobody}"],
+        absent = f"TestGrid/Locator:tcp -h 127.0.0.1 -p {free_port()}"
+        missed = subprocess.run([MUSTER, "db", "diverged", tails[0], "--apply", f"--Ice.Default.Locator={absent}"],
                                 capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(missed.returncode, 1)
         self.assertRegex(missed.stderr, r"\Amuster db diverged: error: the master cannot be reached: .*\n\Z")

@@ -27,7 +27,7 @@ def kill_thrice(test, survivors, victim):
     """kill -9, and again after each new start: `refs` of all survivors are smaller at once, `all_refs` are not, and
     their listings are equal, to the incarnation and in one order."""
     alive = [f"{node.name}/user/of-{node.name}" for node in survivors]
-    everybody = [*alive, f"{victim.name}/user/of-{victim.name}"]
+    all_actors = [*alive, f"{victim.name}/user/of-{victim.name}"]
     for node in survivors:
         node.register("work", f"of-{node.name}")
         node.follow("work")
@@ -37,15 +37,15 @@ def kill_thrice(test, survivors, victim):
             victim.start()
             wait_met(*survivors, victim)
         victim.register("work", f"of-{victim.name}")
-        wait_equal("work", [*survivors, victim], everybody)
+        wait_equal("work", [*survivors, victim], all_actors)
         since = [node.mark() for node in survivors]
         begun = microseconds()
         victim.kill()
         smaller = [node.wait_listing("work", alive, since=mark) for node, mark in zip(survivors, since)]
         took_ms.append((max(event["t_us"] for event in smaller) - begun) / 1000)
         for event in smaller:
-            test.assertEqual(shown(event["all_refs"]), sorted(everybody), "not given up yet")
-        wait_equal("work", survivors, alive, all_refs=everybody)
+            test.assertEqual(shown(event["all_refs"]), sorted(all_actors), "not given up yet")
+        wait_equal("work", survivors, alive, all_refs=all_actors)
         for node, mark in zip(survivors, since):
             node.wait_member(victim.name, "unreachable", since=mark)
     print("kill -9: refs smaller everywhere after", ", ".join(f"{ms:.1f}" for ms in took_ms), "ms", end=" ", flush=True)
@@ -157,13 +157,13 @@ class ThreeNodesTest(unittest.TestCase):
 
     def test_a_mistake_is_an_error_with_its_line_and_times_never_fall(self):
         error = self.a.ask("regster x", "error")
-        self.assertIn("'regster' is no command; allowed are register", error["sentence"])
+        self.assertIn("'regster' is not a command; allowed are register", error["sentence"])
         self.assertEqual(error["line"], self.a.lines_told)
         times = [event["t_us"] for event in self.a.events()]
         self.assertEqual(times, sorted(times))
 
-    def test_a_node_whose_output_nobody_reads_goes_on(self):
-        # More than a pipe holds, and nobody empties it.
+    def test_a_node_whose_output_is_not_read_goes_on(self):
+        # More than a pipe holds, and the test does not read it.
         with subprocess.Popen([MUSTER, "receptionist", "--json", "--name", "D", "--seed", self.a.endpoint],
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as deaf:
             self.addCleanup(deaf.kill)
@@ -280,7 +280,7 @@ class MembersTest(unittest.TestCase):
         a.follow("one")
         rejected = a.ask("subscribe two", "rejected")
         self.assertEqual((rejected["key"], rejected["reason"], rejected["limit"]), ("two", "max_subscribers_total", 1))
-        # The first listing never comes, and nothing follows; all else goes on.
+        # The first listing never comes, and nothing follows; all else continues.
         a.register("two", "second")
         a.register("one", "first")
         a.wait_listing("one", ["A/user/first"])
@@ -312,7 +312,7 @@ class MembersTest(unittest.TestCase):
                          and "B/user/four" in shown(event["refs"]))
         self.assertEqual([event for event in a.events("listing")
                           if event.get("subscriber", {}).get("path") == "/user/three"], [])
-        # Whoever ends without a word frees its places at once.
+        # A subscriber that ends without unsubscribing frees its places at once.
         a.ask("stop one", "terminated")
         a.tell("subscribe work three")
         a.wait_event("listing", lambda event: event.get("subscriber", {}).get("path") == "/user/three")
@@ -352,7 +352,7 @@ class TlsTest(unittest.TestCase):
         nodes[4].kill()
         nodes[0].wait_member("E", "unreachable")
 
-    def test_a_certificate_of_another_authority_or_of_another_name_lets_nobody_in(self):
+    def test_a_certificate_of_another_authority_or_of_another_name_is_refused(self):
         a, b = self.add("A"), self.add("B")
         a.start()
         b.start()
@@ -361,7 +361,7 @@ class TlsTest(unittest.TestCase):
         liar = self.add("L", certificate="somebody-else")
         for node in (forger, liar):
             node.start(wait=False)
-        wait_until(lambda: "impersonated" in a.errors(), "A says that somebody speaks under another name")
+        wait_until(lambda: "impersonated" in a.errors(), "A logs the impersonation")
         # A third one comes in while they go on trying.
         c = self.add("C").start()
         wait_met(a, b, c)
@@ -402,7 +402,8 @@ class StartTest(unittest.TestCase):
                  "cluster.receptionist.max-subscribers-total is '0'; allowed is a number from 1"),
                 (("--name", "A", "--listen", "tcp -h"), "-h"),
                 (("--name", "A", "--seed", "nonsense"),
-                 "the seed 'nonsense' is no address: nonsense is no transport; allowed are tcp, ssl, ws and wss"),
+                 "the seed 'nonsense' is not a valid address: nonsense is no transport; "
+                 "allowed are tcp, ssl, ws and wss"),
                 (("--name", "A", "--seed", "udp -h 127.0.0.1 -p 1"),
                  "udp cannot be used here; allowed are tcp, ssl, ws and wss"),
                 (("--name", "A", "--Muster.Log.Level=loud"), "Muster.Log.Level")):

@@ -1,5 +1,4 @@
-"""Ten nodes: whomever a listing shows takes messages at once, and until it is gone. With the timings that a node has by
-itself."""
+"""Ten nodes with default timings: a listed actor accepts messages at once, and until it is gone."""
 
 import os
 import signal
@@ -26,17 +25,17 @@ class TenNodesTest(unittest.TestCase):
         self.talkers.append(Talker(node))
         return self.talkers[-1]
 
-    def everybody(self, *nodes):
+    def wait_all_listed(self, *nodes):
         wait_met(*nodes)
         wait_equal(KEY, nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
 
     def test_a_newcomer_and_the_nine_hear_each_others_first_messages_at_every_join(self):
         nine = [self.start(name).node for name in "ABCDEFGHI"]
-        self.everybody(*nine)
+        self.wait_all_listed(*nine)
         wait_all_arrived(self.talkers, ARRIVES_WITHIN_S)
         for join in range(JOINS):
             newcomer = self.start(f"newcomer-{join}")
-            self.everybody(*nine, newcomer.node)
+            self.wait_all_listed(*nine, newcomer.node)
             wait_all_arrived(self.talkers, ARRIVES_WITHIN_S)
             heard = {event["from"] for event in newcomer.node.events("received")}
             self.assertEqual(heard, {node.name for node in [*nine, newcomer.node]})
@@ -47,7 +46,7 @@ class TenNodesTest(unittest.TestCase):
 
     def test_nodes_that_end_in_turn_under_load_lose_no_message(self):
         first, second, *others = [self.start(name) for name in "ABCDEFGHIJ"]
-        self.everybody(*(one.node for one in self.talkers))
+        self.wait_all_listed(*(one.node for one in self.talkers))
         for one in (first, second):
             one.busy.set()
         for one in others:

@@ -39,7 +39,7 @@ class LossTest(NetworkTest):
 
 
 class PartitionTest(NetworkTest):
-    """By the proxy of the tests, which anybody may run."""
+    """Uses the test proxy, which needs no privileges."""
 
     @staticmethod
     def make_network():

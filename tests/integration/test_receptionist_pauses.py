@@ -1,6 +1,5 @@
-"""Ten nodes, some of which are stopped (SIGSTOP), with the timings that a node has by itself. A stop of 2 s is noticed
-by nobody. After one of 5 s and one of 30 s the nodes have left `refs` everywhere; neither is removed before its
-time, and both come back as who they were."""
+"""Ten nodes with default timings, some of which are paused (SIGSTOP). A pause of 2 s goes unnoticed. After 5 s and
+30 s the paused nodes have left `refs` everywhere. Neither is removed early, and both keep their incarnation."""
 
 import os
 import threading
@@ -51,7 +50,7 @@ class PausesTest(unittest.TestCase):
               f"stop of {how_long_s} s;", end=" ", flush=True)
         self.assertLess(gone, GONE_WITHIN_S)
 
-    def test_a_stop_of_2_seconds_changes_nobodys_listing(self):
+    def test_a_stop_of_2_seconds_changes_no_listing(self):
         since = {node.name: node.mark() for node in self.nodes}
         self.short.suspend()
         threading.Event().wait(2)  # The length of the stop is what is tested.
@@ -64,7 +63,7 @@ class PausesTest(unittest.TestCase):
                     if event["event"] == "listing" and event["answers"] == "subscribe"]
             self.assertEqual(told, [sorted([*self.all, "Short/user/afterwards"])], node.name)
 
-    def test_stops_of_5_and_of_30_seconds_remove_nobody_and_end_in_equal_listings(self):
+    def test_stops_of_5_and_of_30_seconds_remove_no_node_and_end_in_equal_listings(self):
         incarnations = {node.name: node.listing("work")["refs"] for node in self.nodes}
         failures = []
 
@@ -91,7 +90,7 @@ class PausesTest(unittest.TestCase):
         wait_equal("work", self.nodes, [one for one in self.all if not one.startswith("E")] + ["D/user/meanwhile"])
         for node in self.nodes:
             self.assertEqual([event for event in node.events("member") if event["status"] == "removed"], [])
-            self.assertEqual(node.events("renamed"), [], "nobody had to come back as another")
+            self.assertEqual(node.events("renamed"), [], "no node needed a new incarnation")
         before = {ref["node"]: ref["node_incarnation"] for ref in incarnations["A"]}
         for ref in self.a.listing("work")["refs"]:
             self.assertEqual(ref["node_incarnation"], before[ref["node"]])

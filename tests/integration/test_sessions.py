@@ -1,7 +1,6 @@
 """Client and administrative sessions: which users get one, what they may do with it, and when it ends."""
 
 import os
-import re
 import subprocess
 import unittest
 
@@ -153,10 +152,6 @@ class SessionsTest(unittest.TestCase):
                 for call in [session.destroyAsync() for session in sessions]:
                     call.result()
 
-        def anonymous_kb():
-            with open(f"/proc/{self.master.process.pid}/status", encoding="ascii") as file:
-                return int(re.search(r"RssAnon:\s+(\d+) kB", file.read()).group(1))
-
         if os.environ.get("MUSTER_SANITIZED"):
             # With a sanitizer the resident memory says nothing, because freed memory stays in quarantine. But the
             # sanitizer itself reports leaks at the end.
@@ -165,11 +160,11 @@ class SessionsTest(unittest.TestCase):
             self.assertEqual(self.master.stop(), 0)
             return
         cycles(CYCLES // 20)
-        before = anonymous_kb()
+        before = self.master.anonymous_kb()
         cycles(CYCLES)
         self.assertEqual(open_sessions(self.master), 0)
         # A leak of a hundred bytes in each session would be twice as much.
-        self.assertLess(anonymous_kb() - before, CYCLES * 50 // 1000)
+        self.assertLess(self.master.anonymous_kb() - before, CYCLES * 50 // 1000)
 
     def test_too_many_sessions_are_denied_with_the_number(self):
         self.master.stop()

@@ -1,4 +1,4 @@
-"""Muster as a part of somebody else's CMake project: what is built of it, and what that project is spared."""
+"""Muster as a part of another CMake project: what is built of it, and what that project is spared."""
 
 import json
 import os
@@ -30,7 +30,7 @@ function(remember into)
 endfunction()
 
 include(FetchContent)
-FetchContent_Declare(muster SOURCE_DIR "${MUSTER_SOURCES}")
+FetchContent_Declare(muster GIT_REPOSITORY "${MUSTER_URL}" GIT_TAG main)
 remember(settings-before)
 FetchContent_MakeAvailable(muster)
 remember(settings-after)
@@ -58,8 +58,8 @@ int main() {
   muster::actor_system system{"shop", {.runs_on = pool}};
   const auto cluster = muster::cluster::join(system, {.name = "anna"});
   const muster::service_key<question> key{"till"};
-  const auto desk = muster::receptionist::start(system, cluster);
-  desk.tell(muster::receptionist::register_{
+  const auto services = muster::receptionist::start(system, cluster);
+  services.tell(muster::receptionist::register_{
       key, system.spawn<question>("till", [](const question& one) { one.reply_to.tell(one.text + ", says anna"); })});
 
   std::promise<std::string> answer;
@@ -70,7 +70,7 @@ int main() {
     now.refs[0].tell({"hello", asker});
     self.stop();
   });
-  desk.tell(muster::receptionist::subscribe{key, found});
+  services.tell(muster::receptionist::subscribe{key, found});
   std::cout << answer.get_future().get() << std::endl;
 }
 """
@@ -81,6 +81,16 @@ def run(*command, timeout=60):
     if done.returncode != 0:
         raise AssertionError(f"{' '.join(command)}\n{done.stdout[-4000:]}\n{done.stderr[-4000:]}")
     return done.stdout
+
+
+def publish(repository: str) -> str:
+    """Commits the sources as they are now to a new repository, and returns its URL."""
+    run("git", "init", "--quiet", "--bare", "--initial-branch=main", repository)
+    git = ("git", "-C", SOURCES, f"--git-dir={repository}", f"--work-tree={SOURCES}",
+           "-c", "user.name=test", "-c", "user.email=test@example.invalid")
+    run(*git, "add", "--all")
+    run(*git, "commit", "--quiet", "--no-verify", "--no-gpg-sign", "--message=Muster")
+    return f"file://{repository}"
 
 
 class SubprojectTest(unittest.TestCase):
@@ -95,10 +105,11 @@ class SubprojectTest(unittest.TestCase):
         for name, text in (("CMakeLists.txt", PROJECT), ("shop.cpp", PROGRAM)):
             with open(os.path.join(cls.folder, name), "w", encoding="utf-8") as file:
                 file.write(text)
+        url = publish(os.path.join(cls.folder, "muster.git"))
         # What only the registry needs cannot be found here.
         hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("spdlog", "EXPAT", "OpenSSL", "PkgConfig")]
         launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
-        run("cmake", "-S", cls.folder, "-B", cls.build, "-G", "Ninja", f"-DMUSTER_SOURCES={SOURCES}",
+        run("cmake", "-S", cls.folder, "-B", cls.build, "-G", "Ninja", f"-DMUSTER_URL={url}",
             f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}", *launcher, *hidden)
 
     def test_a_program_that_links_it_joins_a_cluster_and_nothing_of_the_registry_is_built(self):

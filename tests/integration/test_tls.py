@@ -80,20 +80,20 @@ class TlsTest(unittest.TestCase):
     def test_a_replica_with_secure_endpoints_follows_no_reports_of_plain_ones(self):
         # The master's client endpoint uses TLS, but its internal endpoint is plain tcp.
         plain = f"tcp -h 127.0.0.1 -p {self.master.internal_port}"
-        everybody = {"IceGrid.Registry.RequireReplicaCertCN": "0"}
-        self.master.start(**self.authority.issue("Master"), **everybody,
+        any_name = {"IceGrid.Registry.RequireReplicaCertCN": "0"}
+        self.master.start(**self.authority.issue("Master"), **any_name,
                           **{"IceGrid.Registry.Internal.Endpoints": plain})
-        self.slave.start(**self.authority.issue("slave1"), **everybody)
+        self.slave.start(**self.authority.issue("slave1"), **any_name)
         wait_active_slaves(self.master, 1)
         led = self.grid.add("slave2")
-        led.start(wait=False, **self.authority.issue("slave2"), **everybody,
+        led.start(wait=False, **self.authority.issue("slave2"), **any_name,
                   **{"Ice.Default.Locator": self.grid.locator_of(self.slave)})
         led.wait_log("no data yet")
         self.assertFalse(led.answers(), "the slave got a copy")
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 1)
         # It is the endpoint alone that keeps it from there.
         self.master.stop()
-        self.master.start(**self.authority.issue("Master"), **everybody)
+        self.master.start(**self.authority.issue("Master"), **any_name)
         led.wait_serving()
 
     def test_stock_icegridadmin_works_with_its_certificate(self):
@@ -194,6 +194,7 @@ class TlsTest(unittest.TestCase):
 
     def test_a_slave_without_a_certificate_gets_nothing_and_says_why(self):
         self.master.start(**self.authority.issue("Master"))
+        self.slave.protocol = "tcp"  # Its own ssl endpoints would need a certificate.
         self.slave.start(wait=False, **{"IceGrid.Registry.RequireReplicaCertCN": "0"}, **self.authority.trust())
         self.slave.wait_log("no_master")
         self.assertFalse(self.slave.answers(), "the slave got a copy")
@@ -204,11 +205,13 @@ class TlsTest(unittest.TestCase):
         self.master.start(**self.authority.issue("Master"), **lenient)
         with self.client(self.authority.trust(), self.master) as made:
             locator_of(made).ice_ping()
+        self.slave.protocol = "tcp"
         self.slave.start(wait=False, **self.authority.trust(), **lenient)
         for replica in (self.master, self.slave):
             replica.wait_log("sent no certificate")
         self.assertFalse(self.slave.answers(), "the slave got a copy")
         self.slave.stop()
+        self.slave.protocol = "ssl"
         self.slave.start(**self.authority.issue("slave1"), **lenient)
         wait_active_slaves(self.master, 1)
 
@@ -223,6 +226,9 @@ class TlsTest(unittest.TestCase):
         self.master.wait_log("certificate_lapsed")
         self.slave.start(wait=False, **self.authority.issue("slave1"))
         self.slave.wait_log("certificate has expired")
+        self.master.wait_log("event=serving")
+        self.assertEqual(self.master.health()["status"], "not serving")
+        self.assertIn("IceSSL.CertFile", self.master.health()["trouble"])
 
 
 class MixedTest(unittest.TestCase):

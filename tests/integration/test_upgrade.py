@@ -5,8 +5,12 @@ import signal
 import subprocess
 import unittest
 
+import Ice
+from support import descriptors
 from support.conversations import KEY
-from support.grid import MUSTER, PATIENCE_S, Grid, wait_until
+from support.grid import MUSTER, PATIENCE_S, Grid, Replica, wait_until
+from support.ice_client import IceGrid, communicator, locator_of
+from support.nodes import NodeGrid
 from support.objects import wait_active_slaves
 from support.receptionists import Cluster, wait_equal, wait_met
 from test_admin import APPLICATION
@@ -117,6 +121,25 @@ class RegistryTest(unittest.TestCase):
         listed = self.admin(master, "object list").split()
         self.assertLessEqual({"before", "with-slave", "after", "shop"}, set(listed))
 
+    def test_a_master_says_that_a_released_slave_offers_no_files(self) -> None:
+        master = self.start("Master", MUSTER)
+        self.start("old", RELEASED)
+        wait_active_slaves(master, 1)
+        with communicator(self.grid.locator_of(master)) as made:
+            session = locator_of(made).getLocalRegistry().createAdminSession("test", "any")
+            wait_until(lambda: session.getAdmin().pingRegistry("old"), "the master lists the slave")
+            with self.assertRaises(IceGrid.RegistryUnreachableException) as raised:
+                session.openRegistryStdErr("old", 1)
+        self.assertIn("version", raised.exception.reason)
+
+    def test_a_master_that_was_named_after_its_locator_keeps_that_name(self) -> None:
+        master = self.start("Master", RELEASED)
+        master.stop()
+        master.program = MUSTER
+        master.start(**{"IceGrid.InstanceName": None, "Ice.Default.Locator": self.grid.locator,
+                        "IceGrid.Registry.AdminPermissionsVerifier": "IceGrid/NullPermissionsVerifier"})
+        self.add(master, "hello")
+
     def test_a_slave_of_today_copies_a_released_master_and_takes_its_place(self):
         self.changes_reach_both_and_the_slave_goes_on_as_master(RELEASED, MUSTER)
 
@@ -137,6 +160,96 @@ class RegistryTest(unittest.TestCase):
         self.assertEqual(self.content(master), before)
         self.add(master, "four")
         wait_until(lambda: "four" in self.admin(master, "object list").split(), "it takes changes")
+
+
+def templated(name: str, server: IceGrid.ServerDescriptor, **variables: str) -> IceGrid.ApplicationDescriptor:
+    """An application with one instance of a template. The released program does not look into it."""
+    node = IceGrid.NodeDescriptor(serverInstances=[IceGrid.ServerInstanceDescriptor("T")])
+    return IceGrid.ApplicationDescriptor(
+        name, variables, serverTemplates={"T": IceGrid.TemplateDescriptor(server)}, nodes={"node1": node})
+
+
+class InvalidApplicationsTest(unittest.TestCase):
+    """A released grid with applications that today's master would refuse."""
+
+    def setUp(self) -> None:
+        self.grid = self.enterContext(NodeGrid())
+        self.master = self.run_as(self.grid.add("Master"), RELEASED)
+        self.slave = self.run_as(self.grid.add("slave1"), RELEASED)
+        self.add_invalid("stored")
+
+    def run_as(self, replica: Replica, program: str) -> Replica:
+        if replica.is_running():
+            self.assertEqual(replica.stop(), 0)
+        replica.program = program
+        replica.start()
+        wait_active_slaves(self.grid.replicas[0], len(self.grid.replicas) - 1)
+        return replica
+
+    def add_invalid(self, name: str) -> None:
+        """Adds an undefined variable, a clash with a plain server, and a clash with a dynamic object."""
+        admin = self.grid.admin(self.master)
+        admin.addApplication(templated(f"{name}-undefined", descriptors.server("${missing}")))
+        admin.addApplication(templated(f"{name}-twin", descriptors.server(name)))
+        admin.addApplication(descriptors.application(name, node2=[descriptors.server(name)]))
+        adapter = descriptors.adapter(objects=[descriptors.well_known(name)])
+        admin.addApplication(templated(f"{name}-object", descriptors.server(f"{name}-2", adapters=[adapter])))
+        admin.addObjectWithType(self.grid.client().stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Dynamic")
+
+    def update_ambiguously(self) -> int:
+        """Makes an update that the two versions merge differently. Returns the number of instances that remain."""
+        admin = self.grid.admin(self.master)
+        admin.addApplication(templated("renamed", descriptors.server("${id}"), id="old"))
+        admin.updateApplication(IceGrid.ApplicationUpdateDescriptor(
+            "renamed", variables={"id": "new"}, nodes=[IceGrid.NodeUpdateDescriptor("node1", removeServers=["old"])]))
+        return len(admin.getApplicationInfo("renamed").descriptor.nodes["node1"].serverInstances)
+
+    def stored(self, replica: Replica) -> dict[str, str]:
+        admin = self.grid.admin(replica)
+        return {name: str(admin.getApplicationInfo(name)) for name in admin.getAllApplicationNames()}
+
+    def check_owners(self, name: str) -> None:
+        for replica in self.grid.replicas:
+            self.assertEqual(self.stored(replica), self.stored(self.master))
+            admin = self.grid.admin(replica)
+            self.assertEqual(admin.getServerInfo(name).application, name)
+            self.assertIn(f"{name}.Hello", admin.getAllAdapterIds())
+            self.assertEqual(admin.getObjectInfo(Ice.Identity(name)).type, "::Dynamic")
+
+    def check_reported(self, replica: Replica, name: str) -> None:
+        self.assertIn(f"{name}-undefined", self.stored(replica))
+        replica.wait_log("undefined variable `missing'")
+        replica.wait_log(f"server `{name}' is already registered by application `{name}'")
+        replica.wait_log(f"object `{name}' is already registered dynamically")
+        self.check_owners(name)
+
+    def remove_invalid(self, name: str) -> None:
+        for kind in ("undefined", "twin", "object"):
+            self.grid.admin(self.master).removeApplication(f"{name}-{kind}")
+        self.check_owners(name)
+
+    def test_the_slave_is_upgraded_first(self) -> None:
+        self.check_reported(self.run_as(self.slave, MUSTER), "stored")
+        self.add_invalid("logged")
+        self.assertEqual(self.update_ambiguously(), 1)
+        self.check_reported(self.slave, "logged")
+        self.assertNotIn("does not apply", self.slave.log())
+        self.check_reported(self.run_as(self.grid.add("slave2"), MUSTER), "logged")  # by a snapshot
+        self.check_reported(self.run_as(self.master, MUSTER), "logged")
+        self.remove_invalid("logged")
+
+    def test_the_master_is_upgraded_first(self) -> None:
+        self.check_reported(self.run_as(self.master, MUSTER), "stored")
+        self.assertRaises(IceGrid.DeploymentException, self.add_invalid, "proposed")
+        self.assertEqual(self.update_ambiguously(), 0)
+        self.check_owners("stored")
+        self.assertNotIn("does not apply", self.slave.log())
+
+        group = descriptors.group(IceGrid.RandomLoadBalancingPolicy("+2"))  # the released program refuses the sign
+        self.grid.admin(self.master).addApplication(descriptors.application("signed", [group]))
+        wait_until(lambda: self.stored(self.slave) == self.stored(self.master), "the slave has taken a snapshot")
+        self.check_reported(self.run_as(self.slave, MUSTER), "stored")
+        self.remove_invalid("stored")
 
 
 if __name__ == "__main__":

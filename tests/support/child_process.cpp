@@ -24,9 +24,7 @@ struct pipe_ends {
 
 pipe_ends make_pipe() {
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-    throw std::runtime_error{"cannot make a pipe"};
-  }
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) throw std::runtime_error{"cannot make a pipe"};
   return {ends[0], ends[1]};
 }
 
@@ -34,9 +32,7 @@ std::vector<std::string> environment_with(const std::map<std::string, std::strin
   std::vector<std::string> out;
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string text = *entry;
-    if (!more.contains(text.substr(0, text.find('=')))) {
-      out.push_back(text);
-    }
+    if (!more.contains(text.substr(0, text.find('=')))) out.push_back(text);
   }
   for (const auto& [name, value] : more) {
     out.push_back(std::string{name}.append("=").append(value));
@@ -98,9 +94,7 @@ bool child_process::write_line(std::string_view line) {
 }
 
 void child_process::close_input() {
-  if (input_ >= 0) {
-    ::close(std::exchange(input_, -1));
-  }
+  if (input_ >= 0) ::close(std::exchange(input_, -1));
 }
 
 std::optional<std::string> child_process::read_line(std::chrono::milliseconds timeout) {
@@ -119,12 +113,8 @@ std::optional<std::string> child_process::read_line(std::chrono::milliseconds ti
     }
     std::array<char, 4096> part{};
     const ssize_t got = ::read(output_, part.data(), part.size());
-    if (got == 0) {
-      return std::nullopt;
-    }
-    if (got > 0) {
-      unread_.append(part.data(), static_cast<std::size_t>(got));
-    }
+    if (got == 0) return std::nullopt;
+    if (got > 0) unread_.append(part.data(), static_cast<std::size_t>(got));
   }
 }
 

@@ -36,9 +36,7 @@ class random_bits {
 std::vector<std::uint8_t> read_file(const std::string& path) {
   std::vector<std::uint8_t> out;
   const auto fd = static_cast<int>(::syscall(SYS_openat, AT_FDCWD, path.c_str(), O_RDONLY | O_CLOEXEC, 0));
-  if (fd < 0) {
-    return out;
-  }
+  if (fd < 0) return out;
   std::vector<std::uint8_t> part(1U << 16U);
   long got = 0;
   while ((got = ::syscall(SYS_read, fd, part.data(), part.size())) > 0) {
@@ -53,9 +51,7 @@ void write_file(const std::string& path, std::span<const std::uint8_t> content) 
       static_cast<int>(::syscall(SYS_openat, AT_FDCWD, path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   while (fd >= 0 && !content.empty()) {
     const long written = ::syscall(SYS_write, fd, content.data(), content.size());
-    if (written <= 0) {
-      break;
-    }
+    if (written <= 0) break;
     content = content.subspan(static_cast<std::size_t>(written));
   }
   ::syscall(SYS_close, fd);
@@ -69,15 +65,11 @@ shadow_file::shadow_file(std::vector<std::uint8_t> durable) : durable_{std::move
 
 void shadow_file::apply(const pending& operation, std::vector<std::uint8_t>& to) {
   if (operation.new_length) {
-    if (!operation.only_longer || *operation.new_length > to.size()) {
-      to.resize(*operation.new_length);
-    }
+    if (!operation.only_longer || *operation.new_length > to.size()) to.resize(*operation.new_length);
     return;
   }
   const std::uint64_t end = operation.offset + operation.content.size();
-  if (to.size() < end) {
-    to.resize(end);
-  }
+  if (to.size() < end) to.resize(end);
   std::copy(operation.content.begin(), operation.content.end(),
             to.begin() + static_cast<std::ptrdiff_t>(operation.offset));
 }
@@ -104,9 +96,7 @@ void shadow_file::truncate(std::uint64_t length) {
 }
 
 void shadow_file::allocate(std::uint64_t length, bool takes_blocks) {
-  if (takes_blocks) {
-    take_blocks(0, length);
-  }
+  if (takes_blocks) take_blocks(0, length);
   pending_.push_back({.content = {}, .new_length = length, .only_longer = true});
 }
 
@@ -119,15 +109,11 @@ void shadow_file::sync() {
 
 std::vector<std::uint8_t> shadow_file::after_cut(std::uint64_t seed) const {
   std::vector<std::uint8_t> out = durable_;
-  if (seed == 0) {
-    return out;
-  }
+  if (seed == 0) return out;
   random_bits random{seed};
   for (const pending& operation : pending_) {
     if (operation.new_length) {
-      if (random.next_bool()) {
-        apply(operation, out);
-      }
+      if (random.next_bool()) apply(operation, out);
       continue;
     }
     for (std::uint64_t done = 0; done < operation.content.size();) {
@@ -154,9 +140,7 @@ std::uint64_t shadow_file::new_blocks(std::uint64_t offset, std::uint64_t length
 void shadow_file::take_blocks(std::uint64_t offset, std::uint64_t length) {
   blocks_taken_ += new_blocks(offset, length);
   const std::uint64_t end = (offset + length + block_bytes - 1) / block_bytes;
-  if (has_block_.size() < end) {
-    has_block_.resize(end);
-  }
+  if (has_block_.size() < end) has_block_.resize(end);
   for (std::uint64_t block = offset / block_bytes; block < end; ++block) {
     has_block_[block] = true;
   }

@@ -25,9 +25,7 @@ inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
   if (number % 9 != 0) {
     commit& step = out.front();
     step.rows = {{1, number, content(number)}, {2, number % 3, content(number + 1)}};
-    if (number > 4) {
-      step.rows.push_back({1, number - 4, std::nullopt});
-    }
+    if (number > 4) step.rows.push_back({1, number - 4, std::nullopt});
     step.log_append = {{replication::serial{number}, replication::shared_bytes{content(number + 2)}}};
     step.log_trim_below = replication::serial{number > 6 ? number - 6 : 0};
     return out;
@@ -54,9 +52,7 @@ inline store_content content_after(std::uint64_t last) {
         out.change(step);
         continue;
       }
-      if (step.replacement_begins) {
-        out = {};
-      }
+      if (step.replacement_begins) out = {};
       out.write(step.rows);
       out.append_log(step.log_append);
       out.meta = step.meta;

@@ -57,9 +57,7 @@ std::uint64_t number_of(const char* variable) {
 /// Reads a number from a file, with direct system calls.
 std::optional<std::uint64_t> number_in(const std::string& path) {
   const long fd = path.empty() ? -1 : ::syscall(SYS_openat, AT_FDCWD, path.c_str(), O_RDONLY | O_CLOEXEC, 0);
-  if (fd < 0) {
-    return std::nullopt;
-  }
+  if (fd < 0) return std::nullopt;
   std::array<char, 32> text{};
   ::syscall(SYS_read, fd, text.data(), text.size() - 1);
   ::syscall(SYS_close, fd);
@@ -91,9 +89,7 @@ class disk {
 
   void end() {
     const std::lock_guard lock{mutex};
-    if (!is_active()) {
-      return;
-    }
+    if (!is_active()) return;
     names_.write_after_cut(shadow_, seed_);
     if (!count_.empty()) {
       const std::string text = std::to_string(events_);
@@ -107,9 +103,7 @@ class disk {
 
   /// The name of a file in the watched directory, or nothing for other paths.
   [[nodiscard]] std::optional<std::string> name_of(const char* path) const {
-    if (!is_active() || path == nullptr) {
-      return std::nullopt;
-    }
+    if (!is_active() || path == nullptr) return std::nullopt;
     const std::string text = path;
     const std::size_t slash = text.rfind('/');
     const std::string folder = slash == std::string::npos ? "." : text.substr(0, slash);
@@ -206,32 +200,20 @@ int open_path(int folder, const char* path, int flags, unsigned mode) {
   const bool from_here = folder == AT_FDCWD || (path != nullptr && path[0] == '/');
   if (from_here && disk.is_directory_itself(path)) {
     const auto fd = static_cast<int>(::syscall(SYS_openat, folder, path, flags, mode));
-    if (fd >= 0) {
-      disk.files[fd] = {};
-    }
+    if (fd >= 0) disk.files[fd] = {};
     return fd;
   }
   const auto name = from_here ? disk.name_of(path) : std::nullopt;
-  if (!name) {
-    return static_cast<int>(::syscall(SYS_openat, folder, path, flags, mode));
-  }
+  if (!name) return static_cast<int>(::syscall(SYS_openat, folder, path, flags, mode));
   auto file = disk.names().find(*name);
   const bool creates = !file && (flags & O_CREAT) != 0;
   const bool truncates = file && (flags & O_TRUNC) != 0;
-  if ((creates || truncates) && disk.event()) {
-    return -1;
-  }
+  if ((creates || truncates) && disk.event()) return -1;
   const auto fd = static_cast<int>(::syscall(SYS_openat, folder, path, flags & ~(O_SYNC | O_DSYNC), mode));
   struct stat found {};
-  if (fd < 0 || ::fstat(fd, &found) != 0 || !S_ISREG(found.st_mode)) {
-    return fd;
-  }
-  if (!file) {
-    file = disk.names().create(*name);
-  }
-  if (truncates) {
-    file->truncate(0);
-  }
+  if (fd < 0 || ::fstat(fd, &found) != 0 || !S_ISREG(found.st_mode)) return fd;
+  if (!file) file = disk.names().create(*name);
+  if (truncates) file->truncate(0);
   disk.files[fd] = {file, (flags & (O_SYNC | O_DSYNC)) != 0, (flags & O_APPEND) != 0};
   return fd;
 }
@@ -241,9 +223,7 @@ std::optional<ssize_t> watched_write(int fd, const void* content, std::size_t le
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
-  if (file == nullptr || !file->file) {
-    return std::nullopt;
-  }
+  if (file == nullptr || !file->file) return std::nullopt;
   const auto bytes = static_cast<const std::uint8_t*>(content);
   std::uint64_t at = 0;
   if (offset && !file->appends) {
@@ -255,9 +235,7 @@ std::optional<ssize_t> watched_write(int fd, const void* content, std::size_t le
     // The cut happens during this write, so a part of it may reach the disk.
     file->file->write(at, {bytes, length});
   }
-  if (disk.event()) {
-    return -1;
-  }
+  if (disk.event()) return -1;
   const std::uint64_t fits = disk.room(*file->file, at, length);
   if (fits == 0 && length != 0) {
     errno = ENOSPC;
@@ -280,9 +258,7 @@ std::optional<ssize_t> watched_vector(int fd, const iovec* parts, int count, std
   {
     disk& disk = instance();
     const std::lock_guard lock{disk.mutex};
-    if (const open_file* const file = find(disk, fd); file == nullptr || !file->file) {
-      return std::nullopt;
-    }
+    if (const open_file* const file = find(disk, fd); file == nullptr || !file->file) return std::nullopt;
   }
   std::string whole;
   for (int i = 0; i < count; ++i) {
@@ -295,15 +271,9 @@ std::optional<int> watched_sync(int fd) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
-  if (file == nullptr) {
-    return std::nullopt;
-  }
-  if (disk.event()) {
-    return -1;
-  }
-  if (disk.ignores_syncs()) {
-    return 0;
-  }
+  if (file == nullptr) return std::nullopt;
+  if (disk.event()) return -1;
+  if (disk.ignores_syncs()) return 0;
   if (file->file) {
     file->file->sync();
   } else {
@@ -316,16 +286,10 @@ std::optional<int> watched_truncate(int fd, off_t length) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
-  if (file == nullptr || !file->file) {
-    return std::nullopt;
-  }
-  if (disk.event()) {
-    return -1;
-  }
+  if (file == nullptr || !file->file) return std::nullopt;
+  if (disk.event()) return -1;
   const auto done = static_cast<int>(::syscall(SYS_ftruncate, fd, length));
-  if (done == 0) {
-    file->file->truncate(static_cast<std::uint64_t>(length));
-  }
+  if (done == 0) file->file->truncate(static_cast<std::uint64_t>(length));
   return done;
 }
 
@@ -333,16 +297,12 @@ std::optional<int> watched_allocate(int fd, off_t offset, off_t length) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
-  if (file == nullptr || !file->file) {
-    return std::nullopt;
-  }
+  if (file == nullptr || !file->file) return std::nullopt;
   if (!disk.can_reserve()) {
     errno = EOPNOTSUPP;
     return -1;
   }
-  if (disk.event()) {
-    return -1;
-  }
+  if (disk.event()) return -1;
   const auto from = static_cast<std::uint64_t>(offset);
   const auto size = static_cast<std::uint64_t>(length);
   if (!disk.is_sparse() && disk.room(*file->file, from, size) < size) {
@@ -363,16 +323,10 @@ std::optional<int> watched_rename(const char* from, const char* to) {
   const std::lock_guard lock{disk.mutex};
   const auto old_name = disk.name_of(from);
   const auto new_name = disk.name_of(to);
-  if (!old_name || !new_name || !disk.names().find(*old_name)) {
-    return std::nullopt;
-  }
-  if (disk.event()) {
-    return -1;
-  }
+  if (!old_name || !new_name || !disk.names().find(*old_name)) return std::nullopt;
+  if (disk.event()) return -1;
   const auto done = static_cast<int>(::syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to));
-  if (done == 0) {
-    disk.names().rename(*old_name, *new_name);
-  }
+  if (done == 0) disk.names().rename(*old_name, *new_name);
   return done;
 }
 
@@ -380,16 +334,10 @@ std::optional<int> watched_unlink(const char* path) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   const auto name = disk.name_of(path);
-  if (!name || !disk.names().find(*name)) {
-    return std::nullopt;
-  }
-  if (disk.event()) {
-    return -1;
-  }
+  if (!name || !disk.names().find(*name)) return std::nullopt;
+  if (disk.event()) return -1;
   const auto done = static_cast<int>(::syscall(SYS_unlinkat, AT_FDCWD, path, 0));
-  if (done == 0) {
-    disk.names().remove(*name);
-  }
+  if (done == 0) disk.names().remove(*name);
   return done;
 }
 
@@ -517,9 +465,7 @@ int fstatvfs(int fd, struct statvfs* out) noexcept {
   std::array<char, 64> path{};
   std::snprintf(path.data(), path.size(), "/proc/self/fd/%d", fd);
   const int done = ::fstat(fd, &found) == 0 ? ::statvfs(path.data(), out) : -1;
-  if (done == 0) {
-    limit_free_space(fd, out);
-  }
+  if (done == 0) limit_free_space(fd, out);
   return done;
 }
 

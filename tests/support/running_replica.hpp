@@ -77,6 +77,10 @@ class isolated_transport final : public registry::transport {
     done(unreachable());
   }
   void shut_down(replication::peer_id) override {}
+  void inspect(replication::peer_id, const node_protocol::inspection&,
+               const node_protocol::inspection_done& done) override {
+    done(fail(errc::outcome_unknown, "no other replica can be reached"));
+  }
 
  private:
   static registry::registration_outcome unreachable() {
@@ -109,7 +113,7 @@ class running_replica {
     host_ = value(ice::registry_host::make(communicator_, host_options, {shell_, log, metrics},
                                            {.add_servants = std::move(add),
                                             .on_ready = [this] { ready_.set_value(); },
-                                            .on_end = [this](std::string why) { log_end(std::move(why)); }}));
+                                            .on_end = [this](const std::string& why) { log_end(why); }}));
     registry::service_options options;
     options.instance_name = settings_.instance_name;
     options.own = host_->endpoints();
@@ -220,7 +224,7 @@ class running_replica {
     ran.get_future().get();
   }
 
-  void log_end(std::string why) { log.write(event{severity::error, "must_end"}.with("message", why)); }
+  void log_end(const std::string& why) { log.write(event{severity::error, "must_end"}.with("message", why)); }
 
   [[nodiscard]] std::string text(const std::string& identity, const catalog::encoded_proxy& endpoints) const {
     auto proxy = value(ice::to_proxy(communicator_, endpoints.content()));

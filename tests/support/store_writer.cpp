@@ -47,16 +47,12 @@ class writer {
   writer(os::lmdb_store& store, const tests::store_content& content)
       : store_{store}, meta_{content.meta}, last_{tests::last_step_in(content)} {
     for (const auto& [place, value] : content.rows) {
-      if (place.first == fill_table) {
-        filled_.push_back(place.second);
-      }
+      if (place.first == fill_table) filled_.push_back(place.second);
     }
   }
 
   result<std::string> perform(const std::string& command, std::uint64_t first, std::uint64_t second) {
-    if (command == "steps") {
-      return steps(first);
-    }
+    if (command == "steps") return steps(first);
     if (command == "fill") {
       auto done = add(first);
       while (done) {
@@ -64,14 +60,10 @@ class writer {
       }
       return fmt::format("full {} {}", filled_.size(), refusal(done.error()));
     }
-    if (command == "erase") {
-      return erase(first);
-    }
+    if (command == "erase") return erase(first);
     if (command == "add") {
       for (std::uint64_t i = 0; i < first; ++i) {
-        if (auto done = add(second); !done) {
-          return fail(std::move(done).error());
-        }
+        if (auto done = add(second); !done) return fail(std::move(done).error());
       }
       return fmt::format("added {}", first);
     }
@@ -83,9 +75,7 @@ class writer {
     for (std::uint64_t i = 0; i < count; ++i) {
       for (auto& step : tests::numbered_step(last_ + 1)) {
         meta_ = step.meta;
-        if (auto done = store_.commit(std::move(step)); !done) {
-          return fail(std::move(done).error());
-        }
+        if (auto done = store_.commit(std::move(step)); !done) return fail(std::move(done).error());
       }
       say(fmt::format("ack {}", ++last_));
     }
@@ -98,9 +88,7 @@ class writer {
     step.rows = {{fill_table, key, bytes(size, static_cast<std::uint8_t>(key))}};
     step.meta = meta_;
     auto done = store_.commit(std::move(step));
-    if (done) {
-      filled_.push_back(key);
-    }
+    if (done) filled_.push_back(key);
     return done;
   }
 
@@ -109,9 +97,7 @@ class writer {
       replication::commit step;
       step.rows = {{fill_table, filled_.back(), std::nullopt}};
       step.meta = meta_;
-      if (auto done = store_.commit(std::move(step)); !done) {
-        return fail(std::move(done).error());
-      }
+      if (auto done = store_.commit(std::move(step)); !done) return fail(std::move(done).error());
       filled_.pop_back();
     }
     return fmt::format("erased {}", count);

@@ -1,5 +1,5 @@
 muster_folder(config_programs SEQUENTIAL TOGETHER
-    ALONE property_rows.cpp registry_command_line.cpp
+    ALONE property_rows.cpp
           receptionist_command_line.test.cpp registry_command_line.test.cpp tool_command_line.test.cpp
     DEPENDS config)
 if(TARGET config_programs_test)

@@ -10,7 +10,7 @@
 
 #include "muster/base/result.hpp"
 
-/// Common parts of the command lines of `muster registry` and `muster receptionist`, which take options and properties.
+/// Common parts of the command lines of the daemons and `muster receptionist`, which take options and properties.
 /// For use inside this folder only.
 namespace muster::config {
 
@@ -18,6 +18,10 @@ namespace muster::config {
 /// first invalid argument. `otherwise` is the message for an argument that is neither an option nor a property.
 [[nodiscard]] result<std::vector<std::pair<std::string, std::string>>> parse_arguments(
     CLI::App& app, std::string_view program, std::span<const std::string> arguments, std::string_view otherwise);
+
+[[nodiscard]] inline bool asks_for_help(const std::string& argument) {
+  return argument == "-h" || argument == "--help";
+}
 
 /// The help text: a table of the options, followed by `footer`, in which `{program}` is replaced with the program's
 /// name.

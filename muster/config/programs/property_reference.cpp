@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/config/programs/process_properties.hpp"
 #include "muster/config/programs/property_table.hpp"
 
 namespace muster::config {
@@ -11,8 +12,7 @@ std::string_view words(support supported) {
   switch (supported) {
     case support::supported: return "yes";
     case support::passed_on: return "by Ice";
-    case support::without_effect: return "not yet: warned about";
-    case support::refused: return "not yet: refused when on";
+    case support::without_effect: return "no: warned about";
   }
   return {};
 }
@@ -95,9 +95,14 @@ allowed.
 | property | at the start |
 | --- | --- |
 | an unknown name below `IceGrid.` or `Muster.` | refused, with the nearest known name: it is probably a typo |
-| a property of Ice 3.7 that is not supported yet | refused where ignoring it would be unsafe, else a warning |
-| `IceGrid.Node.…` | without effect; a warning |
-| `Ice.…`, `IceSSL.…`, `IceMX.…` | passed on to Ice |
+| a property of Ice 3.7 that is not supported yet | a warning |
+| `IceGrid.Node.…` | without effect; a warning. They are [for nodes](node-properties.md) |
+| `Ice.…`, `IceSSL.…`, `IceMX.…` | passed on to Ice; a warning if Ice does not know the name |
+| `Glacier2CryptPermissionsVerifier.…` and its plug-in | read as `CryptPasswords` and `AdminCryptPasswords` |
+| any other name, except `IceGridAdmin.…` and those that begin with the name of a loaded plug-in | a warning |
+| a line without `=`, or one that a later line of its file replaces | a warning |
+
+Messages name the file and line of a property. A later file or the command line replaces a value without a warning.
 
 On a slave `Ice.MessageSizeMax` has to be 0 or at least 512 (KB): replicas send each other messages of up to 320 KB.
 
@@ -108,6 +113,10 @@ replicas, or the plug-in `IceLocatorDiscovery`.
 
 )";
   append_table(out, registry_properties());
+  out +=
+      "\n## Log, output and user\n\nThese apply to nodes, too. Relative paths start at the working directory: `/` with "
+      "`--daemon` and without `--nochdir`.\n\n";
+  append_table(out, process_properties());
   out += "\n## Object adapters\n\nThese adapters take the suffixes below:\n\n";
   append_names(out, registry_adapters());
   append_table(out, adapter_suffixes());
@@ -115,6 +124,35 @@ replicas, or the plug-in `IceLocatorDiscovery`.
   out += "## Proxies\n\nThese properties hold a proxy and take the suffixes below:\n\n";
   append_names(out, registry_proxies());
   append_table(out, proxy_suffixes());
+  return out;
+}
+
+std::string node_property_reference() {
+  std::string out =
+      R"(# Properties of a node
+
+`muster node --list-properties` prints this page; a test compares the two.
+
+Properties are given and checked like [those of the registry](properties.md). A value that is not allowed, or an unknown
+name below `IceGrid.` or `Muster.`, ends the start with exit status 1 and one line on standard error. The registry's own
+properties have an effect only with `IceGrid.Node.CollocateRegistry`.
+
+A node finds the replicas in one of three ways, and configures its servers to find the same ones:
+
+| the node has | a server without an `Ice.Default.Locator` of its own gets |
+| --- | --- |
+| `Ice.Default.Locator` | the same value |
+| the plug-in `IceLocatorDiscovery` | the plug-in, its `InstanceName`, `Address`, `Port`, `Interface` and `Lookup` |
+| only a collocated registry | the locator of that registry |
+
+`IceGrid.InstanceName`, `Muster.Log.Level` and the target of the log work as on a slave replica.
+
+## The node
+
+)";
+  append_table(out, node_properties());
+  out += fmt::format("\n`{}` takes the suffixes of [object adapters](properties.md#object-adapters).\n", node_adapter);
+  out += fmt::format("`{}` takes those of [proxies](properties.md#proxies).\n", node_proxy);
   return out;
 }
 

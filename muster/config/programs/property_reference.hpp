@@ -4,7 +4,11 @@
 
 namespace muster::config {
 
-/// The reference of all properties as Markdown. `--list-properties` prints it, and docs/properties.md contains it.
+/// The reference of a registry's properties as Markdown. `--list-properties` prints it, and docs/properties.md contains
+/// it.
 [[nodiscard]] std::string property_reference();
+
+/// The same for a node, and docs/node-properties.md.
+[[nodiscard]] std::string node_property_reference();
 
 }  // namespace muster::config

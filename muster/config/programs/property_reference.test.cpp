@@ -12,14 +12,17 @@
 namespace muster::config {
 namespace {
 
-TEST(property_reference, is_what_the_documentation_holds) {
-  const std::string path = MUSTER_DOCS "/properties.md";
-  if (std::getenv("MUSTER_REWRITE_EXPECTED") != nullptr) std::ofstream{path} << property_reference();
+void expect_page(const std::string& path, const std::string& generated) {
+  if (std::getenv("MUSTER_REWRITE_EXPECTED") != nullptr) std::ofstream{path} << generated;
   std::ifstream file{path};
   std::stringstream text;
   text << file.rdbuf();
-  EXPECT_EQ(text.str(), property_reference())
-      << "rewrite it with: muster registry --list-properties > docs/properties.md";
+  EXPECT_EQ(text.str(), generated) << "rewrite " << path << " with the output of --list-properties";
+}
+
+TEST(property_reference, is_what_the_documentation_holds) {
+  expect_page(MUSTER_DOCS "/properties.md", property_reference());
+  expect_page(MUSTER_DOCS "/node-properties.md", node_property_reference());
 }
 
 TEST(property_reference, has_one_row_for_each_name) {
@@ -28,7 +31,7 @@ TEST(property_reference, has_one_row_for_each_name) {
     EXPECT_TRUE(names.insert(row.name).second) << row.name << " has two rows";
     EXPECT_EQ(find_property(row.name), &row) << row.name;
     EXPECT_FALSE(row.meaning.empty()) << row.name;
-    const bool is_missing = row.supported == support::without_effect || row.supported == support::refused;
+    const bool is_missing = row.supported == support::without_effect;
     EXPECT_EQ(is_missing, !row.otherwise.empty()) << row.name << ": what happens has to be said";
   }
 }

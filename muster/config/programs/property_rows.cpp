@@ -15,14 +15,12 @@ constexpr std::int64_t day_s = 86'400;
 constexpr std::int64_t hour_ms = 3'600'000;
 constexpr std::int64_t tebibyte_mib = 1'048'576;
 
-constexpr std::string_view no_nodes =
-    "This version does not support nodes; a node that connects is refused and logged.";
-
 constexpr auto rows = std::to_array<property_row>({
     // The replica.
     {"IceGrid.InstanceName", identity, "", 0, 0, supported,
      "Category of the identities of all well-known objects. Default: IceLocatorDiscovery.InstanceName, else the "
-     "category of Ice.Default.Locator, else IceGrid. On a slave it must be that of its locator.",
+     "category of Ice.Default.Locator, else IceGrid. On a slave it must be that of its locator. A master that begins a "
+     "new database does not take it from its locator.",
      ""},
     {"IceGrid.Registry.ReplicaName", identity, "Master", 0, 0, supported,
      "Name of this replica, unique among all. The replica named exactly Master is the master.", ""},
@@ -30,7 +28,8 @@ constexpr auto rows = std::to_array<property_row>({
      "Required. For clients, admin tools and locate requests. A slave without data opens them once it has a copy.", ""},
     {"IceGrid.Registry.Server.Endpoints", endpoints, "", 0, 0, supported, "Required. For servers, which register here.",
      ""},
-    {"IceGrid.Registry.Internal.Endpoints", endpoints, "", 0, 0, supported, "Required. For the other replicas.", ""},
+    {"IceGrid.Registry.Internal.Endpoints", endpoints, "", 0, 0, supported,
+     "Required. For the other replicas and for nodes.", ""},
     {"IceGrid.Registry.SessionManager.Endpoints", endpoints, "", 0, 0, supported,
      "For Glacier2 routers that create client sessions, on the master. Unset: not opened.", ""},
     {"IceGrid.Registry.AdminSessionManager.Endpoints", endpoints, "", 0, 0, supported,
@@ -51,6 +50,9 @@ constexpr auto rows = std::to_array<property_row>({
      "Log a warning when this much of the space for new data is in use. The space is a part of "
      "Muster.Registry.LMDB.MapSizeMax.",
      ""},
+    {"Muster.Registry.EventLogSizeMax", mebibytes, "256", 0, tebibyte_mib, supported,
+     "Size of the event log in the database's directory; beyond it, the oldest events are deleted. 0: no event log.",
+     ""},
 
     // Registration and sessions.
     {"IceGrid.Registry.DynamicRegistration", boolean, "0", 0, int_max, supported,
@@ -58,7 +60,7 @@ constexpr auto rows = std::to_array<property_row>({
      "its master must also allow it.",
      ""},
     {"IceGrid.Registry.SessionTimeout", seconds, "30", -int_max, day_s, supported,
-     "A client or administrative session ends after this time without a keep-alive. 0 or less: it ends only with its "
+     "A session ends when its client is silent for this time and half as long again. 0 or less: it ends only with its "
      "connection.",
      ""},
     {"IceGrid.Registry.ReplicaSessionTimeout", seconds, "30", 1, day_s, supported,
@@ -66,10 +68,14 @@ constexpr auto rows = std::to_array<property_row>({
      "Muster.Registry.MasterSilenceTimeout if that is shorter. If the connection stays silent, the slave opens a new "
      "one. A master drops a silent slave sooner: see Muster.Registry.ReplicationTimeout.",
      ""},
-    {"IceGrid.Registry.NodeSessionTimeout", seconds, "30", 1, day_s, without_effect,
-     "A node loses its session after this time of silence.", no_nodes},
+    {"IceGrid.Registry.NodeSessionTimeout", seconds, "30", 0, day_s, supported,
+     "A node loses its session after this time of silence. 0: only with its connection.", ""},
     {"Muster.Registry.SessionsMax", integer, "10000", 1, 1'000'000, supported,
      "Limit for open sessions of each kind, client and administrative; more are denied.", ""},
+    {"Muster.Registry.ObserverQueueMax", integer, "50000", 1, 10'000'000, supported,
+     "An observer is dropped when more changes wait for it. A change of an application counts as 100.", ""},
+    {"Muster.Registry.ObserverTimeout", milliseconds, "60000", 1, hour_ms, supported,
+     "An observer is dropped when one call to it takes longer.", ""},
 
     // Discovery.
     {"IceGrid.Registry.Discovery.Enabled", boolean, "1", 0, int_max, supported,
@@ -107,14 +113,12 @@ constexpr auto rows = std::to_array<property_row>({
      "Like CryptPasswords, for administrative sessions.", ""},
     {"IceGrid.Registry.RequireReplicaCertCN", boolean, "0", 0, int_max, supported,
      "The common name in a replica's certificate must be its name.", ""},
-    {"IceGrid.Registry.RequireNodeCertCN", boolean, "0", 0, int_max, without_effect,
-     "The common name in a node's certificate must be its name.", no_nodes},
-    {"IceGrid.Registry.SessionFilters", boolean, "0", 0, int_max, refused,
-     "Client sessions through Glacier2 reach only the objects that they allocated.",
-     "Refused if on, because sessions would reach more objects than intended."},
-    {"IceGrid.Registry.AdminSessionFilters", boolean, "0", 0, int_max, refused,
-     "Administrative sessions through Glacier2 reach only the registry's administrative objects.",
-     "Refused if on, because sessions would reach more objects than intended."},
+    {"IceGrid.Registry.RequireNodeCertCN", boolean, "0", 0, int_max, supported,
+     "The common name in a node's certificate must be its name.", ""},
+    {"IceGrid.Registry.SessionFilters", boolean, "0", 0, int_max, supported,
+     "Client sessions through Glacier2 reach only the objects that they allocated.", ""},
+    {"IceGrid.Registry.AdminSessionFilters", boolean, "0", 0, int_max, supported,
+     "Administrative sessions through Glacier2 reach only the registry's administrative objects.", ""},
     {"IceGrid.Registry.UserAccounts", path, "", 0, 0, supported,
      "File with a line `account user` for each user whose servers run under an account. "
      "<instance>/RegistryUserAccountMapper (on a slave: RegistryUserAccountMapper-<replica>) uses it. It is read at "
@@ -122,9 +126,8 @@ constexpr auto rows = std::to_array<property_row>({
      ""},
 
     // Applications.
-    {"IceGrid.Registry.DefaultTemplates", path, "", 0, 0, without_effect,
-     "XML file with the default templates that icegridadmin offers.",
-     "Templates are not expanded by this version; getDefaultApplicationDescriptor says that there are none."},
+    {"IceGrid.Registry.DefaultTemplates", path, "", 0, 0, supported,
+     "XML file with the default templates for descriptors with import-default-templates.", ""},
 
     // Replication.
     {"Muster.Registry.ReplicationTimeout", milliseconds, "2000", 1, hour_ms, supported,
@@ -163,7 +166,7 @@ constexpr auto rows = std::to_array<property_row>({
     {"Muster.Registry.ProbeTimeout", milliseconds, "5000", 1, hour_ms, supported,
      "How long addObject waits when it asks the object for its type.", ""},
     {"Muster.Registry.VerifierTimeout", milliseconds, "10000", 1, hour_ms, supported,
-     "How long a session waits for its permissions verifier before it is denied.", ""},
+     "How long a session waits for its permissions verifier, or for its Glacier2 router to set a filter.", ""},
     {"Muster.Registry.ForwardTimeout", milliseconds, "10000", 1, hour_ms, supported,
      "How long a slave waits when it forwards a registration to the master.", ""},
     {"Muster.Registry.ChangesWaitingMax", integer, "8192", 1, 65'536, supported,
@@ -176,11 +179,13 @@ constexpr auto rows = std::to_array<property_row>({
      "Lowest level that is logged: error, warning, info, debug or trace. Ice.LogFile, Ice.UseSyslog and "
      "Ice.UseSystemdJournal set the target of the log; the default is standard error.",
      ""},
+    {"Muster.Log.ArchivesMax", integer, "0", 0, int_max, supported,
+     "Archives of Ice.LogFile.SizeMax to keep; older ones are deleted. 0: all are kept, as in Ice.", ""},
     {"IceGrid.Registry.Trace.Adapter", integer, "0", 0, int_max, supported, "Log adapters as they come and go (1).",
      ""},
     {"IceGrid.Registry.Trace.Admin", integer, "0", 0, int_max, supported,
      "Log administrative requests (1). In stock IceGrid it logs the routing of requests to administrative objects of "
-     "servers, which need nodes.",
+     "servers.",
      ""},
     {"IceGrid.Registry.Trace.Application", integer, "0", 0, int_max, supported,
      "Log applications added, updated, removed (1).", ""},
@@ -188,27 +193,85 @@ constexpr auto rows = std::to_array<property_row>({
      "Log answered (1) and ignored (2) look-ups.", ""},
     {"IceGrid.Registry.Trace.Locator", integer, "0", 0, int_max, supported,
      "Log locate requests that failed (1) and registrations (2).", ""},
-    {"IceGrid.Registry.Trace.Node", integer, "0", 0, int_max, without_effect, "Log nodes that come and go (1).",
-     no_nodes},
+    {"IceGrid.Registry.Trace.Node", integer, "0", 0, int_max, supported, "Log nodes that come and go (1).", ""},
     {"IceGrid.Registry.Trace.Object", integer, "0", 0, int_max, supported,
-     "Log well-known objects added, updated, removed (1).", ""},
+     "Log well-known objects added, updated, removed (1), and objects allocated and released (2).", ""},
     {"IceGrid.Registry.Trace.Replica", integer, "0", 0, int_max, supported,
      "Log attempts to open sessions between replicas, and their ends (2), keep-alives and acknowledgements (3). "
      "Replicas that connect and disconnect (1) are always logged.",
      ""},
     {"IceGrid.Registry.Trace.Session", integer, "0", 0, int_max, supported,
      "Log sessions when they begin, end or are denied (1).", ""},
-    {"IceGrid.Registry.Trace.Server", integer, "0", 0, int_max, without_effect,
-     "Log servers added to and removed from the database.",
-     "Servers are stored with their application and not logged one by one."},
+    {"IceGrid.Registry.Trace.Server", integer, "0", 0, int_max, supported,
+     "Log servers added to and removed from the database (1).", ""},
     {"IceGrid.Registry.Trace.Patch", integer, "0", 0, int_max, without_effect, "Log the progress of patches.",
      "Servers are not patched by this version."},
     {"IceGrid.Registry.Trace.Topic", integer, "0", 0, int_max, without_effect, "Trace the observers' topics.",
-     "There is no IceStorm inside; observers are not notified by this version."},
+     "There is no IceStorm inside; a dropped observer is always logged."},
     {"IceGrid.Registry.Trace.TopicManager", integer, "0", 0, int_max, without_effect, "Trace the observers' topics.",
-     "There is no IceStorm inside; observers are not notified by this version."},
+     "There is no IceStorm inside; a dropped observer is always logged."},
     {"IceGrid.Registry.Trace.Subscriber", integer, "0", 0, int_max, without_effect, "Trace the observers' topics.",
-     "There is no IceStorm inside; observers are not notified by this version."},
+     "There is no IceStorm inside; a dropped observer is always logged."},
+});
+
+constexpr auto node_rows = std::to_array<property_row>({
+    {"IceGrid.Node.Name", identity, "", 0, 0, supported,
+     "Required. Name of this node in descriptors, unique among all nodes.", ""},
+    {"IceGrid.Node.Data", path, "", 0, 0, supported,
+     "Required. Directory of the servers' configuration and data, created if its parent exists. The directory of a "
+     "stopped stock node can be used as it is.",
+     ""},
+    {"IceGrid.Node.Endpoints", endpoints, "", 0, 0, supported,
+     "Optional, because a node does not listen. If all of these endpoints are ssl or wss, the node connects to "
+     "replicas only with TLS.",
+     ""},
+    {"IceGrid.Node.CollocateRegistry", boolean, "0", 0, int_max, supported,
+     "Run a replica of the registry in this process, configured by the registry's properties.", ""},
+    {"IceGrid.Node.PrintServersReady", text, "", 0, 0, supported,
+     "Print this text and the word `ready` on standard output when the node has its servers.", ""},
+    {"IceGrid.Node.ProcessorSocketCount", integer, "0", 0, int_max, supported,
+     "Number of processor sockets that the node reports. 0: the node counts them.", ""},
+
+    // Servers.
+    {"IceGrid.Node.Output", path, "", 0, 0, supported,
+     "Directory for the files <server>.out and <server>.err, created if its parent exists. A server's own Ice.StdOut "
+     "or Ice.StdErr takes precedence. Unset: servers write to the node's standard output and error.",
+     ""},
+    {"IceGrid.Node.RedirectErrToOut", boolean, "0", 0, int_max, supported,
+     "With IceGrid.Node.Output, standard error also goes to <server>.out.", ""},
+    {"IceGrid.Node.WaitTime", seconds, "60", 1, int_max, supported,
+     "Activation and deactivation timeout of servers whose descriptors set none.", ""},
+    {"IceGrid.Node.DisableOnFailure", seconds, "0", -int_max, int_max, supported,
+     "Disable a server for this time after it fails, for example with an exit code other than 0 or a crash. 0: never. "
+     "Less than 0: until an administrator enables it.",
+     ""},
+    {"IceGrid.Node.PropertiesOverride", text, "", 0, 0, supported,
+     "Properties for all servers and services, which replace those of the descriptors: `Name=Value`, separated by "
+     "spaces or commas. Put a value with spaces or commas in quotes.",
+     ""},
+    {"IceGrid.Node.AllowEndpointsOverride", boolean, "0", 0, int_max, supported,
+     "An adapter of an active server may register again, for example after it refreshes its published endpoints.", ""},
+
+    // Accounts.
+    {"IceGrid.Node.AllowRunningServersAsRoot", boolean, "0", 0, int_max, supported,
+     "A server's user may be root. Under a node that runs as root, a server without a user always runs as `nobody`.",
+     ""},
+    {"IceGrid.Node.UserAccountMapper", proxy, "", 0, 0, supported,
+     "IceGrid::UserAccountMapper that maps the user of a server to an account of this machine.", ""},
+    {"IceGrid.Node.UserAccounts", path, "", 0, 0, supported,
+     "File with a line `account user` for each user of servers. Not used if UserAccountMapper is set.", ""},
+
+    // Logs.
+    {"IceGrid.Node.Trace.Activator", integer, "0", 0, int_max, supported, "Log processes as they start and end (1).",
+     ""},
+    {"IceGrid.Node.Trace.Adapter", integer, "0", 0, int_max, supported, "Log adapters as they come and go (1).", ""},
+    {"IceGrid.Node.Trace.Replica", integer, "0", 0, int_max, supported, "Log sessions with replicas (1).", ""},
+    {"IceGrid.Node.Trace.Server", integer, "0", 0, int_max, supported, "Log the states of servers (1).", ""},
+    {"IceGrid.Node.Trace.Admin", integer, "0", 0, int_max, without_effect,
+     "Log requests that are routed to the administrative objects of servers.",
+     "Replicas log them, with IceGrid.Registry.Trace.Admin."},
+    {"IceGrid.Node.Trace.Patch", integer, "0", 0, int_max, without_effect, "Log the progress of patches.",
+     "Servers are not patched by this version."},
 });
 
 constexpr auto adapter_rows = std::to_array<property_row>({
@@ -217,9 +280,9 @@ constexpr auto adapter_rows = std::to_array<property_row>({
      "Endpoints in the proxies of this adapter, if they differ from those that it listens on.", ""},
     {"ProxyOptions", proxy_options, "", 0, 0, passed_on, "Options of the proxies of this adapter.", ""},
     {"AdapterId", text, "", 0, 0, without_effect, "Id under which an adapter registers.",
-     "The registry's own adapters have none, as in stock."},
+     "Muster's own adapters have none."},
     {"ReplicaGroupId", text, "", 0, 0, without_effect, "Replica group of an adapter.",
-     "The registry's own adapters are in none, as in stock."},
+     "Muster's own adapters are in none."},
     {"Locator", proxy, "", 0, 0, passed_on, "Locator of this adapter.", ""},
     {"Router", proxy, "", 0, 0, passed_on, "Router of this adapter.", ""},
     {"MessageSizeMax", integer, "", -int_max, int_max, passed_on,
@@ -276,6 +339,7 @@ constexpr auto proxies = std::to_array<std::string_view>({
 }  // namespace
 
 std::span<const property_row> registry_properties() { return rows; }
+std::span<const property_row> node_properties() { return node_rows; }
 std::span<const property_row> adapter_suffixes() { return adapter_rows; }
 std::span<const std::string_view> registry_adapters() { return adapters; }
 std::span<const property_row> proxy_suffixes() { return proxy_rows; }

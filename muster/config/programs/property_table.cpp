@@ -9,6 +9,7 @@
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/config/programs/host_port.hpp"
+#include "muster/config/programs/process_properties.hpp"
 
 namespace muster::config {
 namespace {
@@ -43,8 +44,8 @@ const property_row* find_suffix(std::span<const std::string_view> owners, std::s
 }
 
 /// Each adapter has two properties that hold a proxy. They take the suffixes of proxies.
-const property_row* find_adapters_proxy_suffix(std::string_view name) {
-  for (const std::string_view adapter : registry_adapters()) {
+const property_row* find_adapters_proxy_suffix(std::span<const std::string_view> adapters, std::string_view name) {
+  for (const std::string_view adapter : adapters) {
     const auto suffix = suffix_after(name, adapter);
     if (!suffix) continue;
     for (const std::string_view of : {std::string_view{"Locator"}, std::string_view{"Router"}}) {
@@ -85,6 +86,9 @@ void for_each_known_name(const Visit& visit) {
   };
   for (const std::string_view adapter : registry_adapters()) visit_suffixes(adapter, adapter_suffixes());
   for (const std::string_view proxy : registry_proxies()) visit_suffixes(proxy, proxy_suffixes());
+  for (const property_row& row : node_properties()) visit(std::string{row.name});
+  visit_suffixes(node_adapter, adapter_suffixes());
+  visit_suffixes(node_proxy, proxy_suffixes());
 }
 
 bool is_number(value_kind kind) {
@@ -147,10 +151,13 @@ std::string number_range(const property_row& row, std::string_view unit) {
 }  // namespace
 
 const property_row* find_property(std::string_view name) {
-  if (const property_row* row = find_in(registry_properties(), name)) return row;
-  if (const property_row* row = find_suffix(registry_adapters(), adapter_suffixes(), name)) return row;
-  if (const property_row* row = find_adapters_proxy_suffix(name)) return row;
-  return find_suffix(registry_proxies(), proxy_suffixes(), name);
+  if (name.starts_with("Ice.")) return find_in(process_properties(), name);
+  const bool is_of_node = name.starts_with(node_adapter);
+  const auto adapters = is_of_node ? std::span{&node_adapter, 1} : registry_adapters();
+  if (const property_row* row = find_in(is_of_node ? node_properties() : registry_properties(), name)) return row;
+  if (const property_row* row = find_suffix(adapters, adapter_suffixes(), name)) return row;
+  if (const property_row* row = find_adapters_proxy_suffix(adapters, name)) return row;
+  return find_suffix(is_of_node ? std::span{&node_proxy, 1} : registry_proxies(), proxy_suffixes(), name);
 }
 
 std::optional<std::string> nearest_property(std::string_view name) {

@@ -34,7 +34,6 @@ enum class support : std::uint8_t {
   supported,
   passed_on,       ///< Ice reads the property; only the form of its value is checked here
   without_effect,  ///< the property has no effect, and a warning names it
-  refused,         ///< any value but the default stops the start, because it would be unsafe to ignore the property
 };
 
 /// The definition of a property. `value_reader` takes defaults and limits from it, and the documentation is generated
@@ -59,6 +58,11 @@ struct property_row {
 /// The suffixes for all properties that hold a proxy, and the names of these properties.
 [[nodiscard]] std::span<const property_row> proxy_suffixes();
 [[nodiscard]] std::span<const std::string_view> registry_proxies();
+
+/// The properties of a node, the name of its adapter, and that of its property that holds a proxy.
+[[nodiscard]] std::span<const property_row> node_properties();
+inline constexpr std::string_view node_adapter = "IceGrid.Node";
+inline constexpr std::string_view node_proxy = "IceGrid.Node.UserAccountMapper";
 
 /// The row for a full name, from any of the tables; null if there is none.
 [[nodiscard]] const property_row* find_property(std::string_view name);

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view log_level = "Muster.Log.Level";
 
-constexpr const char* description =
+constexpr const char* receptionist_description =
     "Runs one node of a cluster of receptionists, for manual use and for scripts. It reads commands from standard "
     "input, and writes events and answers to standard output.";
 
@@ -55,7 +55,7 @@ EXIT STATUS
 
 /// The parser for the options, with the variables for their values.
 struct parser {
-  explicit parser(std::string_view program) : app{description, std::string{program}} {
+  explicit parser(std::string_view program) : app{receptionist_description, std::string{program}} {
     app.set_help_flag();
     app.add_flag("-h,--help", help, "Show this text.");
     app.add_flag("-v,--version", version, "Show the version.");

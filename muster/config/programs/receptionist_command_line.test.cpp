@@ -55,7 +55,7 @@ TEST(receptionist_command_line, needs_a_name_from_somewhere) {
             "--name (cluster.node-name) is not set; a node needs a name that no other node of its cluster has");
 }
 
-TEST(receptionist_command_line, refuses_a_property_that_nobody_would_read) {
+TEST(receptionist_command_line, refuses_an_unused_property) {
   const auto all = complete_receptionist_properties({{"clustr.name", "shop"}}, parse({"--name", "A"}));
   ASSERT_FALSE(all);
   EXPECT_EQ(all.error().message,

@@ -1,10 +1,11 @@
 #include "muster/config/programs/registry_settings.hpp"
 
 #include <algorithm>
-#include <cctype>
 
 #include "muster/config/endpoint_text.hpp"
+#include "muster/config/programs/common_settings.hpp"
 #include "muster/config/programs/host_port.hpp"
+#include "muster/config/programs/process_properties.hpp"
 #include "muster/config/programs/property_table.hpp"
 #include "muster/config/programs/settings_checks.hpp"
 #include "muster/config/programs/value_reader.hpp"
@@ -13,74 +14,6 @@ namespace muster::config {
 namespace {
 
 constexpr std::uint64_t mebibyte = 1024 * 1024;
-
-/// A property of an older version of Ice, and the rest of the warning about it.
-struct old_name {
-  std::string_view name;
-  std::string_view advice;
-};
-
-constexpr old_name old_names[] = {
-    {"IceGrid.Registry.Data", "belongs to Ice before 3.7 and has no effect; set IceGrid.Registry.LMDB.Path instead"},
-    {"IceGrid.Registry.Admin.Endpoints",
-     "belongs to Ice before 3.3 and has no effect; administrative clients use IceGrid.Registry.Client.Endpoints"},
-    {"IceGrid.Registry.DefaultEncoding", "does not exist in Ice 3.7 and has no effect"},
-};
-
-bool is_ours(std::string_view name) {
-  constexpr std::string_view prefixes[] = {"icegrid.", "muster."};
-  return std::any_of(std::begin(prefixes), std::end(prefixes), [&](std::string_view prefix) {
-    return name.size() > prefix.size() &&
-           std::equal(prefix.begin(), prefix.end(), name.begin(), [](char expected, char given) {
-             return expected == static_cast<char>(std::tolower(static_cast<unsigned char>(given)));
-           });
-  });
-}
-
-result<void> check_known(std::string_view name, const property_row& row, std::string_view value,
-                         std::vector<std::string>& warnings) {
-  if (auto fits = check_value(name, row, value); !fits) return fits;
-  if (row.supported == support::refused && value != row.fallback) {
-    return fail(errc::unsupported, "{}={}: not supported by this version; allowed is {}. {}", name, value, row.fallback,
-                row.otherwise);
-  }
-  if (row.supported == support::without_effect) {
-    warnings.push_back(fmt::format("{}={} has no effect. {}", name, value, row.otherwise));
-  }
-  return {};
-}
-
-result<void> refuse_unknown(std::string_view name) {
-  const auto nearest = nearest_property(name);
-  return fail(errc::invalid_argument, "{}: no such property{}{}{}", name, nearest ? "; did you mean " : "",
-              nearest.value_or(""), nearest ? "?" : "; muster registry --list-properties shows the known ones");
-}
-
-/// Checks the names and values of all properties of the registry, even if they are not used later.
-result<void> check_names(const property_map& properties, std::vector<std::string>& warnings) {
-  std::vector<std::string_view> of_nodes;
-  for (const auto& [name, value] : properties) {
-    if (value.empty() || !is_ours(name)) continue;
-    if (const property_row* row = find_property(name)) {
-      if (auto fits = check_known(name, *row, value, warnings); !fits) return fits;
-      continue;
-    }
-    if (name.starts_with("IceGrid.Node.") || name.starts_with("IceGrid.AdminRouter.")) {
-      of_nodes.push_back(name);
-      continue;
-    }
-    const auto old = std::find_if(std::begin(old_names), std::end(old_names),
-                                  [&name = name](const old_name& entry) { return entry.name == name; });
-    if (old == std::end(old_names)) return refuse_unknown(name);
-    warnings.push_back(fmt::format("{} {}", name, old->advice));
-  }
-  if (!of_nodes.empty()) {
-    warnings.push_back(fmt::format("{}{} has no effect, because this program is a registry and not a node",
-                                   of_nodes.front(),
-                                   of_nodes.size() == 1 ? "" : fmt::format(" (and {} more)", of_nodes.size() - 1)));
-  }
-  return {};
-}
 
 endpoint_settings read_endpoints(value_reader& from) {
   return {
@@ -101,6 +34,7 @@ database_settings read_database(value_reader& from) {
   out.map_bytes_max = from.count<std::uint64_t>("Muster.Registry.LMDB.MapSizeMax") * mebibyte;
   if (!from.is_set("Muster.Registry.LMDB.MapSizeMax")) out.map_bytes_max = std::max(out.map_bytes_max, out.map_bytes);
   out.map_warn_percent = from.count<unsigned>("Muster.Registry.LMDB.MapWarnPercent");
+  out.event_log_bytes_max = from.count<std::uint64_t>("Muster.Registry.EventLogSizeMax") * mebibyte;
   return out;
 }
 
@@ -112,6 +46,10 @@ session_settings read_sessions(value_reader& from) {
   out.node_session_timeout = from.seconds("IceGrid.Registry.NodeSessionTimeout");
   out.replica_session_timeout = from.seconds("IceGrid.Registry.ReplicaSessionTimeout");
   out.sessions_max = from.count<std::size_t>("Muster.Registry.SessionsMax");
+  out.observer_queue_max = from.count<std::size_t>("Muster.Registry.ObserverQueueMax");
+  out.observer_timeout = from.milliseconds("Muster.Registry.ObserverTimeout");
+  out.filters_clients = from.boolean("IceGrid.Registry.SessionFilters");
+  out.filters_administrators = from.boolean("IceGrid.Registry.AdminSessionFilters");
   return out;
 }
 
@@ -141,32 +79,12 @@ trace_settings read_trace(value_reader& from) {
       .application = from.count<int>("IceGrid.Registry.Trace.Application"),
       .discovery = from.count<int>("IceGrid.Registry.Trace.Discovery"),
       .locator = from.count<int>("IceGrid.Registry.Trace.Locator"),
+      .node = from.count<int>("IceGrid.Registry.Trace.Node"),
       .object = from.count<int>("IceGrid.Registry.Trace.Object"),
       .replica = from.count<int>("IceGrid.Registry.Trace.Replica"),
       .server = from.count<int>("IceGrid.Registry.Trace.Server"),
       .session = from.count<int>("IceGrid.Registry.Trace.Session"),
   };
-}
-
-/// Whether the plug-in IceLocatorDiscovery is loaded. The operator chooses the name in the property, so the name of the
-/// factory identifies the plug-in.
-bool loads_discovery_plugin(const property_map& properties) {
-  constexpr std::string_view prefix = "Ice.Plugin.";
-  for (auto at = properties.lower_bound(prefix); at != properties.end() && at->first.starts_with(prefix); ++at) {
-    const auto& [name, value] = *at;
-    if (value.empty() || value == "0") continue;
-    if (name == "Ice.Plugin.IceLocatorDiscovery" || value.find("IceLocatorDiscovery") != std::string::npos) return true;
-  }
-  return false;
-}
-
-locator_settings read_locator(const property_map& properties, value_reader& from) {
-  locator_settings out;
-  out.default_locator = from.raw("Ice.Default.Locator");
-  out.uses_discovery_plugin = loads_discovery_plugin(properties);
-  out.discovery_instance = from.raw("IceLocatorDiscovery.InstanceName");
-  if (out.discovery_instance.empty()) out.discovery_instance = from.text("IceGrid.InstanceName");
-  return out;
 }
 
 replication_settings read_replication(value_reader& from) {
@@ -226,6 +144,11 @@ log_settings read_log(value_reader& from) {
   } else if (!out.file.empty()) {
     out.target = log_target::file;
   }
+  out.file_bytes_max = static_cast<std::uint64_t>(std::max<std::int64_t>(0, from.number("Ice.LogFile.SizeMax")));
+  out.archives_max = from.count<std::size_t>("Muster.Log.ArchivesMax");
+  out.syslog_facility = syslog_facility_named(from.raw("Ice.SyslogFacility")).value_or(out.syslog_facility);
+  out.output_file = from.raw("Ice.StdOut");
+  out.error_file = from.raw("Ice.StdErr");
   out.program = from.raw("Ice.ProgramName");
   if (out.program.empty()) out.program = "muster";
   return out;
@@ -242,7 +165,7 @@ result<log_settings> read_log_settings(const property_map& properties) {
 
 result<settings_with_warnings> read_registry_settings(const property_map& properties, const start_options& start) {
   settings_with_warnings out;
-  if (auto known = check_names(properties, out.warnings); !known) return fail(known.error());
+  if (auto known = check_names(properties, daemon_kind::registry, out.warnings); !known) return fail(known.error());
 
   value_reader from{properties};
   registry_settings& settings = out.settings;
@@ -260,10 +183,11 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
                                 from.text("IceGrid.Registry.AdminSSLPermissionsVerifier"),
                                 from.text("IceGrid.Registry.AdminCryptPasswords")};
   settings.user_accounts = from.text("IceGrid.Registry.UserAccounts");
+  settings.default_templates = from.text("IceGrid.Registry.DefaultTemplates");
   settings.require_replica_certificate_name = from.boolean("IceGrid.Registry.RequireReplicaCertCN");
   settings.require_node_certificate_name = from.boolean("IceGrid.Registry.RequireNodeCertCN");
   settings.trace = read_trace(from);
-  settings.locator = read_locator(properties, from);
+  settings.locator = read_locator(properties);
   settings.replication = read_replication(from);
   settings.requests = read_requests(from);
   settings.http = read_http(from);
@@ -273,7 +197,7 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
 
   if (auto named = complete_instance_name(settings); !named) return fail(named.error());
   if (auto consistent = check_settings(properties, settings); !consistent) return fail(consistent.error());
-  warn_of_surprises(properties, settings, out.warnings);
+  warn_of_odd_settings(properties, settings, out.warnings);
   if (start.warns_of_security) warn_of_openness(properties, settings, out.warnings);
   return out;
 }

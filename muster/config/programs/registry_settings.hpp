@@ -30,16 +30,21 @@ struct endpoint_settings {
 struct database_settings {
   std::string path;  ///< as configured, so possibly relative to the working directory; may not exist yet
   std::uint64_t map_bytes{};
-  std::uint64_t map_bytes_max{};  ///< the map grows automatically up to this size; at least `map_bytes`
-  unsigned map_warn_percent{};    ///< the used part of `map_bytes_max` that causes a warning
+  std::uint64_t map_bytes_max{};        ///< the map grows automatically up to this size; at least `map_bytes`
+  unsigned map_warn_percent{};          ///< the used part of `map_bytes_max` that causes a warning
+  std::uint64_t event_log_bytes_max{};  ///< zero: no event log
   friend bool operator==(const database_settings&, const database_settings&) = default;
 };
 
 struct session_settings {
   std::optional<std::chrono::seconds> session_timeout;  ///< without it, sessions end only with their connection
-  std::chrono::seconds node_session_timeout{};
+  std::chrono::seconds node_session_timeout{};          ///< zero: sessions end only with their connection
   std::chrono::seconds replica_session_timeout{};
   std::size_t sessions_max{};
+  bool filters_clients{};  ///< at their Glacier2 routers
+  bool filters_administrators{};
+  std::size_t observer_queue_max{};
+  std::chrono::milliseconds observer_timeout{};
   friend bool operator==(const session_settings&, const session_settings&) = default;
 };
 
@@ -66,6 +71,7 @@ struct trace_settings {
   int application{};
   int discovery{};
   int locator{};
+  int node{};
   int object{};
   int replica{};
   int server{};
@@ -117,8 +123,13 @@ enum class log_target { standard_error, file, syslog, journal };
 struct log_settings {
   severity level{severity::info};
   log_target target{log_target::standard_error};
-  std::string file;     ///< for `log_target::file`
-  std::string program;  ///< Ice.ProgramName, or "muster"
+  std::string file;                ///< for `log_target::file`
+  std::string program;             ///< Ice.ProgramName, or "muster"
+  std::uint64_t file_bytes_max{};  ///< 0: the file is never archived
+  std::size_t archives_max{};      ///< 0: all are kept
+  int syslog_facility{1};          ///< the number of RFC 5424
+  std::string output_file{};       ///< Ice.StdOut
+  std::string error_file{};        ///< Ice.StdErr
   friend bool operator==(const log_settings&, const log_settings&) = default;
 };
 
@@ -144,7 +155,8 @@ struct registry_settings {
   discovery_settings discovery;
   permission_settings client_permissions;
   permission_settings admin_permissions;
-  std::string user_accounts;  ///< a file with lines `account user`; if empty, there is no user account mapper
+  std::string user_accounts;      ///< a file with lines `account user`; if empty, there is no user account mapper
+  std::string default_templates;  ///< an XML file; may be empty
   bool require_replica_certificate_name{};
   bool require_node_certificate_name{};
   trace_settings trace;

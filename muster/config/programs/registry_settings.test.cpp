@@ -190,13 +190,13 @@ TEST(registry_settings, pass_on_what_ice_itself_reads_of_the_registrys_adapters)
 }
 
 TEST(registry_settings, warn_by_name_of_what_has_no_effect) {
-  EXPECT_THAT(warnings_of(master_with("IceGrid.Registry.DefaultTemplates=/usr/share/ice/templates.xml")),
-              ElementsAre(HasSubstr("IceGrid.Registry.DefaultTemplates=/usr/share/ice/templates.xml has no effect. ")));
+  EXPECT_THAT(warnings_of(master_with("IceGrid.Registry.Trace.Patch=1")),
+              ElementsAre(HasSubstr("IceGrid.Registry.Trace.Patch=1 has no effect. ")));
   EXPECT_THAT(warnings_of(master_with("IceGrid.Registry.Client.AdapterId=Mine")),
               ElementsAre(HasSubstr("IceGrid.Registry.Client.AdapterId=Mine has no effect. ")));
-  EXPECT_THAT(
-      warnings_of(master_with("IceGrid.Node.Name=n\nIceGrid.Node.Data=d")),
-      ElementsAre("IceGrid.Node.Data (and 1 more) has no effect, because this program is a registry and not a node"));
+  EXPECT_THAT(warnings_of(master_with("IceGrid.Node.Name=n\nIceGrid.Node.Data=d")),
+              ElementsAre("IceGrid.Node.Data has no effect, because this program is a registry and not a node",
+                          HasSubstr("IceGrid.Node.Name has no effect")));
   EXPECT_THAT(warnings_of(master_with("IceGrid.Registry.Data=/old")),
               ElementsAre(HasSubstr("IceGrid.Registry.LMDB.Path")));
 }
@@ -206,12 +206,6 @@ TEST(registry_settings, tell_those_who_come_from_an_older_ice_how_the_database_p
   properties.erase("IceGrid.Registry.LMDB.Path");
   EXPECT_THAT(refusal_of(properties), HasSubstr("IceGrid.Registry.LMDB.Path is not set"));
   EXPECT_THAT(refusal_of(properties), HasSubstr("IceGrid.Registry.Data=/old belongs to Ice before 3.7"));
-}
-
-TEST(registry_settings, refuse_a_security_property_that_is_not_supported_yet) {
-  EXPECT_THAT(refusal_of(master_with("IceGrid.Registry.SessionFilters=1")),
-              HasSubstr("IceGrid.Registry.SessionFilters=1: not supported by this version; allowed is 0."));
-  EXPECT_THAT(warnings_of(master_with("IceGrid.Registry.SessionFilters=0")), IsEmpty());
 }
 
 TEST(registry_settings, take_an_empty_value_for_none) {
@@ -299,6 +293,12 @@ TEST(registry_settings, take_a_slave_that_discovers_its_locator) {
   EXPECT_THAT(refusal_of(slave_with("Ice.Plugin.IceLocatorDiscovery=0")), HasSubstr("Ice.Default.Locator is not set"));
 }
 
+TEST(registry_settings, know_the_facilities_of_syslog) {
+  EXPECT_EQ(settings_of(master_with("Ice.UseSyslog=1")).log.syslog_facility, 1);
+  EXPECT_EQ(settings_of(master_with("Ice.SyslogFacility=LOG_DAEMON")).log.syslog_facility, 3);
+  EXPECT_EQ(settings_of(master_with("Ice.SyslogFacility=LOG_LOCAL7")).log.syslog_facility, 23);
+}
+
 TEST(registry_settings, take_the_instance_name_from_where_ice_takes_it) {
   const std::string locator = "Ice.Default.Locator=Shop/Locator:tcp -h localhost -p 1\n";
   EXPECT_EQ(settings_of(slave_with(locator)).instance_name, "Shop");
@@ -324,7 +324,7 @@ TEST(registry_settings, look_at_where_ice_lets_its_own_administration_in) {
   EXPECT_THAT(warnings_of(master_with("Ice.Admin.Endpoints=tcp -h localhost\nIce.Admin.InstanceName=me")), IsEmpty());
 }
 
-TEST(registry_settings, refuse_a_locator_that_nobody_answers_to) {
+TEST(registry_settings, refuse_a_locator_identity_that_no_replica_serves) {
   EXPECT_THAT(refusal_of(slave_with("Ice.Default.Locator=IceGrid/Locatr:tcp -h localhost -p 1")),
               HasSubstr("the name in its identity is 'Locatr'; allowed is <instance>/Locator:<endpoints>"));
   EXPECT_EQ(settings_of(slave_with("Ice.Default.Locator=IceGrid/Locator-Other:tcp -p 1")).replica_name, "Replica1");

@@ -5,15 +5,11 @@
 
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/number_text.hpp"
+#include "muster/config/programs/common_settings.hpp"
 #include "muster/config/programs/property_table.hpp"
 
 namespace muster::config {
 namespace {
-
-result<void> require(std::string_view name, std::string_view value) {
-  if (!value.empty()) return {};
-  return fail(errc::invalid_argument, "{} is not set; it needs {}", name, allowed_values(*find_property(name)));
-}
 
 /// Configurations for older versions of Ice have the path under another name.
 result<void> require_database(const property_map& properties, const registry_settings& settings) {
@@ -30,23 +26,7 @@ result<void> check_locator(const registry_settings& settings) {
   const locator_settings& locator = settings.locator;
   const bool has_locator = !locator.default_locator.empty();
   if (has_locator) {
-    const auto proxy = parse_proxy(locator.default_locator);
-    if (!proxy) {
-      return fail(errc::invalid_argument, "Ice.Default.Locator={}: {}; allowed is <instance>/Locator:<endpoints>",
-                  locator.default_locator, proxy.error().message);
-    }
-    // No replica answers to another name, so this slave would never find its master.
-    if (proxy->name != "Locator" && !proxy->name.starts_with("Locator-")) {
-      return fail(errc::invalid_argument,
-                  "Ice.Default.Locator={}: the name in its identity is '{}'; allowed is <instance>/Locator:<endpoints>",
-                  locator.default_locator, proxy->name);
-    }
-    if (!settings.is_master() && proxy->endpoints.empty()) {
-      return fail(
-          errc::invalid_argument,
-          "Ice.Default.Locator={}: it has no endpoints; allowed is <instance>/Locator:<endpoints of the replicas>",
-          locator.default_locator);
-    }
+    if (auto usable = check_default_locator(locator, !settings.is_master()); !usable) return usable;
   }
   if (settings.is_master() || has_locator || locator.uses_discovery_plugin) return {};
   return fail(errc::invalid_argument,
@@ -81,11 +61,11 @@ result<void> check_start(const registry_settings& settings) {
 
 result<void> check_numbers(const registry_settings& settings) {
   const database_settings& database = settings.database;
-  constexpr std::uint64_t mebibyte = 1024 * 1024;
+  constexpr std::uint64_t bytes_per_mib = 1024 * 1024;
   if (database.map_bytes_max < database.map_bytes) {
     return fail(errc::invalid_argument,
                 "Muster.Registry.LMDB.MapSizeMax={}: allowed is a value not below IceGrid.Registry.LMDB.MapSize={}",
-                database.map_bytes_max / mebibyte, database.map_bytes / mebibyte);
+                database.map_bytes_max / bytes_per_mib, database.map_bytes / bytes_per_mib);
   }
   const auto heartbeat = settings.replication.heartbeat_interval;
   const auto silence = settings.replication.master_silence_timeout;
@@ -132,11 +112,7 @@ result<void> check_answering(std::string_view name, const std::string& text) {
 /// Checks Ice's own properties: the default protocol of the endpoints, and the message size, which must be large enough
 /// for a replica that copies another one's data.
 result<void> check_of_ice(const property_map& properties, bool copies) {
-  constexpr std::string_view protocols = "tcp, ssl, ws, wss";
-  const std::string protocol = value_of(properties, "Ice.Default.Protocol");
-  if (!protocol.empty() && std::ranges::find(cluster_transports, protocol) == cluster_transports.end()) {
-    return fail(errc::invalid_argument, "Ice.Default.Protocol={}: allowed are {}", protocol, protocols);
-  }
+  if (auto known = check_default_protocol(properties); !known) return known;
   const std::string largest = value_of(properties, "Ice.MessageSizeMax");
   constexpr std::int64_t least_kb = 512;
   const auto kb = parse_integer(largest);
@@ -159,21 +135,6 @@ result<void> check_process_administration(const property_map& properties) {
   if (endpoints) return {};
   return fail(errc::invalid_argument, "Ice.Admin.Endpoints={}: {}; allowed is {}", given, endpoints.error().message,
               allowed_values(*find_property("IceGrid.Registry.Client.Endpoints")));
-}
-
-/// The endpoints with the defaults from Ice.Default.Protocol and Ice.Default.Host.
-std::vector<endpoint_text> resolved_endpoints(const property_map& properties, std::string_view text) {
-  auto endpoints = parse_endpoints(text).value_or(std::vector<endpoint_text>{});
-  const auto value_or = [&](std::string_view name, const char* otherwise) {
-    const auto found = properties.find(name);
-    return found == properties.end() || found->second.empty() ? std::string{otherwise} : found->second;
-  };
-  const std::string host = value_or("Ice.Default.Host", "");
-  for (endpoint_text& endpoint : endpoints) {
-    if (endpoint.transport == "default") endpoint.transport = value_or("Ice.Default.Protocol", "tcp");
-    if (!endpoint.host && !host.empty()) endpoint.host = host;
-  }
-  return endpoints;
 }
 
 bool is_open(const std::vector<endpoint_text>& endpoints) {
@@ -213,7 +174,7 @@ result<void> check_ports(const property_map& properties, const endpoint_settings
   return {};
 }
 
-bool accepts_everybody(const std::string& verifier) {
+bool accepts_any_user(const std::string& verifier) {
   const auto proxy = parse_proxy(verifier);
   return proxy && (proxy->name == "NullPermissionsVerifier" || proxy->name == "NullSSLPermissionsVerifier");
 }
@@ -223,17 +184,9 @@ bool is_relative(const std::string& path) { return !path.empty() && path.front()
 }  // namespace
 
 result<void> complete_instance_name(registry_settings& settings) {
-  const auto locator = parse_proxy(settings.locator.default_locator);
-  const std::string category = locator ? locator->category : std::string{};
-  if (settings.instance_name.empty()) settings.instance_name = settings.locator.discovery_instance;
-  if (settings.instance_name.empty()) settings.instance_name = category;
-  if (settings.instance_name.empty()) settings.instance_name = "IceGrid";
-  if (!settings.is_master() && locator && category != settings.instance_name) {
-    return fail(errc::invalid_argument,
-                "IceGrid.InstanceName={}: allowed on a slave is the category of Ice.Default.Locator, which is '{}'",
-                settings.instance_name, category);
-  }
-  return {};
+  settings.instance_name = instance_name_of(settings.instance_name, settings.locator);
+  if (settings.is_master()) return {};
+  return check_instance_name(settings.instance_name, settings.locator, "slave");
 }
 
 result<void> check_settings(const property_map& properties, const registry_settings& settings) {
@@ -257,8 +210,8 @@ result<void> check_settings(const property_map& properties, const registry_setti
   return check_discovery(settings.discovery);
 }
 
-void warn_of_surprises(const property_map& properties, const registry_settings& settings,
-                       std::vector<std::string>& warnings) {
+void warn_of_odd_settings(const property_map& properties, const registry_settings& settings,
+                          std::vector<std::string>& warnings) {
   std::string lower = settings.replica_name;
   std::transform(lower.begin(), lower.end(), lower.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
@@ -281,7 +234,7 @@ void warn_of_surprises(const property_map& properties, const registry_settings& 
   for (const auto* permissions : {&settings.client_permissions, &settings.admin_permissions}) {
     for (const auto& verifier : {permissions->verifier, permissions->ssl_verifier}) {
       const auto proxy = parse_proxy(verifier);
-      if (!accepts_everybody(verifier) || proxy->category == settings.instance_name || !proxy->endpoints.empty()) {
+      if (!accepts_any_user(verifier) || proxy->category == settings.instance_name || !proxy->endpoints.empty()) {
         continue;
       }
       warnings.push_back(
@@ -298,11 +251,7 @@ void warn_of_surprises(const property_map& properties, const registry_settings& 
         "path, or --nochdir",
         settings.database.path));
   }
-  if (settings.start.closes_descriptors && settings.log.target == log_target::standard_error) {
-    warnings.emplace_back(
-        "the log is lost, because a daemon closes standard error; set Ice.LogFile, Ice.UseSyslog or "
-        "Ice.UseSystemdJournal, or use --noclose");
-  }
+  warn_of_lost_log(settings.start, settings.log, warnings);
 }
 
 void warn_of_openness(const property_map& properties, const registry_settings& settings,
@@ -314,7 +263,7 @@ void warn_of_openness(const property_map& properties, const registry_settings& s
     for (const auto& [name, verifier] : {std::pair<std::string_view, const std::string&>{
                                              "AdminPermissionsVerifier", settings.admin_permissions.verifier},
                                          {"AdminSSLPermissionsVerifier", settings.admin_permissions.ssl_verifier}}) {
-      if (!accepts_everybody(verifier)) continue;
+      if (!accepts_any_user(verifier)) continue;
       warnings.push_back(fmt::format(
           "IceGrid.Registry.{}={}: any user who can reach the client endpoints may administer this registry", name,
           verifier));

@@ -19,8 +19,8 @@ namespace muster::config {
 [[nodiscard]] result<void> check_settings(const property_map& properties, const registry_settings& settings);
 
 /// Warns about settings that are allowed but probably not intended.
-void warn_of_surprises(const property_map& properties, const registry_settings& settings,
-                       std::vector<std::string>& warnings);
+void warn_of_odd_settings(const property_map& properties, const registry_settings& settings,
+                          std::vector<std::string>& warnings);
 
 /// Warns about settings that allow access without authentication. Not called with --nowarn.
 void warn_of_openness(const property_map& properties, const registry_settings& settings,

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include "muster/config/endpoint_text.hpp"
+#include "muster/config/programs/program_arguments.hpp"
 #include "muster/config/programs/property_argument.hpp"
 #include "muster/config/programs/registry_command_line.hpp"
 
@@ -16,9 +17,14 @@ constexpr const char* overview = R"(muster: a service registry for C++ and Ice s
 Usage: muster VERB [ARGUMENTS]
 
   registry        run one replica: a master, or a slave that follows it
+  node            run one node, which starts and watches the servers of applications
+  app             check, deploy, compare and show applications
+  events          show who changed what, and when
   receptionist    run one node of a cluster of receptionists, controlled by commands
   db backup       copy a database while its replica runs
   db restore      create a database from a copy
+  db export       write applications, objects and adapters as text
+  db import       fill a database from such a text, or from IceGrid
   db stat         show position, history and sizes of a database
   db check        read a whole database and report whether it is intact
   db diverged     show, and apply again, changes that only a failed master had
@@ -30,13 +36,13 @@ Usage: muster VERB [ARGUMENTS]
 To begin:
   muster registry --help                     a master and a slave in two commands
   muster registry --list-properties          every property, with its default
-  muster ping --locator 'IceGrid/Locator:tcp -h localhost -p 4061'
+  muster ping --locator 'MusterGrid/Locator:tcp -h localhost -p 4061'
   muster receptionist --help                 a cluster of two nodes in two terminals
 
-Started through a link named icegridregistry, muster behaves like that program.
+Started through a link named icegridregistry or icegridnode, muster behaves like that program.
 
 EXIT STATUS
-  0 done; 1 refused or failed (one line on standard error says why); 2 wrong usage. For registry and
+  0 done; 1 refused or failed (one line on standard error says why); 2 wrong usage. For registry, node and
   receptionist, wrong usage is an invalid configuration and gives 1.
 )";
 
@@ -45,8 +51,6 @@ constexpr const char* exit_status = R"(
 EXIT STATUS
   0 done; 1 it could not be done (one line on standard error says why); 2 wrong usage.
 )";
-
-bool asks_for_help(const std::string& argument) { return argument == "-h" || argument == "--help"; }
 
 /// The parser of one verb, with the variables for its values. The help text comes from CLI11, the error messages from
 /// here.
@@ -66,8 +70,9 @@ class verb {
   /// Returns the help text if an argument asks for help, otherwise the result of `end`.
   [[nodiscard]] result<command> parse(std::span<const std::string> arguments, command (*end)(const verb&),
                                       const char* examples, const char* ends_with = exit_status) {
-    if (std::any_of(arguments.begin(), arguments.end(), asks_for_help))
+    if (std::any_of(arguments.begin(), arguments.end(), asks_for_help)) {
       return command{show_text{app_.help() + examples + ends_with}};
+    }
     std::vector<std::string> reversed{arguments.rbegin(), arguments.rend()};
     try {
       app_.parse(reversed);
@@ -136,6 +141,59 @@ EXAMPLE
 )");
 }
 
+result<command> parse_export(std::span<const std::string> arguments) {
+  verb exporting{"db export",
+                 "Writes the applications, objects and adapters of a database as JSON. The replica may keep running."};
+  exporting.takes("DATABASE", exporting.first, "Directory of the database.")
+      .takes("FILE", exporting.second, "The file to write, or - for standard output.");
+  exporting.app().add_flag("--icegriddb", exporting.flag, "Write the format that IceGrid's icegriddb --import reads.");
+  return exporting.parse(
+      arguments,
+      [](const verb& of) {
+        return command{export_database{of.first, of.second, of.flag}};
+      },
+      R"(
+EXAMPLE
+  muster db export /var/lib/muster/master/db grid.json
+)");
+}
+
+result<command> parse_import(std::span<const std::string> arguments) {
+  verb importing{
+      "db import",
+      "Validates applications, objects and adapters, and then makes them the content of a database, all at once."};
+  import_database out;
+  auto [properties, rest] = properties_apart(arguments);
+  out.properties = std::move(properties);
+  std::vector<std::string> paths;
+  CLI::App& app = importing.app();
+  app.add_option("PATHS", paths,
+                 "FILE DATABASE: a file of muster db export or icegriddb --export (- for standard input), and a new "
+                 "directory or that of a stopped master.")
+      ->type_name("");
+  const auto* locator =
+      app.add_option("--from-icegrid", out.source, "Read a running registry in place of FILE.")->type_name("LOCATOR");
+  app.add_flag("--replace", out.replaces, "Drop the data that the database has.");
+  app.add_flag("--skip-invalid", out.skips_invalid, "Leave out invalid entries, and name them.");
+  auto parsed = importing.parse(
+      rest, [](const verb&) { return command{import_database{}}; }, R"(
+EXAMPLES
+  muster db import grid.json /var/lib/muster/master/db
+  muster db import --from-icegrid 'MusterGrid/Locator:tcp -h host -p 4061' /var/lib/muster/master/db \
+      --IceGridAdmin.Username=me --IceGridAdmin.Password=secret
+)");
+  if (!parsed || std::holds_alternative<show_text>(*parsed)) return parsed;
+  out.is_from_registry = locator->count() != 0;
+  if (paths.size() != (out.is_from_registry ? 1U : 2U) || (!out.is_from_registry && !out.properties.empty())) {
+    return fail(errc::invalid_argument,
+                "muster db import: allowed are FILE DATABASE, or --from-icegrid LOCATOR DATABASE with properties; "
+                "muster db import --help explains it");
+  }
+  if (!out.is_from_registry) out.source = paths.front();
+  out.database = paths.back();
+  return command{std::move(out)};
+}
+
 result<command> parse_stat(std::span<const std::string> arguments) {
   verb stat{
       "db stat",
@@ -186,7 +244,7 @@ result<command> parse_diverged(std::span<const std::string> arguments) {
 EXAMPLES
   muster db diverged /var/lib/muster/old-master/db/diverged-old-master-42-45-term1-5b96a053.tail
   muster db diverged --only 42,45 FILE
-  muster db diverged --apply FILE --Ice.Default.Locator='IceGrid/Locator:tcp -h host -p 4061' \
+  muster db diverged --apply FILE --Ice.Default.Locator='MusterGrid/Locator:tcp -h host -p 4061' \
       --IceGridAdmin.Username=me --IceGridAdmin.Password=secret
 )",
       R"(
@@ -235,9 +293,9 @@ result<command> parse_ping(std::span<const std::string> arguments) {
       },
       R"(
 EXAMPLES
-  muster ping --locator 'IceGrid/Locator:tcp -h localhost -p 4061' --timeout 2
+  muster ping --locator 'MusterGrid/Locator:tcp -h localhost -p 4061' --timeout 2
   muster ping --Ice.Config=client.conf
-  muster ping --locator 'IceGrid/Locator:ssl -h host -p 4061' --IceSSL.CAs=/etc/muster/ca.pem \
+  muster ping --locator 'MusterGrid/Locator:ssl -h host -p 4061' --IceSSL.CAs=/etc/muster/ca.pem \
       --IceSSL.CertFile=/etc/muster/me.pem --IceSSL.KeyFile=/etc/muster/me.key
 )",
       R"(
@@ -259,6 +317,8 @@ constexpr const char* db_overview = R"(Usage: muster db VERB [ARGUMENTS]
 
   backup DATABASE FOLDER     copy a database while its replica runs
   restore FOLDER DATABASE    create a database from a copy
+  export DATABASE FILE       write applications, objects and adapters as text
+  import FILE DATABASE       fill a database from such a text, or from IceGrid
   stat DATABASE              show position, history and sizes
   check DATABASE             read the whole database and report whether it is intact
   diverged [--apply] FILE    show, and apply again, changes that only a failed master had
@@ -273,11 +333,14 @@ result<command> parse_db(std::span<const std::string> arguments) {
   const auto rest = arguments.subspan(1);
   if (verb_name == "backup") return parse_backup(rest);
   if (verb_name == "restore") return parse_restore(rest);
+  if (verb_name == "export") return parse_export(rest);
+  if (verb_name == "import") return parse_import(rest);
   if (verb_name == "stat") return parse_stat(rest);
   if (verb_name == "check") return parse_check(rest);
   if (verb_name == "diverged") return parse_diverged(rest);
   return fail(errc::invalid_argument,
-              "muster db {}: no such verb; allowed are backup, restore, stat, check and diverged", verb_name);
+              "muster db {}: no such verb; allowed are backup, restore, export, import, stat, check and diverged",
+              verb_name);
 }
 
 }  // namespace
@@ -288,11 +351,16 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
   const auto rest = arguments.subspan(1);
   if (verb_name == "-v" || verb_name == "--version") return command{show_version{}};
   if (verb_name == "registry") return command{run_registry{{rest.begin(), rest.end()}}};
+  if (verb_name == "node") return command{run_node{{rest.begin(), rest.end()}}};
+  if (verb_name == "app") return command{run_app{{rest.begin(), rest.end()}}};
+  if (verb_name == "events") return command{run_events{{rest.begin(), rest.end()}}};
   if (verb_name == "receptionist") return command{run_receptionist{{rest.begin(), rest.end()}}};
   if (verb_name == "db") return parse_db(rest);
   if (verb_name == "ping") return parse_ping(rest);
-  return fail(errc::invalid_argument,
-              "muster {}: no such verb; allowed are registry, receptionist, db and ping; see muster --help", verb_name);
+  return fail(
+      errc::invalid_argument,
+      "muster {}: no such verb; allowed are registry, node, app, events, receptionist, db and ping; see muster --help",
+      verb_name);
 }
 
 }  // namespace muster::config

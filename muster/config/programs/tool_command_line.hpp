@@ -23,6 +23,18 @@ struct show_version {};
 struct run_registry {
   std::vector<std::string> arguments;
 };
+/// `muster node …`; the arguments are for parse_node_command_line.
+struct run_node {
+  std::vector<std::string> arguments;
+};
+/// `muster app …`; the arguments are for parse_app_command_line.
+struct run_app {
+  std::vector<std::string> arguments;
+};
+/// `muster events …`; the arguments are for parse_events_command_line.
+struct run_events {
+  std::vector<std::string> arguments;
+};
 /// `muster receptionist …`; the arguments are for parse_receptionist_command_line.
 struct run_receptionist {
   std::vector<std::string> arguments;
@@ -34,6 +46,19 @@ struct backup_database {
 struct restore_database {
   std::string folder;
   std::string database;
+};
+struct export_database {
+  std::string database;
+  std::string file;  ///< "-" is standard output
+  bool is_for_icegriddb{};
+};
+struct import_database {
+  std::string source;  ///< a file, "-" for standard input, or the locator of a registry
+  std::string database;
+  bool is_from_registry{};
+  bool replaces{};
+  bool skips_invalid{};
+  std::vector<std::pair<std::string, std::string>> properties;
 };
 struct show_database {
   std::string database;
@@ -54,8 +79,9 @@ struct ping_replica {
 };
 
 /// The parsed command line of `muster`.
-using command = std::variant<show_text, show_version, run_registry, run_receptionist, backup_database, restore_database,
-                             show_database, check_database, show_diverged_tail, ping_replica>;
+using command = std::variant<show_text, show_version, run_registry, run_node, run_app, run_events, run_receptionist,
+                             backup_database, restore_database, export_database, import_database, show_database,
+                             check_database, show_diverged_tail, ping_replica>;
 
 /// Parses all arguments after the program's name. Without arguments, and with --help at any place, the result is a text
 /// to show. `invalid_argument` describes the error in one sentence and names the command for help.

@@ -92,7 +92,8 @@ TEST(command_line, explains_each_verb_with_an_example) {
 
 TEST(command_line, says_what_is_missing_or_too_much) {
   EXPECT_EQ(refusal_of({"serve"}),
-            "muster serve: no such verb; allowed are registry, receptionist, db and ping; see muster --help");
+            "muster serve: no such verb; allowed are registry, node, app, events, receptionist, db and ping; see "
+            "muster --help");
   EXPECT_THAT(refusal_of({"db", "drop"}), HasSubstr("muster db drop: no such verb"));
   EXPECT_EQ(refusal_of({"db", "backup", "a"}),
             "muster db backup: FOLDER is required; muster db backup --help explains it");

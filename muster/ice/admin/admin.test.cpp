@@ -175,7 +175,7 @@ TEST(admin_of_a_silent_object, does_not_delay_the_end_of_the_replica) {
   EXPECT_ANY_THROW(pending.get());
 }
 
-TEST(admin_of_many, refuses_a_list_too_long_for_a_message_and_keeps_the_connection) {
+TEST(admin_of_many, sends_lists_above_its_own_limit_for_messages) {
   administered_replica at{accepts_all_users({{"Ice.MessageSizeMax", "16"}})};
   const administrator joe{at};
   const auto admin = joe.admin();
@@ -188,17 +188,12 @@ TEST(admin_of_many, refuses_a_list_too_long_for_a_message_and_keeps_the_connecti
     at.replica.propose(catalog::set_adapter{name, "group", to_encoded(joe.proxy("dummy:tcp -h 127.0.0.1 -p 1"))})
         .value();
   }
-  EXPECT_THAT(reason_of<Ice::UnknownException>([&] { (void)admin->getAllObjectInfos("*"); }),
-              HasSubstr("Ice.MessageSizeMax is 16 KB"));
-  EXPECT_THAT(reason_of<Ice::UnknownException>([&] { (void)admin->getObjectInfosByType("::T"); }),
-              HasSubstr("Ice.MessageSizeMax"));
-  EXPECT_THAT(reason_of<Ice::UnknownException>([&] { (void)admin->getAllAdapterIds(); }),
-              HasSubstr("Ice.MessageSizeMax"));
-  EXPECT_THAT(reason_of<Ice::UnknownException>([&] { (void)admin->getAdapterInfo("group"); }),
-              HasSubstr("Ice.MessageSizeMax"));
+  EXPECT_EQ(admin->getAllObjectInfos("object*").size(), 400U);
+  EXPECT_EQ(admin->getObjectInfosByType("::T").size(), 400U);
+  EXPECT_EQ(admin->getAllAdapterIds().size(), 201U);
+  EXPECT_EQ(admin->getAdapterInfo("group").size(), 200U);
   const auto query = Ice::uncheckedCast<IceGrid::QueryPrx>(joe.proxy(at.replica.at_client("T/Query")));
-  EXPECT_THAT(reason_of<Ice::UnknownException>([&] { (void)query->findAllObjectsByType("::T"); }),
-              HasSubstr("Ice.MessageSizeMax"));
+  EXPECT_EQ(query->findAllObjectsByType("::T").size(), 400U);
   EXPECT_EQ(admin->getAllObjectInfos("object-with-a-name-1*").size(), 111U);
 }
 
@@ -246,8 +241,6 @@ TEST_F(admin, lists_and_ends_registries) {
   EXPECT_THROW((void)admin_->getRegistryInfo("zz"), IceGrid::RegistryNotExistException);
   EXPECT_THROW((void)admin_->getRegistryAdmin("zz"), IceGrid::RegistryNotExistException);
   EXPECT_THROW(admin_->shutdownRegistry("zz"), IceGrid::RegistryNotExistException);
-  EXPECT_THAT(reason_of<Ice::UnknownException>([&] { (void)admin_->getRegistryAdmin("Master"); }),
-              HasSubstr("this version"));
   EXPECT_TRUE(admin_->getSliceChecksums().empty());
   EXPECT_NO_THROW(admin_->shutdownRegistry("Master"));
   EXPECT_TRUE(at_.replica.log.wait_for("must_end"));

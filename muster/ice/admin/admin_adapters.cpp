@@ -2,6 +2,7 @@
 #include <utility>
 #include <vector>
 
+#include "muster/ice/admin/admin_exceptions.hpp"
 #include "muster/ice/admin/admin_servant.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/reply_size.hpp"
@@ -12,14 +13,10 @@ namespace {
 
 // Runs on the shell, because a replica group may have very many members.
 void answer_adapters(const session_host& host, const std::vector<locator::adapter_entry>& entries,
-                     const std::function<void(const IceGrid::AdapterInfoSeq&)>& response,
-                     const std::function<void(std::exception_ptr)>& exception) {
+                     const std::function<void(const IceGrid::AdapterInfoSeq&)>& response) {
   std::size_t bytes = 0;
   for (const auto& entry : entries) bytes += entry.id.size() + entry.proxy.size() + entry.replica_group.size() + 10;
-  if (auto refused = refuse_oversized_list(host.communicator(), bytes, entries.size(), "adapters")) {
-    exception(refused);
-    return;
-  }
+  note_reply_size(host.communicator(), "getAdapterInfo", bytes);
   IceGrid::AdapterInfoSeq infos;
   infos.reserve(entries.size());
   for (const auto& entry : entries) {
@@ -37,7 +34,7 @@ void admin_servant::getAdapterInfoAsync(std::string id, reply<IceGrid::AdapterIn
       [host = host_, id = std::move(id), response = std::move(response), exception] {
         const auto at = host->service().current();
         if (const auto found = locator::find_adapter_entries(at->view, id)) {
-          answer_adapters(*host, *found, response, exception);
+          answer_adapters(*host, *found, response);
         } else {
           exception(std::make_exception_ptr(IceGrid::AdapterNotExistException{id}));
         }
@@ -46,18 +43,15 @@ void admin_servant::getAdapterInfoAsync(std::string id, reply<IceGrid::AdapterIn
 }
 
 void admin_servant::removeAdapterAsync(std::string id, done response, failed exception, const Ice::Current&) {
-  if (!takes_changes(exception)) return;
-  propose(catalog::remove_adapter{id}, std::move(response), std::move(exception), [id](const error& cause) {
-    return cause.code == errc::not_found ? std::make_exception_ptr(IceGrid::AdapterNotExistException{id}) : nullptr;
-  });
+  administration().remove_adapter(session_, id, answering(std::move(response), std::move(exception)));
 }
 
 void admin_servant::getAllAdapterIdsAsync(reply<Ice::StringSeq> response, failed exception, const Ice::Current&) const {
   on_shell(
-      [host = host_, response = std::move(response), exception] {
+      [host = host_, response = std::move(response)] {
         const auto at = host->service().current();
         const auto ids = locator::list_adapter_ids(at->view);
-        answer_names(*host, {ids.begin(), ids.end()}, "adapters", response, exception);
+        answer_names(*host, {ids.begin(), ids.end()}, "getAllAdapterIds", response);
       },
       exception);
 }

@@ -48,28 +48,6 @@ TEST_F(admin_applications, are_returned_as_they_were_added_with_all_their_classe
             nullptr);
 }
 
-// If the reply were sent, the client would close the connection without a reason.
-TEST_F(admin_applications, are_refused_with_a_reason_when_the_reply_is_too_large) {
-  const auto most = std::size_t{1024} * 1024;
-  auto large = app_;
-  large.description = std::string(most - 8 * 1024, 'd');
-  ASSERT_NO_THROW(admin_->addApplication(large));
-  ASSERT_NO_THROW((void)admin_->getApplicationInfo("app"));
-
-  IceGrid::ApplicationUpdateDescriptor update;
-  update.name = "app";
-  update.variables["more"] = std::string(16 * 1024, 'v');
-  ASSERT_NO_THROW(admin_->updateApplication(update));
-  try {
-    (void)admin_->getApplicationInfo("app");
-    FAIL() << "a message over Ice.MessageSizeMax was sent";
-  } catch (const Ice::UnknownException& refused) {
-    EXPECT_THAT(refused.unknown, HasSubstr("the description of the application \"app\" takes"));
-    EXPECT_THAT(refused.unknown, HasSubstr("Ice.MessageSizeMax"));
-  }
-  EXPECT_NO_THROW(admin_->removeApplication("app"));
-}
-
 TEST_F(admin_applications, count_their_revisions) {
   admin_->addApplication(app_);
   const administrator ann{at_};
@@ -123,7 +101,7 @@ TEST_F(admin_applications, are_refused_with_a_reason_and_change_nothing_then) {
   EXPECT_EQ(reason(nameless), "invalid application: empty name");
   auto same_server = descriptor::sample::application("two");
   same_server.nodes["node1"].servers[0]->id = "app-server1";
-  EXPECT_EQ(reason(same_server), "server `app-server1' is already registered");
+  EXPECT_THAT(reason(same_server), HasSubstr("server `app-server1' is already registered by application `app'"));
   auto no_group = descriptor::sample::application("two");
   no_group.nodes["node1"].servers[0]->adapters[0].replicaGroupId = "NOPE";
   EXPECT_THAT(reason(no_group), HasSubstr("couldn't find replica group `NOPE'"));
@@ -179,7 +157,7 @@ TEST_F(admin_applications, have_servers_on_unreachable_nodes) {
             [=, this] { admin_->sendSignal(id, "SIGTERM"); }};
   };
   for (const auto& call : of_server("app-server1")) {
-    EXPECT_EQ(reason_of<IceGrid::NodeUnreachableException>(call), "the node is not active");
+    EXPECT_EQ(reason_of<IceGrid::NodeUnreachableException>(call), "node 'node1' is not active");
   }
   auto of_unknown_server = of_server("zz");
   of_unknown_server.push_back([&] { (void)admin_->getServerInfo("zz"); });
@@ -187,17 +165,15 @@ TEST_F(admin_applications, have_servers_on_unreachable_nodes) {
   for (const auto& call : of_unknown_server) EXPECT_THROW(call(), IceGrid::ServerNotExistException);
 
   const auto of_node = [&](const std::string& name) -> std::vector<std::function<void()>> {
-    return {[=, this] { (void)admin_->getNodeInfo(name); },
-            [=, this] { (void)admin_->getNodeLoad(name); },
-            [=, this] { (void)admin_->getNodeAdmin(name); },
-            [=, this] { (void)admin_->getNodeHostname(name); },
-            [=, this] { admin_->shutdownNode(name); },
+    return {[=, this] { (void)admin_->getNodeInfo(name); }, [=, this] { (void)admin_->getNodeLoad(name); },
+            [=, this] { (void)admin_->getNodeHostname(name); }, [=, this] { admin_->shutdownNode(name); },
             [=, this] { (void)admin_->getNodeProcessorSocketCount(name); }};
   };
   for (const auto& call : of_node("node1")) {
-    EXPECT_EQ(reason_of<IceGrid::NodeUnreachableException>(call), "the node is not active");
+    EXPECT_EQ(reason_of<IceGrid::NodeUnreachableException>(call), "node 'node1' is not active");
   }
   auto of_unknown_node = of_node("zz");
+  of_unknown_node.push_back([&] { (void)admin_->getNodeAdmin("zz"); });
   of_unknown_node.push_back([&] { (void)admin_->pingNode("zz"); });
   for (const auto& call : of_unknown_node) EXPECT_THROW(call(), IceGrid::NodeNotExistException);
 }
@@ -206,16 +182,29 @@ TEST_F(admin_applications, with_files_to_distribute_cannot_be_patched) {
   auto distributed = app_;
   distributed.distrib.icepatch = "IcePatch2/server";
   admin_->addApplication(distributed);
+  EXPECT_TRUE(at_.replica.log.wait_for("application_warning", "application=app", "distrib"));
   EXPECT_THROW(admin_->patchApplication("app", true), IceGrid::PatchException);
   EXPECT_THROW(admin_->patchServer("app-server1", true), IceGrid::PatchException);
 }
 
-TEST_F(admin_applications, have_no_templates_yet) {
-  admin_->addApplication(app_);
+TEST_F(admin_applications, have_no_default_templates_unless_a_file_is_configured) {
   EXPECT_THAT(reason_of<DeploymentException>([&] { (void)admin_->getDefaultApplicationDescriptor(); }),
               HasSubstr("no default templates configured"));
-  EXPECT_THAT(reason_of<DeploymentException>([&] { admin_->instantiateServer("app", "node1", {}); }),
-              HasSubstr("templates"));
+}
+
+TEST_F(admin_applications, get_each_instance_of_a_template_once) {
+  admin_->addApplication(descriptor::sample::rich_application("rich"));
+  const IceGrid::ServerInstanceDescriptor instance{"Template", {{"index", "8"}}, {}, {}};
+  auto first = admin_->instantiateServerAsync("rich", "node1", instance);
+  auto second = admin_->instantiateServerAsync("rich", "node1", instance);
+  EXPECT_NO_THROW(first.get());
+  EXPECT_THAT(reason_of<DeploymentException>([&] { second.get(); }), HasSubstr("rich-8"));
+  EXPECT_EQ(admin_->getServerInfo("rich-8").node, "node1");
+  EXPECT_THAT(reason_of<DeploymentException>([&] {
+                admin_->instantiateServer("rich", "node1", {"zz", {}, {}, {}});
+              }),
+              HasSubstr("zz"));
+  EXPECT_EQ(admin_->getApplicationInfo("rich").revision, 2);
 }
 
 }  // namespace

@@ -1,15 +1,42 @@
 #pragma once
 
 #include <exception>
+#include <functional>
 #include <string>
+#include <type_traits>
+#include <utility>
 
-#include "muster/base/error.hpp"
+#include "muster/registry/admin_result.hpp"
 
 namespace muster::ice {
 
 /// An `IceGrid::DeploymentException` with the error's message. `IceGrid::Admin` throws it for failures that have no
 /// exception of their own.
 [[nodiscard]] std::exception_ptr to_deployment_exception(const error& cause);
+
+/// The exception that `IceGrid::Admin` has for this failure.
+[[nodiscard]] std::exception_ptr to_admin_exception(const registry::admin_error& refusal);
+
+/// Joins the two callbacks of a dispatch into one that takes an `admin_result`.
+template <typename Response>
+[[nodiscard]] auto answering(Response response, std::function<void(std::exception_ptr)> exception) {
+  return [response = std::move(response), exception = std::move(exception)](const auto& outcome) {
+    if (!outcome) return exception(to_admin_exception(outcome.error()));
+    if constexpr (!std::is_invocable_v<Response>) {
+      response(*outcome);
+    } else {
+      response();
+    }
+  };
+}
+
+/// The same for a response that takes only a part of the result. `select` is a member pointer or a function.
+template <typename Select, typename Response>
+[[nodiscard]] auto answering_with(Select select, Response response, std::function<void(std::exception_ptr)> exception) {
+  return answering(
+      [select, response = std::move(response)](const auto& whole) { response(std::invoke(select, whole)); },
+      std::move(exception));
+}
 
 /// An `IceGrid::PermissionDeniedException` with this reason.
 [[nodiscard]] std::exception_ptr to_permission_denied(const std::string& reason);

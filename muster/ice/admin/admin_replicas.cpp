@@ -35,29 +35,27 @@ void admin_servant::getRegistryInfoAsync(std::string name, reply<IceGrid::Regist
   }
 }
 
-void admin_servant::getRegistryAdminAsync(std::string name, proxy_reply, failed exception, const Ice::Current&) const {
-  if (name != host_->settings().replica_name && now()->replicas->find(name) == nullptr) {
-    exception(no_such_registry(name));
-    return;
-  }
-  exception(std::make_exception_ptr(
-      Ice::UnknownException{__FILE__, __LINE__, "this version of the registry has no administrative facets"}));
+void admin_servant::getRegistryAdminAsync(std::string name, proxy_reply response, failed exception,
+                                          const Ice::Current&) const {
+  answer_admin({registry::process_kind::replica, std::move(name)}, response, exception);
 }
 
 void admin_servant::shutdownRegistryAsync(std::string name, done response, failed exception, const Ice::Current&) {
-  host_->service().shut_down_replica(name, [host = host_, name, response = std::move(response),
-                                            exception = std::move(exception)](const result<void>& outcome) {
-    if (outcome) {
-      response();
-    } else if (host->service().current()->replicas->find(name) == nullptr) {
-      exception(no_such_registry(name));
-    } else {
-      // The replica exists, but only the master can end it.
-      exception(std::make_exception_ptr(IceGrid::RegistryUnreachableException{
-          name, fmt::format("replica '{}' is a slave and cannot end other replicas; send the request to the master",
-                            host->settings().replica_name)}));
-    }
-  });
+  host_->service().shut_down_replica(
+      session_, name,
+      [host = host_, name, response = std::move(response),
+       exception = std::move(exception)](const result<void>& outcome) {
+        if (outcome) {
+          response();
+        } else if (host->service().current()->replicas->find(name) == nullptr) {
+          exception(no_such_registry(name));
+        } else {
+          // The replica exists, but only the master can end it.
+          exception(std::make_exception_ptr(IceGrid::RegistryUnreachableException{
+              name, fmt::format("replica '{}' is a slave and cannot end other replicas; send the request to the master",
+                                host->settings().replica_name)}));
+        }
+      });
 }
 
 // In the order of Ice 3.7: the other replicas by name, then this one.
@@ -75,7 +73,7 @@ void admin_servant::getAllRegistryNamesAsync(reply<Ice::StringSeq> response, fai
 
 void admin_servant::shutdownAsync(done response, failed exception, const Ice::Current&) {
   host_->service().shut_down_replica(
-      host_->settings().replica_name,
+      session_, host_->settings().replica_name,
       [response = std::move(response), exception = std::move(exception)](const result<void>& outcome) {
         outcome ? response() : exception(to_deployment_exception(outcome.error()));
       });

@@ -7,20 +7,19 @@
 #include <IceGrid/Admin.h>
 
 #include "muster/base/task.hpp"
-#include "muster/catalog/change.hpp"
 #include "muster/ice/admin/session_servants.hpp"
 
 namespace muster::ice {
 
 /// Serves `IceGrid::Admin` to one session. It answers reads from the published state: short ones within the dispatch,
-/// long lists on the shell. It proposes changes to the service and answers when they are decided.
+/// long lists on the shell. It passes all other requests to `registry::administration`.
 ///
 /// The sources are split by subject: admin_objects.cpp, admin_adapters.cpp, admin_applications.cpp, admin_servers.cpp
-/// (with nodes) and admin_replicas.cpp; admin_changes.cpp has their common parts.
+/// (with nodes) and admin_replicas.cpp; admin_servant.cpp has their common parts.
 class admin_servant final : public IceGrid::Admin, public std::enable_shared_from_this<admin_servant> {
  public:
-  admin_servant(std::shared_ptr<session_host> host, session_info session)
-      : host_{std::move(host)}, session_{std::move(session)} {}
+  admin_servant(std::shared_ptr<session_host> host, registry::requester session, std::shared_ptr<admin_access> access)
+      : host_{std::move(host)}, session_{std::move(session)}, access_{std::move(access)} {}
 
   using done = std::function<void()>;
   using failed = std::function<void(std::exception_ptr)>;
@@ -130,35 +129,19 @@ class admin_servant final : public IceGrid::Admin, public std::enable_shared_fro
 
  private:
   [[nodiscard]] std::shared_ptr<const registry::published> now() const { return host_->service().current(); }
+  [[nodiscard]] registry::administration& administration() const noexcept { return host_->administration(); }
 
+  /// Answers within the call, with the proxy of the `Ice.Admin` object if the process is known.
+  void answer_admin(const registry::process_name& process, const proxy_reply& response, const failed& exception) const;
   /// Runs work that may take a while on the shell, so that other requests need not wait for it. Calls `exception` at
   /// once if the shell refuses the work.
   void on_shell(task work, const failed& exception) const;
-  /// Answers with the names, or with an exception if one message cannot hold them. `items` says what they name.
-  static void answer_names(const session_host& host, const Ice::StringSeq& names, std::string_view items,
-                           const reply<Ice::StringSeq>& response, const failed& exception);
-
-  /// Whether this replica accepts changes. If not, calls `exception` with a `DeploymentException` that names the
-  /// master.
-  [[nodiscard]] bool takes_changes(const failed& exception) const;
-  /// Also refuses a null proxy and the registry's own objects. `doing` is "adding", "updating" or "removing".
-  [[nodiscard]] bool accepts_object(const std::shared_ptr<Ice::ObjectPrx>& object, std::string_view doing,
-                                    const failed& exception) const;
-  /// Turns an error into the exception that an operation has for it, or null if there is none.
-  using exception_mapper = std::function<std::exception_ptr(const error&)>;
-  /// Proposes a change and answers when it is decided. An error without a specific exception becomes a
-  /// `DeploymentException`.
-  void propose(catalog::change change, done response, failed exception, exception_mapper specific) const;
-  /// The same for changes to applications, which are refused while another session holds the exclusive lock.
-  void propose_update(catalog::change change, done response, failed exception, exception_mapper specific) const;
-  [[nodiscard]] catalog::edited edited_now() const;
-
-  /// Answer with `NodeUnreachableException`, or with the exception that says that the server or node does not exist.
-  void refuse_server(const std::string& id, const failed& exception) const;
-  void refuse_node(const std::string& name, const failed& exception) const;
+  static void answer_names(const session_host& host, const Ice::StringSeq& names, std::string_view operation,
+                           const reply<Ice::StringSeq>& response);
 
   const std::shared_ptr<session_host> host_;
-  const session_info session_;
+  const registry::requester session_;
+  const std::shared_ptr<admin_access> access_;
 };
 
 }  // namespace muster::ice

@@ -1,155 +1,130 @@
 #include <algorithm>
-#include <set>
 #include <utility>
 
+#include "muster/ice/admin/admin_exceptions.hpp"
+#include "muster/ice/admin/admin_router.hpp"
 #include "muster/ice/admin/admin_servant.hpp"
+#include "muster/ice/admin/node_info.hpp"
 
-// Servers and nodes of stored applications. This version connects to no nodes, so all of them are unreachable.
 namespace muster::ice {
 namespace {
 
-constexpr const char* not_active = "the node is not active";
+using node_protocol::server_status;
+using registry::node_description;
 
-bool is_node(const catalog::state& state, const std::string& name) {
-  for (const auto& application : state.applications()) {
-    const auto& nodes = application.contents->nodes;
-    if (std::ranges::find(nodes, name) != nodes.end()) return true;
-  }
-  return false;
-}
+IceGrid::ServerState to_server_state(const server_status& status) { return to_slice(status.state); }
+
+IceGrid::NodeInfo to_node_info(const node_description& node) { return to_slice(node.facts); }
+
+IceGrid::LoadInfo to_load_info(const node_description& node) { return {node.load[0], node.load[1], node.load[2]}; }
 
 }  // namespace
 
-void admin_servant::refuse_server(const std::string& id, const failed& exception) const {
-  const auto at = now();
-  if (const auto* server = at->view.state.find_server(id)) {
-    exception(std::make_exception_ptr(IceGrid::NodeUnreachableException{server->entry.node, not_active}));
-  } else {
-    exception(std::make_exception_ptr(IceGrid::ServerNotExistException{id}));
-  }
+// --- Servers ---
+
+void admin_servant::getServerStateAsync(std::string id, std::function<void(IceGrid::ServerState)> response,
+                                        failed exception, const Ice::Current&) const {
+  administration().server_status(id, answering_with(to_server_state, std::move(response), std::move(exception)));
 }
 
-void admin_servant::refuse_node(const std::string& name, const failed& exception) const {
-  if (is_node(now()->view.state, name)) {
-    exception(std::make_exception_ptr(IceGrid::NodeUnreachableException{name, not_active}));
-  } else {
-    exception(std::make_exception_ptr(IceGrid::NodeNotExistException{name}));
-  }
-}
-
-void admin_servant::getServerInfoAsync(std::string id, reply<IceGrid::ServerInfo> response, failed exception,
-                                       const Ice::Current&) const {
-  const auto at = now();
-  const auto* server = at->view.state.find_server(id);
-  const auto* application = server != nullptr ? at->view.state.find_application(server->application->text()) : nullptr;
-  if (application == nullptr) {
-    exception(std::make_exception_ptr(IceGrid::ServerNotExistException{id}));
-    return;
-  }
-  IceGrid::ServerInfo info;
-  info.application = application->info->descriptor.name;
-  info.uuid = application->info->uuid;
-  info.revision = application->info->revision;
-  info.node = server->entry.node;
-  info.descriptor = server->entry.server;
-  response(info);
-}
-
-void admin_servant::getServerStateAsync(std::string id, std::function<void(IceGrid::ServerState)>, failed exception,
-                                        const Ice::Current&) const {
-  refuse_server(id, exception);
-}
-
-void admin_servant::getServerPidAsync(std::string id, std::function<void(int)>, failed exception,
+void admin_servant::getServerPidAsync(std::string id, std::function<void(int)> response, failed exception,
                                       const Ice::Current&) const {
-  refuse_server(id, exception);
+  administration().server_status(id, answering_with(&server_status::pid, std::move(response), std::move(exception)));
 }
 
 void admin_servant::getServerAdminCategoryAsync(reply<std::string> response, failed, const Ice::Current&) const {
-  response(host_->settings().instance_name + "-RegistryServerAdminRouter");
+  response(admin_category(host_->settings().instance_name, registry::process_kind::server));
 }
 
-void admin_servant::getServerAdminAsync(std::string id, proxy_reply, failed exception, const Ice::Current&) const {
-  refuse_server(id, exception);
+void admin_servant::getServerAdminAsync(std::string id, proxy_reply response, failed exception,
+                                        const Ice::Current&) const {
+  // As in IceGrid, the server's node must be reachable.
+  const auto if_reachable = [&](const std::shared_ptr<Ice::ObjectPrx>& proxy) {
+    administration().server_status(id, answering([response, proxy] { response(proxy); }, exception));
+  };
+  answer_admin({registry::process_kind::server, id}, if_reachable, exception);
 }
 
-void admin_servant::enableServerAsync(std::string id, bool, done, failed exception, const Ice::Current&) {
-  refuse_server(id, exception);
+void admin_servant::enableServerAsync(std::string id, bool enabled, done response, failed exception,
+                                      const Ice::Current&) {
+  administration().enable_server(session_, id, enabled, answering(std::move(response), std::move(exception)));
 }
 
-void admin_servant::isServerEnabledAsync(std::string id, std::function<void(bool)>, failed exception,
+void admin_servant::isServerEnabledAsync(std::string id, std::function<void(bool)> response, failed exception,
                                          const Ice::Current&) const {
-  refuse_server(id, exception);
+  administration().server_status(id,
+                                 answering_with(&server_status::is_enabled, std::move(response), std::move(exception)));
 }
 
-void admin_servant::startServerAsync(std::string id, done, failed exception, const Ice::Current&) {
-  refuse_server(id, exception);
+void admin_servant::startServerAsync(std::string id, done response, failed exception, const Ice::Current&) {
+  administration().start_server(session_, id, answering(std::move(response), std::move(exception)));
 }
 
-void admin_servant::stopServerAsync(std::string id, done, failed exception, const Ice::Current&) {
-  refuse_server(id, exception);
+void admin_servant::stopServerAsync(std::string id, done response, failed exception, const Ice::Current&) {
+  administration().stop_server(session_, id, answering(std::move(response), std::move(exception)));
 }
 
-void admin_servant::sendSignalAsync(std::string id, std::string, done, failed exception, const Ice::Current&) {
-  refuse_server(id, exception);
+void admin_servant::sendSignalAsync(std::string id, std::string signal, done response, failed exception,
+                                    const Ice::Current&) {
+  administration().signal_server(session_, id, signal, answering(std::move(response), std::move(exception)));
 }
 
 void admin_servant::getAllServerIdsAsync(reply<Ice::StringSeq> response, failed exception, const Ice::Current&) const {
   on_shell(
-      [host = host_, response = std::move(response), exception] {
+      [host = host_, response = std::move(response)] {
         const auto at = host->service().current();
         Ice::StringSeq ids;
         for (const auto& server : at->view.state.servers()) ids.emplace_back(server.id());
         std::ranges::sort(ids);
-        answer_names(*host, ids, "servers", response, exception);
+        answer_names(*host, ids, "getAllServerIds", response);
       },
       exception);
 }
 
+// --- Nodes ---
+
 void admin_servant::pingNodeAsync(std::string name, std::function<void(bool)> response, failed exception,
                                   const Ice::Current&) const {
-  if (is_node(now()->view.state, name)) {
-    response(false);
-  } else {
-    exception(std::make_exception_ptr(IceGrid::NodeNotExistException{name}));
-  }
+  auto answer = [response = std::move(response), exception = std::move(exception)](const auto& outcome) {
+    const bool is_known = outcome || outcome.error().failure == registry::admin_failure::node_unreachable;
+    is_known ? response(outcome.has_value()) : exception(to_admin_exception(outcome.error()));
+  };
+  administration().ping_node(name, std::move(answer));
 }
 
-void admin_servant::getNodeLoadAsync(std::string name, reply<IceGrid::LoadInfo>, failed exception,
+void admin_servant::getNodeLoadAsync(std::string name, reply<IceGrid::LoadInfo> response, failed exception,
                                      const Ice::Current&) const {
-  refuse_node(name, exception);
+  administration().measure_node(name, answering_with(to_load_info, std::move(response), std::move(exception)));
 }
 
-void admin_servant::getNodeInfoAsync(std::string name, reply<IceGrid::NodeInfo>, failed exception,
+void admin_servant::getNodeInfoAsync(std::string name, reply<IceGrid::NodeInfo> response, failed exception,
                                      const Ice::Current&) const {
-  refuse_node(name, exception);
+  administration().describe_node(name, answering_with(to_node_info, std::move(response), std::move(exception)));
 }
 
-void admin_servant::getNodeAdminAsync(std::string name, proxy_reply, failed exception, const Ice::Current&) const {
-  refuse_node(name, exception);
+void admin_servant::getNodeAdminAsync(std::string name, proxy_reply response, failed exception,
+                                      const Ice::Current&) const {
+  answer_admin({registry::process_kind::node, std::move(name)}, response, exception);
 }
 
-void admin_servant::getNodeProcessorSocketCountAsync(std::string name, std::function<void(int)>, failed exception,
-                                                     const Ice::Current&) const {
-  refuse_node(name, exception);
+void admin_servant::getNodeProcessorSocketCountAsync(std::string name, std::function<void(int)> response,
+                                                     failed exception, const Ice::Current&) const {
+  const auto sockets = [](const node_description& node) { return node.facts.processor_sockets; };
+  administration().describe_node(name, answering_with(sockets, std::move(response), std::move(exception)));
 }
 
-void admin_servant::shutdownNodeAsync(std::string name, done, failed exception, const Ice::Current&) {
-  refuse_node(name, exception);
+void admin_servant::shutdownNodeAsync(std::string name, done response, failed exception, const Ice::Current&) {
+  administration().shut_down_node(session_, name, answering(std::move(response), std::move(exception)));
 }
 
-void admin_servant::getNodeHostnameAsync(std::string name, reply<std::string>, failed exception,
+void admin_servant::getNodeHostnameAsync(std::string name, reply<std::string> response, failed exception,
                                          const Ice::Current&) const {
-  refuse_node(name, exception);
+  const auto hostname = [](const node_description& node) { return node.facts.hostname; };
+  administration().describe_node(name, answering_with(hostname, std::move(response), std::move(exception)));
 }
 
-void admin_servant::getAllNodeNamesAsync(reply<Ice::StringSeq> response, failed exception, const Ice::Current&) const {
-  const auto at = now();
-  std::set<std::string> names;
-  for (const auto& application : at->view.state.applications()) {
-    names.insert(application.contents->nodes.begin(), application.contents->nodes.end());
-  }
-  answer_names(*host_, {names.begin(), names.end()}, "nodes", response, exception);
+void admin_servant::getAllNodeNamesAsync(reply<Ice::StringSeq> response, failed, const Ice::Current&) const {
+  answer_names(*host_, administration().node_names(), "getAllNodeNames", response);
 }
 
 }  // namespace muster::ice

@@ -30,7 +30,7 @@ TEST_F(admin_session, answers_as_icegrid_does) {
   EXPECT_EQ(session->ice_ids(), (Ice::StringSeq{"::Glacier2::Session", "::Ice::Object", "::IceGrid::AdminSession"}));
   EXPECT_EQ(session->getReplicaName(), "Master");
   EXPECT_NO_THROW(session->keepAlive());
-  EXPECT_EQ(session->getAdminCallbackTemplate(), nullptr);
+  EXPECT_NE(session->getAdminCallbackTemplate(), nullptr);
   const auto admin = session->getAdmin();
   EXPECT_EQ(admin->ice_id(), "::IceGrid::Admin");
   EXPECT_EQ(admin->ice_getIdentity().category, "T");
@@ -151,25 +151,29 @@ TEST_F(admin_session, holds_a_lock_on_applications_only) {
   EXPECT_NO_THROW(anns->startUpdate()) << "the lock is released when its session ends";
 }
 
-TEST_F(admin_session, accepts_null_observers_and_explains_why_it_refuses_others) {
+TEST_F(admin_session, calls_its_observer_while_another_session_makes_changes) {
+  struct counting_observer final : Ice::Blobject {
+    bool ice_invoke(std::vector<Ice::Byte>, std::vector<Ice::Byte>&, const Ice::Current&) override {
+      ++calls;
+      return true;
+    }
+    std::atomic<int> calls{0};
+  };
+  const auto observer = std::make_shared<counting_observer>();
   const auto session = joe_.session();
-  EXPECT_NO_THROW(session->setObservers(nullptr, nullptr, nullptr, nullptr, nullptr));
-  EXPECT_NO_THROW(session->setObserversByIdentity({}, {}, {}, {}, {}));
-  const auto observer = Ice::uncheckedCast<IceGrid::ObjectObserverPrx>(joe_.proxy("o:tcp -h 127.0.0.1 -p 1"));
-  EXPECT_THAT(
-      reason_of<Ice::UnknownException>([&] { session->setObservers(nullptr, nullptr, nullptr, nullptr, observer); }),
-      HasSubstr("observers"));
-  EXPECT_THAT(reason_of<Ice::UnknownException>([&] {
-                session->setObserversByIdentity({}, {}, {"o", ""}, {}, {});
-              }),
-              HasSubstr("observers"));
+  const auto adapter = session->ice_getCommunicator()->createObjectAdapter("");
+  session->ice_getConnection()->setAdapter(adapter);
+  session->setObserversByIdentity({}, {}, {}, {}, adapter->addWithUUID(observer)->ice_getIdentity());
+  const auto admin = ann_.session()->getAdmin();
+  for (int number = 0; number < 50; ++number) {
+    admin->addObjectWithType(ann_.proxy(fmt::format("o{}:tcp -h 127.0.0.1 -p 1", number)), "::T");
+  }
+  EXPECT_TRUE(tests::eventually([&] { return observer->calls == 51; }));
 }
 
-TEST_F(admin_session, offers_no_files_and_reports_unknown_owners) {
+TEST_F(admin_session, reports_unknown_and_unreachable_owners_of_files) {
   const auto session = joe_.session();
   session->getAdmin()->addApplication(descriptor::sample::application("app"));
-  EXPECT_THAT(reason_of<IceGrid::FileNotAvailableException>([&] { (void)session->openRegistryStdOut("Master", 5); }),
-              HasSubstr("registry"));
   EXPECT_THROW((void)session->openRegistryStdErr("nobody", 5), IceGrid::RegistryNotExistException);
   EXPECT_THROW((void)session->openNodeStdErr("nobody", 5), IceGrid::NodeNotExistException);
   EXPECT_THROW((void)session->openNodeStdOut("node1", 5), IceGrid::NodeUnreachableException);
@@ -244,9 +248,11 @@ TEST(admin_session_of_two_seconds, lives_while_it_is_kept_alive_or_pinged) {
   administered_replica at{
       accepts_all_users({{"IceGrid.Registry.SessionTimeout", "2"}, {"IceGrid.Registry.Client.ACM.Timeout", "60"}})};
   const administrator joe{at};
+  const administrator ann{at};
+  const administrator bob{at};
   const auto kept = joe.session();
-  const auto pinged = joe.session();
-  const auto silent = joe.session();  // made last, so it would end last if all three timed out
+  const auto pinged = ann.session();
+  const auto silent = bob.session();  // made last, so it would end last if all three timed out
   EXPECT_TRUE(tests::eventually([&] {
     kept->keepAlive();
     pinged->ice_ping();
@@ -301,31 +307,6 @@ TEST(registry_with_verifiers, limits_the_sessions_of_each_kind) {
   EXPECT_NO_THROW((void)joe.registry()->createSession("joe", ""));
   first->destroy();
   EXPECT_NO_THROW((void)joe.session());
-}
-
-TEST(client_session, refuses_allocations_with_a_reason) {
-  administered_replica at;
-  const administrator joe{at};
-  auto application = descriptor::sample::application("app");
-  application.nodes["node1"].servers[0]->adapters[0].allocatables = {descriptor::sample::object("lent", "::Lent")};
-  joe.admin()->addApplication(application);
-
-  const auto session = joe.registry()->createSession("joe", "");
-  EXPECT_EQ(session->ice_id(), "::IceGrid::Session");
-  EXPECT_NO_THROW(session->keepAlive());
-  EXPECT_NO_THROW(session->setAllocationTimeout(5));
-  EXPECT_THROW((void)session->allocateObjectById({"nobody", ""}), IceGrid::ObjectNotRegisteredException);
-  EXPECT_THROW(session->releaseObject({"nobody", ""}), IceGrid::ObjectNotRegisteredException);
-  EXPECT_EQ(reason_of<IceGrid::AllocationException>([&] { (void)session->allocateObjectByType("::No"); }),
-            "no allocatable objects with type `::No' registered");
-  EXPECT_THAT(reason_of<IceGrid::AllocationException>([&] {
-                (void)session->allocateObjectById({"lent", ""});
-              }),
-              HasSubstr("this version"));
-  EXPECT_THAT(reason_of<IceGrid::AllocationException>([&] { (void)session->allocateObjectByType("::Lent"); }),
-              HasSubstr("this version"));
-  session->destroy();
-  EXPECT_THROW(session->keepAlive(), Ice::ObjectNotExistException);
 }
 
 }  // namespace

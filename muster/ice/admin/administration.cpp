@@ -4,25 +4,57 @@
 #include <string>
 #include <utility>
 
+#include "muster/ice/admin/admin_router.hpp"
 #include "muster/ice/admin/registry_servant.hpp"
 #include "muster/ice/admin/session_host.hpp"
 #include "muster/ice/admin/session_managers.hpp"
 
 namespace muster::ice {
+namespace {
 
-result<void> add_administration(const open_adapters& open, verifier_sources passwords) {
+// Requests to objects that belong to no session are signs of life, too.
+void watch_shared_objects(const open_adapters& open, const session_host& host) {
+  const auto watch = [&](const Ice::ObjectAdapterPtr& adapter, const Ice::Identity& id) {
+    adapter->add(host.watched(adapter->remove(id)), id);
+  };
+  const auto& instance = open.settings.instance_name;
+  watch(open.client, {"Locator", instance});
+  watch(open.client, {"Locator-" + open.settings.replica_name, instance});
+  watch(open.client, {"Query", instance});
+  watch(open.client, {"LocatorFinder", "Ice"});
+  watch(open.server, {"LocatorRegistry", instance});
+  using registry::process_kind;
+  for (const auto kind : {process_kind::server, process_kind::node, process_kind::replica}) {
+    const auto category = admin_category(instance, kind);
+    open.client->addDefaultServant(host.watched(open.client->removeDefaultServant(category)), category);
+  }
+}
+
+}  // namespace
+
+result<void> add_administration(const open_adapters& open, verifier_sources passwords,
+                                registry::template_reader read_templates) {
   passwords.locator = open.locator;
   auto verifiers = make_verifiers(open.communicator, open.settings, passwords);
   if (!verifiers) return fail(std::move(verifiers).error());
 
-  const auto host = std::make_shared<session_host>(open);
+  const registry::administration::ports ports{
+      .service = open.service,
+      .log = open.log,
+      .wall_clock_ms = [] { return IceUtil::Time::now(IceUtil::Time::Realtime).toMilliSeconds(); },
+      .make_uuid = [] { return Ice::generateUUID(); },
+      .read_templates = std::move(read_templates),
+  };
+  const auto host =
+      std::make_shared<session_host>(open, std::make_shared<registry::administration>(open.settings, ports));
   const auto& settings = open.settings;
   const auto& instance = settings.instance_name;
   // The names of a slave's objects end with the replica's name.
   const auto suffix = settings.is_master() ? std::string{} : "-" + settings.replica_name;
 
-  open.client->add(std::make_shared<registry_servant>(host, *std::move(verifiers), open.client),
+  open.client->add(host->watched(std::make_shared<registry_servant>(host, *std::move(verifiers), open.client)),
                    {"Registry" + suffix, instance});
+  watch_shared_objects(open, *host);
   if (open.session_manager && settings.is_master()) {
     const auto& adapter = open.session_manager;
     adapter->add(std::make_shared<session_manager>(host, session::session_kind::client, adapter),

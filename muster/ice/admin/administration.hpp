@@ -3,6 +3,7 @@
 #include "muster/base/result.hpp"
 #include "muster/ice/admin/verifiers.hpp"
 #include "muster/ice/locate/registry_host.hpp"
+#include "muster/registry/administration.hpp"
 
 namespace muster::ice {
 
@@ -11,6 +12,7 @@ namespace muster::ice {
 ///
 /// `passwords` and the verifiers that the settings name decide who gets a session. This replica's own locator finds the
 /// verifiers. `invalid_argument` names the property of a verifier whose proxy cannot be read.
-[[nodiscard]] result<void> add_administration(const open_adapters& open, verifier_sources passwords = {});
+[[nodiscard]] result<void> add_administration(const open_adapters& open, verifier_sources passwords = {},
+                                              registry::template_reader read_templates = {});
 
 }  // namespace muster::ice

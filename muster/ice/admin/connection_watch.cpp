@@ -1,47 +1,110 @@
 #include "muster/ice/admin/connection_watch.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 namespace muster::ice {
+namespace {
 
-void connection_watch::add(const Ice::ConnectionPtr& connection, session::session_id session) {
-  bool is_new = false;
-  {
-    const std::lock_guard lock{mutex_};
-    auto& of_connection = sessions_[connection];
-    is_new = of_connection.empty();
-    of_connection.insert(session);
+constexpr duration renewal_interval_max = std::chrono::seconds{5};
+
+void send_heartbeat(const Ice::ConnectionPtr& connection) {
+  try {
+    connection->heartbeatAsync([](const std::exception_ptr&) {});
+  } catch (const Ice::CommunicatorDestroyedException&) {
+    // The connection closes anyway.
   }
-  if (!is_new) return;
-  // Ice calls this at once if the connection is closed already, so its sessions always end.
-  const auto weak = weak_from_this();
-  connection->setCloseCallback([weak](const Ice::ConnectionPtr& closed) {
-    if (const auto self = weak.lock()) self->notify(closed, true);
-  });
-  connection->setHeartbeatCallback([weak](const Ice::ConnectionPtr& alive) {
-    if (const auto self = weak.lock()) self->notify(alive, false);
-  });
 }
 
-void connection_watch::remove(const Ice::ConnectionPtr& connection, session::session_id session) {
+}  // namespace
+
+void connection_watch::add_client(const Ice::ConnectionPtr& connection, session::session_id id) {
+  if (!add(connection, id, [&sessions = sessions_, id] { sessions.destroy(id, [](const result<void>&) {}); })) return;
+  answer_heartbeats(connection);
+  if (timeout_ == duration::zero()) return;
+  // The run time would close an idle connection before the session's time is up.
+  const auto configured = connection->getACM().close;
+  connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff, Ice::nullopt);
   const std::lock_guard lock{mutex_};
-  const auto found = sessions_.find(connection);
-  if (found == sessions_.end()) return;
-  found->second.erase(session);
-  if (found->second.empty()) sessions_.erase(found);
+  connections_.at(connection).configured_close = configured;
 }
 
-void connection_watch::notify(const Ice::ConnectionPtr& connection, bool is_closed) {
-  std::vector<session::session_id> all;
+void connection_watch::add_router(const Ice::ConnectionPtr& connection, session::session_id id,
+                                  std::function<void()> on_closed) {
+  add(connection, id, std::move(on_closed));
+}
+
+bool connection_watch::add(const Ice::ConnectionPtr& connection, session::session_id id,
+                           std::function<void()> on_closed) {
+  bool is_first = false;
   {
     const std::lock_guard lock{mutex_};
-    const auto found = sessions_.find(connection);
-    if (found == sessions_.end()) return;
-    all.assign(found->second.begin(), found->second.end());
-    if (is_closed) sessions_.erase(found);
+    auto& callbacks = connections_[connection].on_closed;
+    is_first = callbacks.empty();
+    callbacks.emplace(id, std::move(on_closed));
   }
-  for (const auto session : all) is_closed ? on_closed_(session) : on_heartbeat_(session);
+  // Ice also calls this if the connection is closed already, so no session misses the close.
+  connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
+    if (const auto self = weak.lock()) self->handle_closed(closed);
+  });
+  return is_first;
+}
+
+void connection_watch::remove(const Ice::ConnectionPtr& connection, session::session_id id) {
+  Ice::optional<Ice::ACMClose> configured;
+  {
+    const std::lock_guard lock{mutex_};
+    const auto found = connections_.find(connection);
+    if (found == connections_.end()) return;
+    found->second.on_closed.erase(id);
+    if (!found->second.on_closed.empty()) return;
+    configured = found->second.configured_close;
+    connections_.erase(found);
+  }
+  if (configured) connection->setACM(Ice::nullopt, configured, Ice::nullopt);
+}
+
+void connection_watch::handle_request(const Ice::Current& current) {
+  if (!current.con) return;
+  // A client of Ice 3.8 expects signs of life also on a connection without a session.
+  if (current.requestId == 1) answer_heartbeats(current.con);
+  // The request may be oneway, or its answer may take long.
+  if (renew(current.con)) send_heartbeat(current.con);
+}
+
+void connection_watch::answer_heartbeats(const Ice::ConnectionPtr& connection) {
+  connection->setHeartbeatCallback([weak = weak_from_this()](const Ice::ConnectionPtr& alive) {
+    if (const auto self = weak.lock()) self->renew(alive);
+    send_heartbeat(alive);
+  });
+}
+
+bool connection_watch::renew(const Ice::ConnectionPtr& connection) {
+  std::vector<session::session_id> alive;
+  {
+    const std::lock_guard lock{mutex_};
+    const auto found = connections_.find(connection);
+    if (found == connections_.end()) return false;
+    const auto now = sessions_.strand().now();
+    if (now < found->second.next_renewal) return false;
+    // A session's grace is longer than this interval, so the signs that are skipped do not matter.
+    found->second.next_renewal =
+        now + (timeout_ == duration::zero() ? renewal_interval_max : std::min(timeout_ / 8, renewal_interval_max));
+    for (const auto& [id, callback] : found->second.on_closed) alive.push_back(id);
+  }
+  sessions_.renew(std::move(alive));
+  return true;
+}
+
+void connection_watch::handle_closed(const Ice::ConnectionPtr& connection) {
+  decltype(watched::on_closed) callbacks;
+  {
+    const std::lock_guard lock{mutex_};
+    const auto found = connections_.find(connection);
+    if (found != connections_.end()) callbacks.swap(found->second.on_closed);
+  }
+  for (const auto& [id, callback] : callbacks) callback();
 }
 
 }  // namespace muster::ice

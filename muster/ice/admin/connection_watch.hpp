@@ -4,35 +4,53 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <set>
 
 #include <Ice/Ice.h>
 
-#include "muster/session/session_table.hpp"
+#include "muster/registry/session_registry.hpp"
 
 namespace muster::ice {
 
-/// Knows which sessions belong to which connection. The connection's close ends them, and its heartbeats keep them
-/// alive. Ice has room for one callback of each kind on a connection, which may carry many sessions. This class owns
-/// both callbacks.
+/// Exchanges signs of life with clients, and knows which sessions use which connection. Ice has room for one close
+/// callback and one heartbeat callback on a connection, which may carry many sessions. This class owns both.
+///
+/// Each request or heartbeat on a client's connection keeps all of its sessions alive, and heartbeats go back in
+/// return. Heartbeats by a timer would not do: they keep a client with `HeartbeatOnIdle` from sending its own.
 class connection_watch : public std::enable_shared_from_this<connection_watch> {
  public:
-  using callback = std::function<void(session::session_id)>;
+  /// `sessions` outlives the run time's last callback. A zero `timeout` means that sessions have none.
+  connection_watch(registry::session_registry& sessions, duration timeout) : sessions_{sessions}, timeout_{timeout} {}
 
-  /// Both are called on threads of the run time and must not block.
-  connection_watch(callback on_closed, callback on_heartbeat)
-      : on_closed_{std::move(on_closed)}, on_heartbeat_{std::move(on_heartbeat)} {}
+  // Only the strand adds and removes sessions.
+  /// The session ends when the connection closes.
+  void add_client(const Ice::ConnectionPtr& connection, session::session_id id);
+  /// `on_closed` is called on a thread of the run time, and must not block.
+  void add_router(const Ice::ConnectionPtr& connection, session::session_id id, std::function<void()> on_closed);
+  void remove(const Ice::ConnectionPtr& connection, session::session_id id);
 
-  void add(const Ice::ConnectionPtr& connection, session::session_id session);
-  void remove(const Ice::ConnectionPtr& connection, session::session_id session);
+  /// Counts a client's request as a sign of life. Any thread.
+  void handle_request(const Ice::Current& current);
+  /// The same for its answer to a callback, which delays its next heartbeat just as a request does.
+  void handle_answer(const Ice::ConnectionPtr& connection) { renew(connection); }
 
  private:
-  void notify(const Ice::ConnectionPtr& connection, bool is_closed);
+  struct watched {
+    std::map<session::session_id, std::function<void()>> on_closed;
+    Ice::optional<Ice::ACMClose> configured_close;  ///< set while it is overridden
+    instant next_renewal{};
+  };
 
-  const callback on_closed_;
-  const callback on_heartbeat_;
+  /// Returns whether this is the connection's only session.
+  bool add(const Ice::ConnectionPtr& connection, session::session_id id, std::function<void()> on_closed);
+  void answer_heartbeats(const Ice::ConnectionPtr& connection);
+  /// Returns false if the connection has no sessions, or if they were renewed a moment ago.
+  bool renew(const Ice::ConnectionPtr& connection);
+  void handle_closed(const Ice::ConnectionPtr& connection);
+
+  registry::session_registry& sessions_;
+  const duration timeout_;
   std::mutex mutex_;  // No other lock is taken, and no callback called, under it.
-  std::map<Ice::ConnectionPtr, std::set<session::session_id>> sessions_;
+  std::map<Ice::ConnectionPtr, watched> connections_;
 };
 
 }  // namespace muster::ice

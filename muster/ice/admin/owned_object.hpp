@@ -8,6 +8,7 @@
 #include <Ice/Ice.h>
 
 #include "muster/ice/base/certificate_name.hpp"
+#include "muster/ice/base/remote_address.hpp"
 
 namespace muster::ice {
 
@@ -22,6 +23,9 @@ namespace muster::ice {
 struct session_owner {
   Ice::ConnectionPtr connection;  ///< null if the owner is a router
   std::string certificate;        ///< the router's, as PEM; empty if it sent none
+  std::string route{};            ///< the router's address, with its client's if that is known
+
+  [[nodiscard]] std::string address() const { return connection ? remote_address(connection) : route; }
 
   [[nodiscard]] bool has_sent(const Ice::Current& current) const {
     if (connection) return current.con == connection;

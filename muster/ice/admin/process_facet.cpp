@@ -48,4 +48,16 @@ result<void> open_process_administration(const Ice::CommunicatorPtr& communicato
   }
 }
 
+std::shared_ptr<Ice::ObjectPrx> serve_facets_locally(const Ice::CommunicatorPtr& communicator) {
+  const auto adapter = communicator->createObjectAdapter("");
+  const Ice::Identity id{Ice::generateUUID(), ""};
+  for (auto [name, facet] : communicator->findAllAdminFacets()) {
+    if (name == facet_name) {
+      facet = std::make_shared<process_facet>(std::dynamic_pointer_cast<Ice::Process>(facet), [] {});
+    }
+    adapter->addFacet(facet, id, name);
+  }
+  return adapter->createDirectProxy(id)->ice_collocationOptimized(true)->ice_locator(nullptr)->ice_router(nullptr);
+}
+
 }  // namespace muster::ice

@@ -7,9 +7,9 @@
 #include <IceGrid/Admin.h>
 #include <IceGrid/Registry.h>
 
+#include "muster/ice/admin/admin_client.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 #include "muster/ice/base/exceptions.hpp"
-#include "muster/ice/base/properties.hpp"
 #include "muster/ice/base/proxies.hpp"
 
 namespace muster::ice {
@@ -105,37 +105,17 @@ class change_maker {
 
 }  // namespace
 
-result<std::size_t> reapply(std::span<const catalog::change> changes,
-                            const std::vector<std::pair<std::string, std::string>>& properties,
+result<std::size_t> reapply(std::span<const catalog::change> changes, const config::property_map& properties,
                             const std::function<void(std::size_t, const result<std::string>&)>& report) {
-  const auto read = load_properties(properties);
-  if (!read) return fail(read.error());
-  const auto value_of = [&](std::string_view name, const char* fallback) {
-    const auto found = read->find(name);
-    return found == read->end() || found->second.empty() ? std::string{fallback} : found->second;
-  };
-  auto made_communicator = make_client_communicator(*read, value_of("Ice.Default.Locator", ""));
+  auto made_communicator = make_client_communicator(properties, config::value_of(properties, "Ice.Default.Locator"));
   if (!made_communicator) return fail(std::move(made_communicator).error());
   const Ice::CommunicatorHolder holder{*std::move(made_communicator)};
   const auto& communicator = holder.communicator();
+  const auto client = admin_client::log_in(communicator, admin_client::purpose::changing);
+  if (!client) return fail(client.error());
   try {
-    const auto locator = Ice::uncheckedCast<IceGrid::LocatorPrx>(communicator->getDefaultLocator());
-    if (!locator) {
-      return fail(errc::invalid_argument,
-                  "Ice.Default.Locator is not set; set it to the master's locator, as for any client");
-    }
-    const auto instance = locator->ice_getIdentity().category;
-    const auto registry = Ice::uncheckedCast<IceGrid::RegistryPrx>(
-        communicator->stringToProxy(communicator->identityToString({"Registry", instance})));
-    const auto session = registry->ice_invocationTimeout(request_timeout_ms)
-                             ->createAdminSession(value_of("IceGridAdmin.Username", "muster"),
-                                                  value_of("IceGridAdmin.Password", "none"));
-    // Changes do not keep a session alive, and this communicator sends a heartbeat only every 30 s. So the connection
-    // sends them within the session's timeout.
-    if (const int timeout_s = registry->getSessionTimeout(); timeout_s > 0) {
-      session->ice_getConnection()->setACM(timeout_s, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatAlways);
-    }
-    const change_maker maker{communicator, session->getAdmin()->ice_invocationTimeout(request_timeout_ms),
+    const auto locator = communicator->getDefaultLocator()->ice_invocationTimeout(request_timeout_ms);
+    const change_maker maker{communicator, client->proxy(),
                              locator->getRegistry()->ice_invocationTimeout(request_timeout_ms)};
     std::size_t made = 0;
     for (std::size_t at = 0; at < changes.size(); ++at) {
@@ -143,12 +123,7 @@ result<std::size_t> reapply(std::span<const catalog::change> changes,
       if (outcome) ++made;
       report(at, outcome);
     }
-    session->destroy();
     return made;
-  } catch (const IceGrid::PermissionDeniedException& denied) {
-    return fail(errc::permission_denied,
-                "the master gives no administrative session: {} (set IceGridAdmin.Username and IceGridAdmin.Password)",
-                denied.reason);
   } catch (const Ice::Exception&) {
     return fail(errc::unavailable, "the master cannot be reached: {}", to_text(std::current_exception()));
   }

@@ -9,6 +9,7 @@
 
 #include "muster/base/result.hpp"
 #include "muster/catalog/change.hpp"
+#include "muster/config/property_map.hpp"
 
 namespace muster::ice {
 
@@ -22,7 +23,7 @@ namespace muster::ice {
 /// Returns how many changes were made. An error means that the master gave no session, so none was tried. Blocks, so it
 /// is for programs that have nothing else to do meanwhile.
 [[nodiscard]] result<std::size_t> reapply(std::span<const catalog::change> changes,
-                                          const std::vector<std::pair<std::string, std::string>>& properties,
+                                          const config::property_map& properties,
                                           const std::function<void(std::size_t, const result<std::string>&)>& report);
 
 }  // namespace muster::ice

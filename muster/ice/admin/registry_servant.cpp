@@ -77,7 +77,7 @@ void registry_servant::open_by_password(session::session_kind kind,
     on_failed(to_permission_denied("empty user id"));
     return;
   }
-  session_host::open_request request{kind, user, adapter_, {current.con, {}}, host_->session_timeout()};
+  session_host::open_request request{kind, user, adapter_, {current.con, {}}};
   const auto self = shared_from_this();
   verifier->check(
       user, password, current.ctx,
@@ -103,7 +103,7 @@ void registry_servant::open_by_connection(session::session_kind kind,
     on_failed(to_permission_denied("empty user DN"));
     return;
   }
-  session_host::open_request request{kind, std::move(user), adapter_, {current.con, {}}, host_->session_timeout()};
+  session_host::open_request request{kind, std::move(user), adapter_, {current.con, {}}};
   const auto self = shared_from_this();
   verifier->authorise(
       *info, current.ctx,

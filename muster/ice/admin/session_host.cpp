@@ -6,9 +6,11 @@
 #include <IceUtil/Time.h>
 
 #include "muster/ice/admin/admin_exceptions.hpp"
+#include "muster/ice/admin/admin_router.hpp"
 #include "muster/ice/admin/admin_servant.hpp"
 #include "muster/ice/admin/session_servants.hpp"
 #include "muster/ice/base/proxies.hpp"
+#include "muster/registry/allocations.hpp"
 
 namespace muster::ice {
 namespace {
@@ -25,10 +27,28 @@ struct session_host::session_objects {
   Ice::ObjectAdapterPtr adapter;
   Ice::Identity session;
   std::optional<Ice::Identity> admin;
+  std::shared_ptr<admin_access> access;
+  std::shared_ptr<routed_session> routed;  // null unless a router has made the session
+
+  // A router with filters passes these for as long as the session lasts.
+  [[nodiscard]] session::filter_entries permanent_filter(const std::string& instance) const {
+    using registry::process_kind;
+    using session::filter_kind;
+    session::filter_entries entries{{filter_kind::identity, "Query", instance},
+                                    {filter_kind::identity, session.name, session.category}};
+    if (!admin) return entries;
+    entries.insert({filter_kind::identity, admin->name, admin->category});
+    entries.insert({filter_kind::category, session.name});  // the session's file iterators
+    for (const auto kind : {process_kind::server, process_kind::node, process_kind::replica}) {
+      entries.insert({filter_kind::category, admin_category(instance, kind)});
+    }
+    return entries;
+  }
 
   void remove_all() const {
     remove(session);
     if (admin) remove(*admin);
+    if (access) access->close();
   }
 
  private:
@@ -41,21 +61,24 @@ struct session_host::session_objects {
   }
 };
 
-session_host::session_host(const open_adapters& open)
+// The id and the objects exist only after the session was created.
+struct session_host::session_state {
+  open_request request;
+  session::session_id id{};
+  session_objects objects;
+};
+
+session_host::session_host(const open_adapters& open, std::shared_ptr<registry::administration> administration)
     : settings_{open.settings},
       communicator_{open.communicator},
       service_{open.service},
+      administration_{std::move(administration)},
+      router_{admin_router::serve(open, administration_)},
+      server_adapter_{open.server},
       shell_{open.shell},
       locator_{open.locator},
       log_{open.log},
-      // The callbacks use the session registry, which outlives the run time's last callback. This object may not.
-      watch_{std::make_shared<connection_watch>(
-          [&sessions = open.service.sessions()](session::session_id id) {
-            sessions.destroy(id, [](const result<void>&) {});
-          },
-          [&sessions = open.service.sessions()](session::session_id id) {
-            sessions.keep_alive(id, [](const result<void>&) {});
-          })} {}
+      watch_{std::make_shared<connection_watch>(sessions(), session_timeout())} {}
 
 void session_host::trace(std::string_view event_name, session::session_kind kind, const std::string& user) const {
   if (settings_.trace.session < 1) return;
@@ -77,56 +100,82 @@ duration session_host::session_timeout() const {
   return settings_.sessions.session_timeout ? duration{*settings_.sessions.session_timeout} : duration{};
 }
 
-std::int64_t session_host::wall_clock_ms() { return IceUtil::Time::now(IceUtil::Time::Realtime).toMilliSeconds(); }
-
-void session_host::open(open_request request, opened on_opened, failed on_failed) {
-  // `ended` needs the session's id and objects, which exist only after the session was created.
-  struct session_state {
-    open_request request;
-    session::session_id id{};
-    std::optional<session_objects> objects;
-  };
-  auto state = std::make_shared<session_state>(session_state{std::move(request), {}, std::nullopt});
-  auto ended = [self = shared_from_this(), state] {
-    const auto& [kind, user, adapter, owner, timeout] = state->request;
-    if (owner.connection) self->watch_->remove(owner.connection, state->id);
-    if (state->objects) state->objects->remove_all();
-    self->trace("session_ended", kind, user);
-  };
-  sessions().create({.kind = state->request.kind,
-                     .user = state->request.user,
-                     .timeout = state->request.timeout,
-                     .ended = std::move(ended)},
-                    [self = shared_from_this(), state, on_opened = std::move(on_opened),
-                     on_failed = std::move(on_failed)](result<session::session_id> id) {
-                      if (!id) {
-                        on_failed(to_permission_denied(id.error().message));
-                        return;
-                      }
-                      state->id = *id;
-                      const auto& [kind, user, adapter, owner, timeout] = state->request;
-                      self->trace("session_created", kind, user);
-                      try {
-                        state->objects.emplace(adapter, fresh_identity(self->settings_.instance_name));
-                        const auto session = self->add_objects({*id, user}, state->request, *state->objects);
-                        // This comes last, because a connection that is closed already ends the session at once.
-                        if (owner.connection) self->watch_->add(owner.connection, *id);
-                        on_opened(session);
-                      } catch (const Ice::LocalException&) {
-                        self->sessions().destroy(*id, [](const result<void>&) {});
-                        on_failed(std::current_exception());
-                      }
-                    });
+std::shared_ptr<Ice::Object> session_host::watched(std::shared_ptr<Ice::Object> servant) const {
+  return std::make_shared<owned_object>(
+      session_owner{}, std::move(servant),
+      [watch = watch_](const Ice::Current& current) { watch->handle_request(current); });
 }
 
-std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const session_info& session, const open_request& request,
-                                                          session_objects& objects) {
-  owned_object::observer on_request;
-  if (settings_.trace.admin > 0 && request.kind == session::session_kind::admin) {
-    on_request = [&log = log_, user = request.user](const Ice::Current& current) {
-      log.write(event{severity::info, "admin_request"}.with("user", user).with("operation", current.operation));
-    };
+void session_host::open(open_request request, opened on_opened, failed on_failed) {
+  session_objects objects{request.adapter, fresh_identity(settings_.instance_name)};
+  const auto state = std::make_shared<session_state>(session_state{std::move(request), {}, std::move(objects)});
+  const auto self = shared_from_this();
+  // An idle client of Ice 3.8 sends a heartbeat after 30 s, which is just the default timeout. So there is some grace.
+  registry::session_registry::request wanted{.kind = state->request.kind,
+                                             .user = state->request.user,
+                                             .timeout = session_timeout() * 3 / 2,
+                                             .ended = [self, state] { self->end(*state); }};
+  if (const auto& router = state->request.router) {
+    wanted.timeout = router->check_interval;
+    wanted.silent = [state] { state->objects.routed->handle_silence(); };
   }
+  sessions().create(std::move(wanted), [self, state, on_opened = std::move(on_opened),
+                                        on_failed = std::move(on_failed)](result<session::session_id> id) {
+    if (!id) return on_failed(to_permission_denied(id.error().message));
+    state->id = *id;
+    try {
+      self->begin(*state, on_opened, on_failed);
+    } catch (const Ice::LocalException&) {
+      self->sessions().destroy(*id, [](const result<void>&) {});
+      on_failed(std::current_exception());
+    }
+  });
+}
+
+void session_host::begin(session_state& state, const opened& on_opened, const failed& on_failed) {
+  const auto& request = state.request;
+  const bool is_client = request.kind == session::session_kind::client;
+  trace("session_created", request.kind, request.user);
+  auto& routed = state.objects.routed;
+  std::function<void()> on_allocation;
+  if (request.router) {
+    routed = std::make_shared<routed_session>(routed_session::ports{service_, log_, watch_}, state.id, request.user,
+                                              *request.router);
+    routed->follow(request.router->connection);
+    on_allocation = [routed] { routed->update_filters({}); };
+  }
+  if (is_client) service_.allocated().handle_created(state.id, request.user, std::move(on_allocation));
+  const auto proxy = add_objects({state.id, request.user, request.owner.address()}, request, state.objects);
+  if (request.owner.connection) watch_->add_client(request.owner.connection, state.id);
+  if (!routed) return on_opened(proxy);
+  if (is_client ? settings_.sessions.filters_clients : settings_.sessions.filters_administrators) {
+    routed->enable_filters(state.objects.permanent_filter(settings_.instance_name));
+  }
+  routed->update_filters([proxy, on_opened, on_failed](const result<void>& outcome) {
+    outcome ? on_opened(proxy) : on_failed(to_permission_denied(outcome.error().message));
+  });
+}
+
+void session_host::end(session_state& state) {
+  const auto& request = state.request;
+  if (request.owner.connection) watch_->remove(request.owner.connection, state.id);
+  state.objects.remove_all();
+  service_.observers().remove(state.id);
+  service_.allocated().handle_ended(state.id);
+  if (state.objects.routed) state.objects.routed->handle_ended();
+  trace("session_ended", request.kind, request.user);
+}
+
+std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::requester& session,
+                                                          const open_request& request, session_objects& objects) {
+  const bool traces = settings_.trace.admin > 0 && request.kind == session::session_kind::admin;
+  const owned_object::observer on_request = [watch = watch_, routed = objects.routed, traces, &log = log_,
+                                             user = request.user](const Ice::Current& current) {
+    routed ? routed->handle_request(current.con) : watch->handle_request(current);
+    if (traces) {
+      log.write(event{severity::info, "admin_request"}.with("user", user).with("operation", current.operation));
+    }
+  };
   const auto add = [&](const std::shared_ptr<Ice::Object>& object, const Ice::Identity& id) {
     const auto proxy = request.adapter->add(std::make_shared<owned_object>(request.owner, object, on_request), id);
     // On a connection without TLS the router would send no certificate, so it would not be recognised.
@@ -134,11 +183,12 @@ std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const session_info& se
   };
   const auto self = shared_from_this();
   if (request.kind == session::session_kind::client) {
-    return add(std::make_shared<client_session_servant>(self, session), objects.session);
+    return add(std::make_shared<client_session_servant>(self, session, objects.routed), objects.session);
   }
   objects.admin = fresh_identity(settings_.instance_name);
-  const auto admin = add(std::make_shared<admin_servant>(self, session), *objects.admin);
-  return add(std::make_shared<admin_session_servant>(self, session, admin), objects.session);
+  objects.access = std::make_shared<admin_access>(self, session, request, objects.session.name, on_request);
+  const auto admin = add(std::make_shared<admin_servant>(self, session, objects.access), *objects.admin);
+  return add(std::make_shared<admin_session_servant>(self, session, admin, objects.access), objects.session);
 }
 
 }  // namespace muster::ice

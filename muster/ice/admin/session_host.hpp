@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -11,25 +12,26 @@
 
 #include "muster/ice/admin/connection_watch.hpp"
 #include "muster/ice/admin/owned_object.hpp"
+#include "muster/ice/admin/routed_session.hpp"
 #include "muster/ice/locate/registry_host.hpp"
-#include "muster/registry/session_registry.hpp"
+#include "muster/registry/administration.hpp"
 
 namespace muster::ice {
 
-struct session_info;
+class admin_router;
 
 /// Makes sessions and serves their objects. When a session ends, for whatever reason, its objects are removed. Any
 /// thread; never blocks.
 class session_host : public std::enable_shared_from_this<session_host> {
  public:
-  explicit session_host(const open_adapters& open);
+  session_host(const open_adapters& open, std::shared_ptr<registry::administration> administration);
 
   struct open_request {
     session::session_kind kind{};
     std::string user;
     Ice::ObjectAdapterPtr adapter;  ///< serves the session's objects
     session_owner owner;
-    duration timeout{};  ///< zero: the session lives until its connection closes or it is destroyed
+    std::optional<session_router> router{};
   };
   /// The one gets the session's proxy, the other the exception for the caller.
   using opened = std::function<void(const std::shared_ptr<Ice::ObjectPrx>& session)>;
@@ -41,29 +43,40 @@ class session_host : public std::enable_shared_from_this<session_host> {
   /// A callback that calls `on_failed`. With `Trace.Session` it first logs that the user gets no session, and why.
   [[nodiscard]] failed traced(session::session_kind kind, const std::string& user, failed on_failed);
 
+  /// A servant that counts each request to `servant` as a sign of life of the sessions on its connection.
+  [[nodiscard]] std::shared_ptr<Ice::Object> watched(std::shared_ptr<Ice::Object> servant) const;
+
+  [[nodiscard]] const std::shared_ptr<connection_watch>& connections() const noexcept { return watch_; }
   [[nodiscard]] registry::service& service() const noexcept { return service_; }
   [[nodiscard]] registry::session_registry& sessions() const noexcept { return service_.sessions(); }
+  [[nodiscard]] registry::administration& administration() const noexcept { return *administration_; }
   [[nodiscard]] const config::registry_settings& settings() const noexcept { return settings_; }
   [[nodiscard]] const Ice::CommunicatorPtr& communicator() const noexcept { return communicator_; }
+  [[nodiscard]] admin_router& router() const noexcept { return *router_; }
+  [[nodiscard]] const Ice::ObjectAdapterPtr& server_adapter() const noexcept { return server_adapter_; }
   [[nodiscard]] executor& shell() const noexcept { return shell_; }
   /// Resolves indirect proxies that this process calls.
   [[nodiscard]] const std::shared_ptr<Ice::LocatorPrx>& locator() const noexcept { return locator_; }
   [[nodiscard]] event_log& log() const noexcept { return log_; }
-  /// Milliseconds since 1970, by the wall clock, for times that people read.
-  [[nodiscard]] static std::int64_t wall_clock_ms();
   /// `settings().sessions.session_timeout`, or zero if there is none.
   [[nodiscard]] duration session_timeout() const;
 
  private:
   struct session_objects;
+  struct session_state;
 
-  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> add_objects(const session_info& session, const open_request& request,
-                                                            session_objects& objects);
+  void begin(session_state& state, const opened& on_opened, const failed& on_failed);
+  void end(session_state& state);
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> add_objects(const registry::requester& session,
+                                                            const open_request& request, session_objects& objects);
   void trace(std::string_view event_name, session::session_kind kind, const std::string& user) const;
 
   const config::registry_settings& settings_;
   const Ice::CommunicatorPtr communicator_;
   registry::service& service_;
+  const std::shared_ptr<registry::administration> administration_;
+  const std::shared_ptr<admin_router> router_;
+  const Ice::ObjectAdapterPtr server_adapter_;
   executor& shell_;
   const std::shared_ptr<Ice::LocatorPrx> locator_;
   event_log& log_;

@@ -1,5 +1,6 @@
 #include "muster/ice/admin/session_managers.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -13,7 +14,19 @@ namespace {
 using given_session = std::function<void(const std::shared_ptr<Glacier2::SessionPrx>&)>;
 using refuse = std::function<void(std::exception_ptr)>;
 
-session_owner router_of(const Ice::Current& current) { return {nullptr, peer_certificate(current.con)}; }
+// For a registry whose sessions have no timeout.
+constexpr duration default_check_interval = std::chrono::seconds{30};
+
+session_owner router_of(const Ice::Current& current) {
+  auto route = remote_address(current.con);
+  // A router with Glacier2.AddConnectionContext passes on its client's address.
+  const auto host = current.ctx.find("_con.remoteAddress");
+  const auto port = current.ctx.find("_con.remotePort");
+  if (host != current.ctx.end() && port != current.ctx.end()) {
+    route = fmt::format("{}:{} via {}", host->second, port->second, route);
+  }
+  return {nullptr, peer_certificate(current.con), std::move(route)};
+}
 
 std::exception_ptr cannot_create(const std::string& reason) {
   return std::make_exception_ptr(Glacier2::CannotCreateSessionException{reason});
@@ -31,29 +44,31 @@ void open(const std::shared_ptr<session_host>& host, session_host::open_request 
       });
 }
 
-// The router decides how long its client may be silent. It is asked while it waits for our answer, so this must not
-// block.
-void create(const std::shared_ptr<session_host>& host, session_host::open_request request,
-            const std::shared_ptr<Glacier2::SessionControlPrx>& control, given_session response, refuse exception) {
+// The router is asked for its timeout while it waits for our answer, so this must not block. The answer also shows that
+// later checks can reach the control.
+void create(const std::shared_ptr<session_host>& host, session_host::open_request request, session_router router,
+            given_session response, refuse exception) {
   exception = host->traced(request.kind, request.user, std::move(exception));
-  if (!control) {
-    request.timeout = host->session_timeout();
+  router.check_interval = host->session_timeout() > duration::zero() ? host->session_timeout() : default_check_interval;
+  if (!router.control) {
+    request.router = std::move(router);
     open(host, std::move(request), std::move(response), std::move(exception));
     return;
   }
   const auto shared = std::make_shared<refuse>(std::move(exception));
   const auto bound = static_cast<int>(host->settings().requests.verifier_timeout.count());
   try {
-    control->ice_locator(host->locator())
-        ->ice_invocationTimeout(bound)
-        ->getSessionTimeoutAsync(
-            [host, request = std::move(request), response = std::move(response), shared](int seconds) mutable {
-              request.timeout = std::chrono::seconds{seconds};
-              open(host, std::move(request), std::move(response), *shared);
-            },
-            [shared](const std::exception_ptr& why) {
-              (*shared)(cannot_create("the router did not answer how long its session lasts: " + to_denial_text(why)));
-            });
+    router.control = router.control->ice_locator(host->locator())->ice_invocationTimeout(bound);
+    router.control->getSessionTimeoutAsync(
+        [host, request = std::move(request), router, response = std::move(response), shared](int seconds) mutable {
+          const duration timeout = std::chrono::seconds{seconds};
+          if (seconds > 0) router.check_interval = std::min(router.check_interval, timeout);
+          request.router = router;
+          open(host, std::move(request), std::move(response), *shared);
+        },
+        [shared](const std::exception_ptr& why) {
+          (*shared)(cannot_create("the router did not answer how long its session lasts: " + to_denial_text(why)));
+        });
   } catch (const Ice::LocalException&) {
     (*shared)(cannot_create(to_denial_text(std::current_exception())));
   }
@@ -73,8 +88,8 @@ result<std::string> subject_in(const Glacier2::SSLInfo& info) {
 
 void session_manager::createAsync(std::string user, std::shared_ptr<Glacier2::SessionControlPrx> control,
                                   given_session response, refuse exception, const Ice::Current& current) {
-  create(host_, {kind_, std::move(user), adapter_, router_of(current), {}}, control, std::move(response),
-         std::move(exception));
+  create(host_, {kind_, std::move(user), adapter_, router_of(current), {}}, {current.con, std::move(control)},
+         std::move(response), std::move(exception));
 }
 
 void ssl_session_manager::createAsync(Glacier2::SSLInfo info, std::shared_ptr<Glacier2::SessionControlPrx> control,
@@ -85,8 +100,8 @@ void ssl_session_manager::createAsync(Glacier2::SSLInfo info, std::shared_ptr<Gl
     denied(cannot_create(user ? "empty user DN" : user.error().message));
     return;
   }
-  create(host_, {kind_, *std::move(user), adapter_, router_of(current), {}}, control, std::move(response),
-         std::move(exception));
+  create(host_, {kind_, *std::move(user), adapter_, router_of(current), {}}, {current.con, std::move(control)},
+         std::move(response), std::move(exception));
 }
 
 }  // namespace muster::ice

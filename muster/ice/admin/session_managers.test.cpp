@@ -111,11 +111,12 @@ TEST_F(session_managers, serve_others_while_they_wait_for_a_router) {
   EXPECT_NO_THROW(session->destroy());
 }
 
-TEST_F(session_managers, give_a_session_the_timeout_of_the_router) {
+TEST_F(session_managers, end_a_session_that_its_router_has_forgotten) {
   router_adapter_->activate();
   auto pending = manager("SessionManager")->createAsync("brief", control_proxy_);
   control_->asked.get_future().get()(1);
   const auto session = pending.get();
+  router_adapter_->remove(control_proxy_->ice_getIdentity());
   EXPECT_TRUE(at_.replica.log.wait_for("session_ended", "kind=client", "user=brief"));
   EXPECT_THROW(session->ice_ping(), Ice::ObjectNotExistException);
 }

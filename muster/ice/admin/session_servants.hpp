@@ -1,33 +1,28 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
 #include <IceGrid/Admin.h>
 #include <IceGrid/Session.h>
 
+#include "muster/ice/admin/admin_access.hpp"
 #include "muster/ice/admin/session_host.hpp"
 
 namespace muster::ice {
-
-/// The session that an object belongs to.
-struct session_info {
-  session::session_id id;
-  std::string user;
-};
 
 /// An administrator's session. It gets only the requests of its owner (owned_object.hpp). When the session ends, the
 /// object is removed, so later calls throw `Ice::ObjectNotExistException`.
 class admin_session_servant final : public IceGrid::AdminSession {
  public:
-  admin_session_servant(std::shared_ptr<session_host> host, session_info session,
-                        const std::shared_ptr<Ice::ObjectPrx>& admin);
+  admin_session_servant(std::shared_ptr<session_host> host, registry::requester session,
+                        const std::shared_ptr<Ice::ObjectPrx>& admin, std::shared_ptr<admin_access> access);
 
   using done = std::function<void()>;
   using failed = std::function<void(std::exception_ptr)>;
   using file_reply = std::function<void(const std::shared_ptr<IceGrid::FileIteratorPrx>&)>;
 
-  void ice_ping(const Ice::Current& current) const override;
   void destroyAsync(done response, failed exception, const Ice::Current& current) override;
   void keepAliveAsync(done response, failed exception, const Ice::Current& current) override;
   void getAdminAsync(std::function<void(const std::shared_ptr<IceGrid::AdminPrx>&)> response, failed exception,
@@ -63,26 +58,24 @@ class admin_session_servant final : public IceGrid::AdminSession {
                                const Ice::Current& current) override;
 
  private:
-  void refuse_server_file(const std::string& id, const failed& exception) const;
-  void refuse_node_file(const std::string& name, const failed& exception) const;
-  void refuse_registry_file(const std::string& name, const failed& exception) const;
-
   const std::shared_ptr<session_host> host_;
-  const session_info session_;
+  const registry::requester session_;
   const std::shared_ptr<IceGrid::AdminPrx> admin_;
+  const std::shared_ptr<admin_access> access_;
 };
 
-/// A client's session. This version allocates no objects, because it has no nodes that run servers.
-class client_session_servant final : public IceGrid::Session {
+/// A client's session. `routed` is null unless a router has made it.
+class client_session_servant final : public IceGrid::Session,
+                                     public std::enable_shared_from_this<client_session_servant> {
  public:
-  client_session_servant(std::shared_ptr<session_host> host, session_info session)
-      : host_{std::move(host)}, session_{std::move(session)} {}
+  client_session_servant(std::shared_ptr<session_host> host, registry::requester session,
+                         std::shared_ptr<routed_session> routed)
+      : host_{std::move(host)}, session_{std::move(session)}, routed_{std::move(routed)} {}
 
   using done = std::function<void()>;
   using failed = std::function<void(std::exception_ptr)>;
   using object_reply = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
 
-  void ice_ping(const Ice::Current& current) const override;
   void destroyAsync(done response, failed exception, const Ice::Current& current) override;
   void keepAliveAsync(done response, failed exception, const Ice::Current& current) override;
   void allocateObjectByIdAsync(Ice::Identity id, object_reply response, failed exception,
@@ -93,8 +86,15 @@ class client_session_servant final : public IceGrid::Session {
   void setAllocationTimeoutAsync(int timeout, done response, failed exception, const Ice::Current& current) override;
 
  private:
+  [[nodiscard]] std::function<void(const result<bytes>&)> answer_allocation(const Ice::Identity& id,
+                                                                            object_reply response, failed exception);
+  /// Answers once the router's filters show the change. On the strand.
+  void confirm(event trace, const Ice::Identity& id, const done& response, const failed& exception) const;
+
   const std::shared_ptr<session_host> host_;
-  const session_info session_;
+  const registry::requester session_;
+  const std::shared_ptr<routed_session> routed_;
+  std::atomic<duration> allocation_timeout_{duration{-1}};  ///< negative: none
 };
 
 }  // namespace muster::ice

@@ -6,17 +6,19 @@
 #include <string_view>
 
 #include <Ice/Ice.h>
+#include <IceUtil/StringUtil.h>
 
 namespace muster::ice {
 namespace {
 
-// Ice warns about unknown names each time that properties are set. The registry checks its own names, and Ice checks
-// the others again when the communicator is made. Without this logger each warning would appear twice.
+// Ice warns about an unknown name on standard error, each time that it is set. This logger keeps the warning instead.
 class silent_logger final : public Ice::Logger {
  public:
+  std::string last_warning;
+
   void print(const std::string& /*message*/) override {}
   void trace(const std::string& /*category*/, const std::string& /*message*/) override {}
-  void warning(const std::string& /*message*/) override {}
+  void warning(const std::string& message) override { last_warning = message; }
   void error(const std::string& /*message*/) override {}
   std::string getPrefix() override { return {}; }
   Ice::LoggerPtr cloneWithPrefix(const std::string& /*prefix*/) override { return std::make_shared<silent_logger>(); }
@@ -24,12 +26,15 @@ class silent_logger final : public Ice::Logger {
 
 class silence {
  public:
-  silence() : before_{Ice::getProcessLogger()} { Ice::setProcessLogger(std::make_shared<silent_logger>()); }
+  silence() : before_{Ice::getProcessLogger()} { Ice::setProcessLogger(logger_); }
   ~silence() { Ice::setProcessLogger(before_); }
   silence(const silence&) = delete;
   silence& operator=(const silence&) = delete;
 
+  [[nodiscard]] const std::string& last_warning() const { return logger_->last_warning; }
+
  private:
+  std::shared_ptr<silent_logger> logger_ = std::make_shared<silent_logger>();
   Ice::LoggerPtr before_;
 };
 
@@ -45,7 +50,9 @@ result<config::property_map> load_properties(const std::vector<std::pair<std::st
       if (name == "Ice.Config") arguments.push_back("--Ice.Config=" + value);
     }
     const auto read = Ice::createProperties(arguments);
-    for (const auto& [name, value] : command_line) read->setProperty(name, value);
+    for (const auto& [name, value] : command_line) {
+      if (name != "Ice.Config") read->setProperty(name, value);
+    }
     config::property_map all;
     for (auto& [name, value] : read->getPropertiesForPrefix("")) all.emplace(name, value);
     return all;
@@ -55,6 +62,26 @@ result<config::property_map> load_properties(const std::vector<std::pair<std::st
   } catch (const Ice::Exception& failed) {
     return fail(errc::invalid_argument, "the configuration cannot be read: {}", failed.what());
   }
+}
+
+std::vector<std::string> configuration_files(const config::property_map& properties) {
+  std::vector<std::string> files;
+  (void)IceUtilInternal::splitString(config::value_of(properties, "Ice.Config"), ",", files);
+  for (auto& file : files) file = IceUtilInternal::trim(file);
+  return files;
+}
+
+std::shared_ptr<Ice::Properties> to_ice_properties(const config::property_map& properties) {
+  const silence while_setting;
+  auto out = Ice::createProperties();
+  for (const auto& [name, value] : properties) out->setProperty(name, value);
+  return out;
+}
+
+bool is_unknown_to_ice(const std::string& name) {
+  const silence while_setting;
+  Ice::createProperties()->setProperty(name, "1");
+  return while_setting.last_warning().starts_with("unknown property");
 }
 
 }  // namespace muster::ice

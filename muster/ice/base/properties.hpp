@@ -1,11 +1,16 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "muster/base/result.hpp"
 #include "muster/config/property_map.hpp"
+
+namespace Ice {
+class Properties;
+}
 
 namespace muster::ice {
 
@@ -14,5 +19,14 @@ namespace muster::ice {
 /// `invalid_argument` names the file that cannot be read.
 [[nodiscard]] result<config::property_map> load_properties(
     const std::vector<std::pair<std::string, std::string>>& command_line);
+
+/// The files that `load_properties` has read for these properties, in order.
+[[nodiscard]] std::vector<std::string> configuration_files(const config::property_map& properties);
+
+/// Converts properties without printing warnings about their names.
+[[nodiscard]] std::shared_ptr<Ice::Properties> to_ice_properties(const config::property_map& properties);
+
+/// Whether the name has one of Ice's prefixes, but is none of its properties. No other thread may use Ice meanwhile.
+[[nodiscard]] bool is_unknown_to_ice(const std::string& name);
 
 }  // namespace muster::ice

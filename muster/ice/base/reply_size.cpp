@@ -1,24 +1,53 @@
 #include "muster/ice/base/reply_size.hpp"
 
-#include <fmt/format.h>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
 
 namespace muster::ice {
+namespace {
 
-std::exception_ptr refuse_oversized(const Ice::CommunicatorPtr& communicator, std::size_t bytes,
-                                    std::string_view content, std::string_view advice) {
-  // Ice counts in kilobytes; a value below 1 means no bound.
-  const auto limit_kb = communicator->getProperties()->getPropertyAsIntWithDefault("Ice.MessageSizeMax", 1024);
-  if (limit_kb < 1 || bytes + reply_overhead_bytes <= static_cast<std::size_t>(limit_kb) * 1024) return nullptr;
-  return std::make_exception_ptr(Ice::UnknownException{
-      __FILE__, __LINE__,
-      fmt::format("{} takes {} KB, and this registry's Ice.MessageSizeMax is {} KB: {}raise Ice.MessageSizeMax on the "
-                  "registry and on the client",
-                  content, bytes / 1024 + 1, limit_kb, advice)});
+/// This is a plug-in, so that each servant finds it through its communicator.
+class large_reply_log final : public Ice::Plugin {
+ public:
+  static constexpr const char* name = "Muster.LargeReplies";
+
+  explicit large_reply_log(event_log& log) : log_{log} {}
+  void initialize() override {}
+  void destroy() override {}
+
+  void note(std::string_view operation, std::size_t result_bytes) {
+    const std::lock_guard lock{mutex_};
+    auto& logged = logged_bytes_[std::string{operation}];
+    if (result_bytes < 2 * logged) return;
+    logged = result_bytes;
+    log_.write(event{severity::warning, "large_reply"}
+                   .with("operation", operation)
+                   .with("bytes", result_bytes)
+                   .with("message", "a client with the default Ice.MessageSizeMax of 1024 KB loses its connection"));
+  }
+
+ private:
+  event_log& log_;
+  std::mutex mutex_;
+  std::map<std::string, std::size_t> logged_bytes_;
+};
+
+}  // namespace
+
+void log_large_replies(Ice::Communicator& communicator, event_log& log) {
+  communicator.getPluginManager()->addPlugin(large_reply_log::name, std::make_shared<large_reply_log>(log));
 }
 
-std::exception_ptr refuse_oversized_list(const Ice::CommunicatorPtr& communicator, std::size_t bytes, std::size_t count,
-                                         std::string_view items) {
-  return refuse_oversized(communicator, bytes, fmt::format("the list of {} {}", count, items), "ask for fewer, or ");
+void note_reply_size(const Ice::CommunicatorPtr& communicator, std::string_view operation, std::size_t result_bytes) {
+  if (!is_large_reply(result_bytes)) return;
+  try {
+    const auto plugin = communicator->getPluginManager()->getPlugin(large_reply_log::name);
+    std::static_pointer_cast<large_reply_log>(plugin)->note(operation, result_bytes);
+  } catch (const Ice::LocalException&) {
+    // The communicator is being destroyed.
+  }
 }
 
 }  // namespace muster::ice

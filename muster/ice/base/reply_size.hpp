@@ -1,27 +1,25 @@
 #pragma once
 
 #include <cstddef>
-#include <exception>
 #include <string_view>
 
 #include <Ice/Ice.h>
 
+#include "muster/base/event.hpp"
+
 namespace muster::ice {
 
-/// The bytes of a reply besides its result: the headers of the message and of the encapsulation.
-inline constexpr std::size_t reply_overhead_bytes = 64;
+/// Whether a client with Ice's default `Ice.MessageSizeMax` may close its connection on a result of this size.
+[[nodiscard]] constexpr bool is_large_reply(std::size_t result_bytes) noexcept {
+  constexpr std::size_t header_bytes = 64;
+  return result_bytes + header_bytes > std::size_t{1024} * 1024;
+}
 
-/// Refuses a reply that the client may not accept. The run time sends messages of any size, but a receiver closes the
-/// connection on one above its own bound. So this process sends no reply above the bound that it has itself
-/// (`Ice.MessageSizeMax`, 1024 KB by default).
-///
-/// Returns the `Ice::UnknownException` to answer with instead, or null if a reply of `bytes` fits. The exception's text
-/// names the reply by `content`; `advice` stands before "raise Ice.MessageSizeMax …" and says what else the caller can
-/// do.
-[[nodiscard]] std::exception_ptr refuse_oversized(const Ice::CommunicatorPtr& communicator, std::size_t bytes,
-                                                  std::string_view content, std::string_view advice);
-/// The same for a list of `count` items.
-[[nodiscard]] std::exception_ptr refuse_oversized_list(const Ice::CommunicatorPtr& communicator, std::size_t bytes,
-                                                       std::size_t count, std::string_view items);
+/// Makes `note_reply_size` write to `log`, which must outlive the communicator.
+void log_large_replies(Ice::Communicator& communicator, event_log& log);
+
+/// Logs the first large reply of an operation, and another whenever the size has doubled, so that clients cannot fill
+/// the log. Any thread.
+void note_reply_size(const Ice::CommunicatorPtr& communicator, std::string_view operation, std::size_t result_bytes);
 
 }  // namespace muster::ice

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
+#include <cstring>
 #include <string_view>
 #include <vector>
 
@@ -83,6 +85,16 @@ std::string start_refusal(const config::property_map& properties, const std::exc
     }
   }
   const auto named = mentioned_in(properties, text);
+  if (!named.empty() && text.find("unable to load entry point") != std::string::npos) {
+    return fmt::format(
+        "{}: the plug-in cannot be loaded ({}); remove the property, or install a build of the plug-in for the C++11 "
+        "mapping of Ice 3.7 (lib<name>++11.so)",
+        fmt::join(named, ", "), text);
+  }
+  if (const auto user = config::value_of(properties, "Ice.ChangeUser");
+      !user.empty() && text.find(std::strerror(EPERM)) != std::string::npos) {
+    return fmt::format("Ice.ChangeUser={}: only root can change its user; start as root, or remove the property", user);
+  }
   if (named.empty()) return fmt::format("Ice does not start with these properties: {}", text);
   return fmt::format("{}: Ice does not start with it: {}", fmt::join(named, ", "), text);
 }

@@ -35,24 +35,27 @@ void complete_tls(config::property_map& properties, bool is_needed) {
   }
 }
 
-std::optional<std::string> certificate_warning(const config::property_map& properties) {
-  const auto given = config::value_of(properties, "IceSSL.CertFile");
-  if (given.empty()) return std::nullopt;
+own_certificate::own_certificate(const config::property_map& properties)
+    : file_{config::value_of(properties, "IceSSL.CertFile")} {
+  if (file_.empty()) return;
   const auto directory = config::value_of(properties, "IceSSL.DefaultDir");
   try {
-    const bool is_complete = directory.empty() || given.starts_with('/');
-    const auto certificate = IceSSL::Certificate::load(is_complete ? given : directory + '/' + given);
-    if (certificate->checkValidity()) return std::nullopt;
-    const auto day = [](const auto& instant) {
-      return fmt::format("{:%Y-%m-%d}", fmt::gmtime(std::chrono::system_clock::to_time_t(instant)));
-    };
-    return fmt::format(
-        "IceSSL.CertFile={}: the certificate is valid from {} to {}, which is not now; install a valid one, because "
-        "other replicas and clients refuse connections with this one",
-        given, day(certificate->getNotBefore()), day(certificate->getNotAfter()));
+    const bool is_complete = directory.empty() || file_.starts_with('/');
+    certificate_ = IceSSL::Certificate::load(is_complete ? file_ : directory + '/' + file_);
   } catch (const IceUtil::Exception&) {
-    return std::nullopt;
+    // The plug-in reads more formats, and reports a file that is unusable.
   }
+}
+
+std::optional<std::string> own_certificate::warning() const {
+  if (!certificate_ || certificate_->checkValidity()) return std::nullopt;
+  const auto day = [](const auto& instant) {
+    return fmt::format("{:%Y-%m-%d}", fmt::gmtime(std::chrono::system_clock::to_time_t(instant)));
+  };
+  return fmt::format(
+      "IceSSL.CertFile={}: the certificate is valid from {} to {}, which is not now; install a valid one, because "
+      "other replicas and clients refuse connections with this one",
+      file_, day(certificate_->getNotBefore()), day(certificate_->getNotAfter()));
 }
 
 }  // namespace muster::ice

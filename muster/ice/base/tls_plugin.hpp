@@ -1,10 +1,15 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "muster/config/property_map.hpp"
+
+namespace IceSSL {  // NOLINT(readability-identifier-naming): Ice names it
+class Certificate;
+}
 
 namespace muster::ice {
 
@@ -15,8 +20,19 @@ namespace muster::ice {
 /// for `Ice.Plugin.IceSSL`.
 void complete_tls(config::property_map& properties, bool is_needed);
 
-/// A warning if the certificate that these properties name has expired or is not valid yet. Peers refuse such a
-/// certificate without telling its owner why. Nothing if the certificate is valid, or cannot be read here (PKCS12).
-[[nodiscard]] std::optional<std::string> certificate_warning(const config::property_map& properties);
+/// The certificate of IceSSL.CertFile, as it was when this object was made. Any thread.
+class own_certificate {
+ public:
+  own_certificate() = default;
+  explicit own_certificate(const config::property_map& properties);
+
+  /// A warning if the certificate has expired or is not valid yet. Peers refuse such a certificate without telling its
+  /// owner why. Nothing if the certificate is valid, or cannot be read here (PKCS12).
+  [[nodiscard]] std::optional<std::string> warning() const;
+
+ private:
+  std::string file_;
+  std::shared_ptr<IceSSL::Certificate> certificate_;
+};
 
 }  // namespace muster::ice

@@ -15,11 +15,11 @@ channel_links::channel_links(std::shared_ptr<link_context> context, Ice::Communi
 send_outcome channel_links::send(const std::string& address, const cluster::shared_frame& frame) {
   while (true) {
     const auto link = find_or_make(address);
-    if (!link) return send_outcome::accepted;  // and lost: nothing that a later attempt would change
+    if (!link) return send_outcome::accepted;  // dropped; a retry would not help
     switch (link->send(frame)) {
       case cluster_link::taken::accepted: return send_outcome::accepted;
       case cluster_link::taken::refused: ++context_->counted.refused; return send_outcome::refused;
-      case cluster_link::taken::retired: break;  // its successor takes it
+      case cluster_link::taken::retired: break;  // retry with a new link
     }
   }
 }
@@ -36,6 +36,10 @@ std::size_t channel_links::in_flight_bytes(const std::string& address) const {
 
 void channel_links::check_name(const std::string& address) {
   if (const auto link = find(address)) link->check_name();
+}
+
+void channel_links::connect(const std::string& address) {
+  if (const auto link = find_or_make(address)) link->connect_if_idle();
 }
 
 void channel_links::disconnect(const std::string& address) {
@@ -65,14 +69,14 @@ std::shared_ptr<cluster_link> channel_links::find(const std::string& address) co
 
 std::shared_ptr<cluster_link> channel_links::find_or_make(const std::string& address) {
   if (auto known = find(address)) return known;
-  // Addresses come from other nodes: nothing but what an address may be reaches the run time.
+  // Addresses come from other nodes, so validate them before they reach Ice.
   const auto read = parse_cluster_address(address);
   if (!read || read->is_encrypted != context_->is_secure) {
     ++context_->counted.unreadable_addresses;
     context_->note_failure("node_address_not_usable", address,
                            !read                 ? read.error().message
-                           : context_->is_secure ? "this node speaks with others over TLS only"
-                                                 : "this node does not speak over TLS: it listens without");
+                           : context_->is_secure ? "this node uses only TLS"
+                                                 : "this node cannot connect with TLS because it listens without it");
     return nullptr;
   }
   const std::lock_guard lock{mutex_};

@@ -15,7 +15,7 @@
 
 namespace muster::ice {
 
-/// The outgoing connections of one channel, with a communicator of their own. Any thread. Inside the folder only.
+/// The outgoing connections of one channel, with a communicator of their own. Any thread. Internal to this folder.
 class channel_links final : public std::enable_shared_from_this<channel_links> {
  public:
   channel_links(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator,
@@ -24,18 +24,19 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
   [[nodiscard]] cluster::send_outcome send(const std::string& address, const cluster::shared_frame& frame);
   [[nodiscard]] bool has_room(const std::string& address, std::size_t frame_bytes) const;
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address) const;
-  /// The name that is expected there has changed.
+  /// Call this when the name expected at the address has changed.
   void check_name(const std::string& address);
   void disconnect(const std::string& address);
-  /// Every connection closes when what waits for it has left.
+  void connect(const std::string& address);
+  /// Closes each connection once its queued frames are sent.
   void close();
-  /// Every connection that is still there ends now. After `close`.
+  /// Aborts the connections that remain after `close`.
   void abort();
   [[nodiscard]] const Ice::CommunicatorPtr& communicator() const noexcept { return communicator_; }
 
  private:
   [[nodiscard]] std::shared_ptr<cluster_link> find(const std::string& address) const;
-  /// Null when the address cannot be one.
+  /// Null for an unusable address.
   [[nodiscard]] std::shared_ptr<cluster_link> find_or_make(const std::string& address);
   [[nodiscard]] std::vector<std::shared_ptr<cluster_link>> all() const;
   void handle_idle(const std::shared_ptr<cluster_link>& link);
@@ -43,7 +44,7 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
   const std::shared_ptr<link_context> context_;
   const Ice::CommunicatorPtr communicator_;
   const std::size_t in_flight_bytes_max_;
-  mutable std::mutex mutex_;  // held while a link is asked whether it may retire, which takes its own
+  mutable std::mutex mutex_;  // taken before a link's mutex
   std::unordered_map<std::string, std::shared_ptr<cluster_link>> links_;
 };
 

@@ -21,30 +21,33 @@ result<cluster_address> parse_cluster_address(std::string_view endpoints) {
 
 result<cluster_address> parse_cluster_address(std::string_view endpoints, std::string_view default_port) {
   const auto parsed = config::parse_endpoints(endpoints, config::cluster_transports);
-  if (!parsed) return fail(errc::invalid_argument, "'{}' is no address: {}", endpoints, parsed.error().message);
+  if (!parsed) {
+    return fail(errc::invalid_argument, "'{}' is not a valid address: {}", endpoints, parsed.error().message);
+  }
   cluster_address out;
   out.is_encrypted = parsed->front().is_encrypted();
-  for (const auto& one : *parsed) {
-    if (one.is_encrypted() != out.is_encrypted) {
-      return fail(errc::invalid_argument, "'{}' is in part without TLS; allowed is with it everywhere, or nowhere",
+  for (const auto& endpoint : *parsed) {
+    if (endpoint.is_encrypted() != out.is_encrypted) {
+      return fail(errc::invalid_argument, "'{}' is in part without TLS; use TLS on all endpoints or on none",
                   endpoints);
     }
-    if (!one.host || one.host->empty() || *one.host == "*" || *one.host == "0.0.0.0" || *one.host == "::") {
+    if (!endpoint.host || endpoint.host->empty() || *endpoint.host == "*" || *endpoint.host == "0.0.0.0" ||
+        *endpoint.host == "::") {
       return fail(errc::invalid_argument, "'{}' names no host; an address is like tcp -h 10.0.0.1 -p 4070", endpoints);
     }
-    const bool has_port = !one.port.empty() && one.port.find_first_not_of('0') != std::string::npos;
+    const bool has_port = !endpoint.port.empty() && endpoint.port.find_first_not_of('0') != std::string::npos;
     if (!has_port && default_port.empty()) {
       return fail(errc::invalid_argument, "'{}' names no port; an address is like tcp -h 10.0.0.1 -p 4070", endpoints);
     }
-    std::string host = *one.host;
+    std::string host = *endpoint.host;
     std::ranges::transform(host, host.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
     if (host.find('"') != std::string::npos) {
       return fail(errc::invalid_argument, "'{}' has a host with a quote in it", endpoints);
     }
-    std::string port{has_port ? std::string_view{one.port} : default_port};
+    std::string port{has_port ? std::string_view{endpoint.port} : default_port};
     port.erase(0, port.find_first_not_of('0'));
     if (!out.text.empty()) out.text += ':';
-    out.text += with_host(one.transport, host, port);
+    out.text += with_host(endpoint.transport, host, port);
   }
   return out;
 }

@@ -11,7 +11,7 @@
 namespace muster::ice {
 namespace {
 
-/// What the end of a connection says of the peer.
+/// How a connection ended.
 enum class ending : std::uint8_t { graceful, broken };
 
 ending ending_of(const Ice::ConnectionPtr& connection) {
@@ -41,8 +41,8 @@ bool is_refusal(const std::exception_ptr& why) {
   }
 }
 
-void close_now(const Ice::ConnectionPtr& connection, Ice::ConnectionClose how) noexcept {
-  if (connection) connection->close(how);
+void close_now(const Ice::ConnectionPtr& connection, Ice::ConnectionClose mode) noexcept {
+  if (connection) connection->close(mode);
 }
 
 }  // namespace
@@ -77,8 +77,8 @@ cluster_link::taken cluster_link::send(const cluster::shared_frame& frame) {
     if (state_ == state::idle) {
       state_ = state::connecting;
       connects = true;
-    } else if (state_ == state::open && verdict_ == verdict::none && is_silent()) {
-      verdict_ = verdict::silent;
+    } else if (state_ == state::open && close_reason_ == close_reason::none && is_silent()) {
+      close_reason_ = close_reason::silent;
       given_up = connection_;
     }
   }
@@ -97,7 +97,7 @@ void cluster_link::pump() {
   std::unique_lock lock{mutex_};
   if (is_pumping_) return;
   is_pumping_ = true;
-  while (state_ == state::open && verdict_ == verdict::none && !waiting_.empty()) {
+  while (state_ == state::open && close_reason_ == close_reason::none && !waiting_.empty()) {
     const cluster::shared_frame frame = std::move(waiting_.front());
     waiting_.pop_front();
     const auto over = proxy_;
@@ -118,7 +118,7 @@ void cluster_link::transmit(Muster::ClusterNodePrx& over, const cluster::shared_
   try {
     over.deliverAsync(
         to_range(*frame), nullptr,
-        [self, frame](const std::exception_ptr&) { self->lose(frame); },  // why, the connection's end says
+        [self, frame](const std::exception_ptr&) { self->lose(frame); },  // the close reports why
         [self, size](bool) { self->settle(size); });
   } catch (const Ice::LocalException&) {
     lose(frame);
@@ -136,14 +136,14 @@ void cluster_link::lose(const cluster::shared_frame& frame) {
 }
 
 void cluster_link::drop(const std::deque<cluster::shared_frame>& frames) {
-  for (const auto& one : frames) lose(one);
+  for (const auto& frame : frames) lose(frame);
 }
 
 bool cluster_link::leads_back(const Ice::ConnectionPtr& connection) const {
   auto info = connection->getInfo();
   while (info->underlying) info = info->underlying;
   const auto ip = std::dynamic_pointer_cast<Ice::IPConnectionInfo>(info);
-  // No two processes of a host listen at one port of one address.
+  // Only one process can listen on a given address and port.
   return ip && ip->remoteAddress == ip->localAddress && context_->own_ports.contains(ip->remotePort);
 }
 
@@ -154,12 +154,22 @@ bool cluster_link::is_silent() const {
 
 // --- the connection ---
 
+void cluster_link::connect_if_idle() {
+  {
+    const std::lock_guard lock{mutex_};
+    if (is_retired_ || is_closing_ || state_ != state::idle) return;
+    state_ = state::connecting;
+  }
+  context_->note_busy();
+  connect();
+}
+
 void cluster_link::connect() {
   const auto self = shared_from_this();
   try {
     const auto proxy = communicator_->stringToProxy("node -o:" + endpoints_)
                            ->ice_collocationOptimized(false)
-                           // Two addresses may have an endpoint in common; their connections are two all the same.
+                           // Two addresses get separate connections even if they share an endpoint.
                            ->ice_connectionId(address_)
                            ->ice_endpointSelection(Ice::EndpointSelectionType::Ordered);
     proxy->ice_getConnectionAsync([self](const Ice::ConnectionPtr& made) { self->handle_connected(made); },
@@ -172,9 +182,7 @@ void cluster_link::connect() {
 void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   std::string peer_name;
   if (context_->is_secure) {
-    if (auto named = node_name_in_certificate(connection)) {
-      peer_name = *std::move(named);
-    }
+    if (auto named = node_name_in_certificate(connection)) peer_name = *std::move(named);
   }
   last_heard_ = context_->now().time_since_epoch().count();
   const bool is_own = leads_back(connection);
@@ -183,11 +191,11 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   bool is_usable = true;
   {
     const std::lock_guard lock{mutex_};
-    // Looked up under the lock, so that a change of it that is missed here meets an open link in `check_name`.
+    // Read under the lock, so that `check_name` finds an open link for any change that is missed here.
     expected = context_->expected_at(address_);
     is_expected = expected.empty() || !context_->is_secure || expected == peer_name;
     is_usable = is_expected && (expected.empty() || !is_own);
-    verdict_ = is_usable ? verdict::none : is_own ? verdict::own : verdict::misnamed;
+    close_reason_ = is_usable ? close_reason::none : is_own ? close_reason::own : close_reason::misnamed;
     peer_name_ = peer_name;
     connection_ = connection;
     proxy_ = Ice::uncheckedCast<Muster::ClusterNodePrx>(connection->createProxy({"node", ""})->ice_oneway());
@@ -197,17 +205,18 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   const auto self = shared_from_this();
   connection->setHeartbeatCallback([weak = weak_from_this()](const Ice::ConnectionPtr&) {
     if (const auto link = weak.lock()) {
-      ++link->context_->counted.signs_of_life;
+      ++link->context_->counted.heartbeats;
       link->last_heard_ = link->context_->now().time_since_epoch().count();
     }
   });
-  // Called at once where it is closed already.
+  // Ice calls this at once if the connection is already closed.
   connection->setCloseCallback([self](const Ice::ConnectionPtr& closed) { self->handle_closed(closed); });
   if (!is_usable && is_own) {
-    context_->note_failure("node_address_is_own", address_,
-                           fmt::format("that is this very process, and not '{}': two hosts have this address; publish "
-                                       "one that is unique (cluster.published)",
-                                       expected));
+    context_->note_failure(
+        "node_address_is_own", address_,
+        fmt::format("this address leads to this process, not to '{}': two hosts have this address; publish "
+                    "one that is unique (cluster.published)",
+                    expected));
     close_now(connection, Ice::ConnectionClose::Forcefully);
     return;
   }
@@ -215,7 +224,7 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
     ++context_->counted.misnamed;
     context_->note_failure(
         "node_misnamed", address_,
-        fmt::format("the certificate there is of '{}', and the node of that address is '{}'", peer_name, expected));
+        fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected));
     close_now(connection, Ice::ConnectionClose::Forcefully);
     return;
   }
@@ -230,15 +239,17 @@ void cluster_link::check_name() {
   std::string peer_name;
   {
     const std::lock_guard lock{mutex_};
-    if (expected.empty() || state_ != state::open || verdict_ != verdict::none || peer_name_ == expected) return;
-    verdict_ = verdict::misnamed;
+    if (expected.empty() || state_ != state::open || close_reason_ != close_reason::none || peer_name_ == expected) {
+      return;
+    }
+    close_reason_ = close_reason::misnamed;
     given_up = connection_;
     peer_name = peer_name_;
   }
   ++context_->counted.misnamed;
   context_->note_failure(
       "node_misnamed", address_,
-      fmt::format("the certificate there is of '{}', and the node of that address is '{}'", peer_name, expected));
+      fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected));
   close_now(given_up, Ice::ConnectionClose::Forcefully);
 }
 
@@ -265,7 +276,7 @@ void cluster_link::handle_not_connected(const std::exception_ptr& why) {
 
 void cluster_link::handle_closed(const Ice::ConnectionPtr& connection) {
   std::deque<cluster::shared_frame> dropped;
-  verdict why{};
+  close_reason why{};
   bool is_closing = false;
   bool connects = false;
   {
@@ -273,17 +284,17 @@ void cluster_link::handle_closed(const Ice::ConnectionPtr& connection) {
     if (connection_ != connection) return;
     connection_ = nullptr;
     proxy_ = nullptr;
-    why = std::exchange(verdict_, verdict::none);
+    why = std::exchange(close_reason_, close_reason::none);
     is_closing = is_closing_;
-    // What had not been handed over goes by a new connection, but to nobody else.
-    if (is_closing || why == verdict::misnamed || why == verdict::own) dropped.swap(waiting_);
+    // Queued frames go out on a new connection, unless the link is closing or the peer is the wrong node.
+    if (is_closing || why == close_reason::misnamed || why == close_reason::own) dropped.swap(waiting_);
     connects = !waiting_.empty();
     state_ = connects ? state::connecting : state::idle;
   }
   drop(dropped);
-  if (!is_closing && why == verdict::own) {
+  if (!is_closing && why == close_reason::own) {
     context_->receiver.refused(address_);
-  } else if (!is_closing && (why != verdict::none || ending_of(connection) == ending::broken)) {
+  } else if (!is_closing && (why != close_reason::none || ending_of(connection) == ending::broken)) {
     context_->receiver.lost(address_);
   }
   if (connects) {
@@ -297,14 +308,14 @@ void cluster_link::disconnect() {
   Ice::ConnectionPtr given_up;
   {
     const std::lock_guard lock{mutex_};
-    if (state_ != state::open || verdict_ != verdict::none) return;
-    verdict_ = verdict::silent;
+    if (state_ != state::open || close_reason_ != close_reason::none) return;
+    close_reason_ = close_reason::silent;
     given_up = connection_;
   }
   close_now(given_up, Ice::ConnectionClose::Forcefully);
 }
 
-// --- the end ---
+// --- shutdown ---
 
 void cluster_link::end(bool is_closing) {
   if (!is_closing) on_idle_(shared_from_this());
@@ -324,7 +335,7 @@ void cluster_link::close() {
     if (is_closing_) return;
     is_closing_ = true;
   }
-  // Closes when nothing waits, or leaves it to who is at work.
+  // This thread, or the one that is already sending, closes the connection when the queue is empty.
   pump();
 }
 

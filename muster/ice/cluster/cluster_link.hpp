@@ -18,24 +18,23 @@
 
 namespace muster::ice {
 
-/// What a frame in flight counts beside its bytes: the run time's objects that wait with it.
+/// Charged per frame in flight, for the objects that Ice allocates with it.
 inline constexpr std::size_t flight_overhead_bytes = 512;
 
-/// One channel to one address: its connection and the frames that are on their way.
+/// The connection and queued frames of one channel to one address.
 ///
-/// A link connects when it is sent something, and again when it is sent something after its connection has ended; what
-/// comes meanwhile waits, within the bound of what is in flight. Frames are handed to the run time one after the other,
-/// by one thread at a time and under no lock. Any thread. Inside the folder only.
+/// A link connects and reconnects on demand. Frames queue meanwhile, up to the in-flight limit. One thread at a time
+/// passes them to Ice, in order and without holding a lock. Thread-safe. Internal to this folder.
 class cluster_link final : public std::enable_shared_from_this<cluster_link> {
  public:
-  /// `endpoints` is the address as it has been read. `on_idle` is told, at the end of a connection, that nothing waits.
+  /// `endpoints` is the parsed address. `on_idle` is called when a connection ends with no frames queued.
   cluster_link(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator, std::string address,
                std::string endpoints, std::size_t in_flight_bytes_max,
                std::function<void(const std::shared_ptr<cluster_link>&)> on_idle);
 
   enum class taken : std::uint8_t { accepted, refused, retired };
   [[nodiscard]] taken send(const cluster::shared_frame& frame);
-  /// Somewhat less than `send` takes, since who asks may ask once for many frames.
+  /// Slightly stricter than `send`, because a caller may ask once for many frames.
   [[nodiscard]] bool has_room(std::size_t frame_bytes) const noexcept {
     return has_room(in_flight_bytes_, frame_bytes, in_flight_bytes_max_);
   }
@@ -45,20 +44,22 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
 
-  /// The name that is expected here has changed.
+  /// Call this when the name expected at the address has changed.
   void check_name();
-  /// True when nothing waits and there is no connection: it takes nothing any more.
+  /// Retires the link if it has no connection and no queued frames. A retired link accepts no frames.
   [[nodiscard]] bool try_retire();
-  /// Takes nothing any more; what waits leaves, then the connection closes in good order.
+  /// Stops accepting frames, sends the queued ones, and closes the connection gracefully.
   void close();
-  /// The node there does not answer: its connection ends, and the next frame makes a new one.
+  /// Drops the connection to an unresponsive node. The next frame reconnects.
   void disconnect();
-  /// What has not left by now never will. After `close`.
+  /// Connects although no frame is waiting.
+  void connect_if_idle();
+  /// After `close`: aborts the connection and drops the unsent frames.
   void abort();
 
  private:
   enum class state : std::uint8_t { idle, connecting, open };
-  enum class verdict : std::uint8_t {
+  enum class close_reason : std::uint8_t {
     none,
     silent,
     misnamed,
@@ -88,9 +89,9 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   std::atomic<std::size_t> in_flight_bytes_{0};
   std::atomic<instant::rep> last_heard_{0};
 
-  mutable std::mutex mutex_;  // never held while the run time or the receiver is called
+  mutable std::mutex mutex_;  // never held while calling Ice or the receiver
   state state_{state::idle};
-  verdict verdict_{verdict::none};  // why this side has given up the present connection
+  close_reason close_reason_{close_reason::none};  // why this side has given up the present connection
   bool is_pumping_{false};
   bool is_closing_{false};
   bool is_retired_{false};

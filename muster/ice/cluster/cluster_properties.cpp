@@ -13,22 +13,22 @@
 namespace muster::ice {
 namespace {
 
-// Others speak of adapters, thread pools and logs of the program's own communicator, and would clash if they were
-// opened here a second time.
-constexpr std::array<std::string_view, 14> handed_on{"Ice.Default.Host",
-                                                     "Ice.Default.SourceAddress",
-                                                     "Ice.Default.Timeout",
-                                                     "Ice.HTTPProxy",
-                                                     "Ice.IPv4",
-                                                     "Ice.IPv6",
-                                                     "Ice.Plugin.IceSSL",
-                                                     "Ice.PreferIPv6Address",
-                                                     "Ice.SOCKSProxy",
-                                                     "Ice.TCP.",
-                                                     "Ice.Trace.",
-                                                     "Ice.Warn.",
-                                                     "Ice.Override.Timeout",
-                                                     "IceSSL."};
+// The other properties configure the adapters, thread pools and logs of the program's own communicator. Opening those
+// twice would clash.
+constexpr std::array<std::string_view, 14> inherited_by_transport{"Ice.Default.Host",
+                                                                  "Ice.Default.SourceAddress",
+                                                                  "Ice.Default.Timeout",
+                                                                  "Ice.HTTPProxy",
+                                                                  "Ice.IPv4",
+                                                                  "Ice.IPv6",
+                                                                  "Ice.Plugin.IceSSL",
+                                                                  "Ice.PreferIPv6Address",
+                                                                  "Ice.SOCKSProxy",
+                                                                  "Ice.TCP.",
+                                                                  "Ice.Trace.",
+                                                                  "Ice.Warn.",
+                                                                  "Ice.Override.Timeout",
+                                                                  "IceSSL."};
 
 result<void> check_trust(const config::property_map& all) {
   const auto verify = config::value_of(all, "IceSSL.VerifyPeer");
@@ -44,53 +44,54 @@ result<void> check_trust(const config::property_map& all) {
   const auto platform = config::value_of(all, "IceSSL.UsePlatformCAs");
   if (config::value_of(all, "IceSSL.CAs").empty() && (platform.empty() || platform == "0")) {
     return fail(errc::invalid_argument,
-                "IceSSL.CAs is not set; allowed is the file of the authority that the cluster's certificates are of");
+                "IceSSL.CAs is not set; allowed is the file of the authority that issued the cluster's certificates");
   }
   return {};
 }
 
-result<void> check_bounds(const cluster_transport_options& how) {
+result<void> check_bounds(const cluster_transport_options& options) {
   constexpr std::size_t frame_bytes_limit = std::size_t{512} * 1024 * 1024;
-  if (how.frame_bytes_max < 1024 || how.frame_bytes_max > frame_bytes_limit) {
+  if (options.frame_bytes_max < 1024 || options.frame_bytes_max > frame_bytes_limit) {
     return fail(errc::invalid_argument, "the transport's frame_bytes_max is {}; allowed is 1024 to {}",
-                how.frame_bytes_max, frame_bytes_limit);
+                options.frame_bytes_max, frame_bytes_limit);
   }
-  if (how.in_flight_bytes_max < 2 * how.frame_bytes_max) {
+  if (options.in_flight_bytes_max < 2 * options.frame_bytes_max) {
     return fail(errc::invalid_argument, "the transport's in_flight_bytes_max is {}; allowed is {} (two frames) or more",
-                how.in_flight_bytes_max, 2 * how.frame_bytes_max);
+                options.in_flight_bytes_max, 2 * options.frame_bytes_max);
   }
-  if (how.connect_timeout <= std::chrono::milliseconds{0} || how.stop_timeout <= std::chrono::milliseconds{0}) {
+  if (options.connect_timeout <= std::chrono::milliseconds{0} || options.stop_timeout <= std::chrono::milliseconds{0}) {
     return fail(errc::invalid_argument, "the transport's timeouts are {} ms and {} ms; allowed is anything above 0",
-                how.connect_timeout.count(), how.stop_timeout.count());
+                options.connect_timeout.count(), options.stop_timeout.count());
   }
-  if (how.silence_timeout < std::chrono::seconds{1}) {
+  if (options.silence_timeout < std::chrono::seconds{1}) {
     return fail(errc::invalid_argument, "the transport's silence_timeout is {} s; allowed is 1 s or more",
-                how.silence_timeout.count());
+                options.silence_timeout.count());
   }
   return {};
 }
 
 }  // namespace
 
-result<config::property_map> cluster_properties(const cluster_transport_options& how) {
-  if (auto sound = check_bounds(how); !sound) return fail(std::move(sound).error());
-  const auto endpoints = config::parse_endpoints(how.listen, config::cluster_transports);
+result<config::property_map> cluster_properties(const cluster_transport_options& options) {
+  if (auto valid = check_bounds(options); !valid) return fail(std::move(valid).error());
+  const auto endpoints = config::parse_endpoints(options.listen, config::cluster_transports);
   if (!endpoints) {
-    return fail(errc::invalid_argument, "a node cannot listen at '{}': {}", how.listen, endpoints.error().message);
+    return fail(errc::invalid_argument, "a node cannot listen at '{}': {}", options.listen, endpoints.error().message);
   }
   const bool is_encrypted = endpoints->front().is_encrypted();
-  for (const auto& one : *endpoints) {
-    if (one.is_encrypted() != is_encrypted) {
+  for (const auto& endpoint : *endpoints) {
+    if (endpoint.is_encrypted() != is_encrypted) {
       return fail(errc::invalid_argument,
-                  "a node cannot listen at '{}', in part without TLS; allowed is with it everywhere, or nowhere",
-                  how.listen);
+                  "a node cannot listen at '{}', in part without TLS; use TLS on all endpoints or on none",
+                  options.listen);
     }
   }
 
   config::property_map out;
-  for (const auto& [name, value] : how.properties) {
+  for (const auto& [name, value] : options.properties) {
     const std::string_view whole{name};
-    if (std::ranges::any_of(handed_on, [&](std::string_view prefix) { return whole.starts_with(prefix); })) {
+    if (std::ranges::any_of(inherited_by_transport,
+                            [&](std::string_view prefix) { return whole.starts_with(prefix); })) {
       out.emplace(name, value);
     }
   }
@@ -99,8 +100,8 @@ result<config::property_map> cluster_properties(const cluster_transport_options&
     out["IceSSL.VerifyPeer"] = "2";
     out["Ice.Plugin.IceSSL"] = "IceSSL:createIceSSL";
   } else {
-    std::erase_if(out, [](const auto& one) {
-      return one.first.starts_with("IceSSL.") || one.first.starts_with("Ice.Plugin.IceSSL");
+    std::erase_if(out, [](const auto& entry) {
+      return entry.first.starts_with("IceSSL.") || entry.first.starts_with("Ice.Plugin.IceSSL");
     });
   }
 
@@ -110,22 +111,22 @@ result<config::property_map> cluster_properties(const cluster_transport_options&
   out["Ice.ACM.Client.Heartbeat"] = "0";
   out["Ice.ThreadPool.Client.Size"] = "1";
   out["Ice.ThreadPool.Client.SizeMax"] = "1";
-  out["Ice.Override.ConnectTimeout"] = fmt::to_string(how.connect_timeout.count());
-  out["Ice.Override.CloseTimeout"] = fmt::to_string(how.stop_timeout.count());
+  out["Ice.Override.ConnectTimeout"] = fmt::to_string(options.connect_timeout.count());
+  out["Ice.Override.CloseTimeout"] = fmt::to_string(options.stop_timeout.count());
   out["Ice.Default.CollocationOptimized"] = "0";
   out["Ice.PrintProcessId"] = "0";
   out["Ice.PrintAdapterReady"] = "0";
   if (config::value_of(out, "Ice.Warn.Dispatch").empty()) out["Ice.Warn.Dispatch"] = "0";
-  // Twice what is allowed: who sends somewhat more is told apart, and does not lose its connection. In units of 1024.
-  out["Ice.MessageSizeMax"] = fmt::to_string(2 * how.frame_bytes_max / 1024 + 1);
-  out[adapter + ".Endpoints"] = how.listen;
+  // In KiB. Twice the frame limit, so that a slightly oversized frame is counted without breaking the connection.
+  out["Ice.MessageSizeMax"] = fmt::to_string(2 * options.frame_bytes_max / 1024 + 1);
+  out[adapter + ".Endpoints"] = options.listen;
   out[adapter + ".AdapterId"] = "";
   out[adapter + ".ThreadPool.Size"] = "1";
   out[adapter + ".ThreadPool.SizeMax"] = "1";
   out[adapter + ".ACM.Close"] = "0";
-  // Always, each half of this time, which the run time wants in seconds.
+  // Always send heartbeats, at half of the timeout (in seconds).
   out[adapter + ".ACM.Heartbeat"] = "3";
-  out[adapter + ".ACM.Timeout"] = fmt::to_string(std::max<std::int64_t>(1, how.silence_timeout.count() / 2));
+  out[adapter + ".ACM.Timeout"] = fmt::to_string(std::max<std::int64_t>(1, options.silence_timeout.count() / 2));
   return out;
 }
 

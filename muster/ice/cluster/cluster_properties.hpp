@@ -8,15 +8,15 @@
 
 namespace muster::ice {
 
-/// The name of the object adapter, under which its properties stand.
+/// The name of the object adapter, and the prefix of its properties.
 inline constexpr std::string_view cluster_adapter = "MusterCluster";
 
-/// What the communicators of a transport are made with: of the process's properties those that say how to connect and
-/// whom to trust, and what the transport depends on: no second attempts (they would reorder), no idle connection
-/// closed, bounds of frames and of closing, one thread for each channel's outgoing connections.
+/// The properties for a transport's communicators. Takes the process's connection and TLS properties, and adds those
+/// that the transport needs: no retries (they would reorder frames), no closing of idle connections, size and time
+/// limits, and one client thread per channel.
 ///
-/// With ssl, IceSSL.VerifyPeer is 2: nothing is taken from, or sent to, a peer without a certificate of the cluster's
-/// authority. `invalid_argument` names the property, its value and what is allowed.
-[[nodiscard]] result<config::property_map> cluster_properties(const cluster_transport_options& how);
+/// With ssl, IceSSL.VerifyPeer is 2, so every peer needs a certificate from the cluster's authority. An
+/// `invalid_argument` names the property, its value and what is allowed.
+[[nodiscard]] result<config::property_map> cluster_properties(const cluster_transport_options& options);
 
 }  // namespace muster::ice

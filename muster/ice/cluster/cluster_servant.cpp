@@ -18,7 +18,8 @@ std::shared_ptr<const std::string> peer_names::of(const Ice::ConnectionPtr& conn
     const std::lock_guard lock{mutex_};
     by_connection_.insert_or_assign(connection.get(), name);
   }
-  // Called at once where it is closed already. As long as that has not been done, no other connection can be there.
+  // Ice calls this at once if the connection is already closed. Until it runs, no other connection can reuse the
+  // pointer.
   connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
     if (const auto self = weak.lock()) {
       const std::lock_guard lock{self->mutex_};
@@ -49,11 +50,11 @@ void cluster_servant::take(byte_view content, const Ice::Current& current) {
   }
   const auto name = current.con ? names_->of(current.con) : nullptr;
   if (name == nullptr) {
-    // An empty name would mean that nobody vouches for names here.
+    // Drop the frame: an empty name would switch off the receiver's name check.
     if (++context_->counted.unnamed == 1) {
       context_->log.write(event{severity::warning, "node_unnamed"}.with(
           "why",
-          "a peer's certificate has neither an alternative name 'URI:muster:NAME' nor a CN; what it says is "
+          "a peer's certificate has neither an alternative name 'URI:muster:NAME' nor a CN; its frames are "
           "dropped"));
     }
     return;

@@ -15,19 +15,18 @@
 
 namespace muster::ice {
 
-/// The names in the certificates of those who have connected, read once for each connection. Any thread. Inside the
-/// folder only.
+/// Caches the certificate name of each incoming connection. Thread-safe. Internal to this folder.
 class peer_names : public std::enable_shared_from_this<peer_names> {
  public:
-  /// Null: the certificate has none.
+  /// Null if the certificate has no name.
   [[nodiscard]] std::shared_ptr<const std::string> of(const Ice::ConnectionPtr& connection);
 
  private:
-  std::shared_mutex mutex_;  // never held while the run time is called
+  std::shared_mutex mutex_;  // never held while calling Ice
   std::unordered_map<const Ice::Connection*, std::shared_ptr<const std::string>> by_connection_;
 };
 
-/// What a node serves for others: copies what comes, and hands it over. It never waits. Inside the folder only.
+/// Copies incoming frames and passes them to the receiver. Never blocks. Internal to this folder.
 class cluster_servant final : public Muster::ClusterNode {
  public:
   explicit cluster_servant(std::shared_ptr<link_context> context);

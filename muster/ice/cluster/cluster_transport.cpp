@@ -21,7 +21,7 @@ namespace muster::ice {
 namespace {
 
 constexpr std::size_t channels = 3;
-constexpr std::size_t address_bytes_max = 256;  // of membership's, which carries it
+constexpr std::size_t address_bytes_max = 256;  // the limit in membership messages
 
 result<Ice::CommunicatorPtr> make_communicator(const config::property_map& properties, event_log& log) {
   try {
@@ -37,14 +37,14 @@ result<Ice::CommunicatorPtr> make_communicator(const config::property_map& prope
   }
 }
 
-/// The endpoints as others are to spell them. Of a wildcard Ice makes one for each interface.
+/// The endpoints to publish. Ice expands a wildcard to one endpoint per interface.
 std::string endpoints_of(const Ice::ObjectAdapterPtr& adapter) {
   std::string out;
-  for (const auto& one : adapter->getPublishedEndpoints()) {
-    // Of a link, and so of no use elsewhere.
-    if (one->toString().find("-h \"fe80:") != std::string::npos) continue;
+  for (const auto& endpoint : adapter->getPublishedEndpoints()) {
+    // A link-local address is useless on other hosts.
+    if (endpoint->toString().find("-h \"fe80:") != std::string::npos) continue;
     if (!out.empty()) out += ':';
-    out += one->toString();
+    out += endpoint->toString();
   }
   return out;
 }
@@ -58,33 +58,33 @@ std::string first_port(const std::string& endpoints) {
 
 class cluster_transport::parts {
  public:
-  parts(cluster_transport_options how, event_log& log)
-      : how_{std::move(how)}, context_{std::make_shared<link_context>(log, how_.now)} {}
+  parts(cluster_transport_options options, event_log& log)
+      : options_{std::move(options)}, context_{std::make_shared<link_context>(log, options_.now)} {}
   parts(const parts&) = delete;
   parts& operator=(const parts&) = delete;
   ~parts() {
     stop();
-    if (!context_->wait_until_idle(how_.stop_timeout)) {
-      // The run time would wait a minute for a peer that does not read.
-      for (const auto& one : links_) {
-        if (one) one->abort();
+    if (!context_->wait_until_idle(options_.stop_timeout)) {
+      // Ice would wait a minute for a peer that does not read.
+      for (const auto& link : links_) {
+        if (link) link->abort();
       }
     }
-    for (const auto& one : links_) {
-      if (one) one->communicator()->destroy();
+    for (const auto& link : links_) {
+      if (link) link->communicator()->destroy();
     }
   }
 
   [[nodiscard]] result<void> make_communicators() {
-    const auto properties = cluster_properties(how_);
+    const auto properties = cluster_properties(options_);
     if (!properties) return fail(properties.error());
-    context_->is_secure = config::parse_endpoints(how_.listen)->front().is_encrypted();
-    context_->frame_bytes_max = how_.frame_bytes_max;
-    context_->silence_timeout = how_.silence_timeout;
-    for (auto& one : links_) {
+    context_->is_secure = config::parse_endpoints(options_.listen)->front().is_encrypted();
+    context_->frame_bytes_max = options_.frame_bytes_max;
+    context_->silence_timeout = options_.silence_timeout;
+    for (auto& link : links_) {
       auto communicator = make_communicator(*properties, context_->log);
       if (!communicator) return fail(std::move(communicator).error());
-      one = std::make_shared<channel_links>(context_, *std::move(communicator), how_.in_flight_bytes_max);
+      link = std::make_shared<channel_links>(context_, *std::move(communicator), options_.in_flight_bytes_max);
     }
     return {};
   }
@@ -99,39 +99,44 @@ class cluster_transport::parts {
       adapter_->activate();
     } catch (const Ice::Exception&) {
       context_->receiver.close();
-      return fail(errc::unavailable, "Ice cannot listen at '{}': {}", how_.listen, to_text(std::current_exception()));
+      return fail(errc::unavailable, "Ice cannot listen at '{}': {}", options_.listen,
+                  to_text(std::current_exception()));
     }
-    warn_of_open_door();
+    warn_if_unencrypted();
     return address_;
   }
 
   void stop() {
     if (context_->is_stopped.exchange(true)) return;
     context_->receiver.close();
-    for (const auto& one : links_) {
-      if (one) one->close();
+    for (const auto& link : links_) {
+      if (link) link->close();
     }
     if (adapter_) adapter_->deactivate();
   }
 
   [[nodiscard]] cluster::send_outcome send(const std::string& address, cluster::channel on,
                                            const cluster::shared_frame& frame) {
-    // Nobody is there any more who would care.
+    // A stopped transport drops frames silently.
     if (context_->is_stopped) return cluster::send_outcome::accepted;
-    if (frame->size() > how_.frame_bytes_max) {
+    if (frame->size() > options_.frame_bytes_max) {
       ++context_->counted.oversized;
       return cluster::send_outcome::refused;
     }
     return of(on).send(address, frame);
   }
 
+  void connect(const std::string& address, cluster::channel on) {
+    if (!context_->is_stopped) of(on).connect(address);
+  }
+
   void disconnect(const std::string& address) {
-    for (const auto& one : links_) one->disconnect(address);
+    for (const auto& link : links_) link->disconnect(address);
   }
 
   void expect(const std::string& address, std::string_view name) {
     context_->expect(address, name);
-    for (const auto& one : links_) one->check_name(address);
+    for (const auto& link : links_) link->check_name(address);
   }
 
   [[nodiscard]] channel_links& of(cluster::channel on) const { return *links_.at(static_cast<std::size_t>(on)); }
@@ -145,62 +150,62 @@ class cluster_transport::parts {
       adapter_->add(std::make_shared<cluster_servant>(context_), {"node", ""});
     } catch (const Ice::SocketException& failed) {
       if (failed.error == EADDRINUSE) {
-        return fail(errc::already_exists, "somebody listens at '{}' already", how_.listen);
+        return fail(errc::already_exists, "the address '{}' is already in use", options_.listen);
       }
-      return fail(errc::invalid_argument, "nobody can listen at '{}': {}", how_.listen,
+      return fail(errc::invalid_argument, "this node cannot listen at '{}': {}", options_.listen,
                   to_text(std::current_exception()));
     } catch (const Ice::Exception&) {
-      return fail(errc::invalid_argument, "nobody can listen at '{}': {}", how_.listen,
+      return fail(errc::invalid_argument, "this node cannot listen at '{}': {}", options_.listen,
                   to_text(std::current_exception()));
     }
     const std::string real = endpoints_of(adapter_);
-    for (const auto& one : adapter_->getEndpoints()) {
-      auto info = one->getInfo();
+    for (const auto& endpoint : adapter_->getEndpoints()) {
+      auto info = endpoint->getInfo();
       while (info->underlying) info = info->underlying;
       if (const auto ip = std::dynamic_pointer_cast<Ice::IPEndpointInfo>(info)) context_->own_ports.insert(ip->port);
     }
-    const auto address =
-        how_.published.empty() ? parse_cluster_address(real) : parse_cluster_address(how_.published, first_port(real));
+    const auto address = options_.published.empty() ? parse_cluster_address(real)
+                                                    : parse_cluster_address(options_.published, first_port(real));
     if (!address) return fail(address.error());
     if (address->is_encrypted != context_->is_secure) {
       return fail(errc::invalid_argument,
                   "'{}' is published for a node that listens at '{}'; allowed is TLS for both, "
                   "or for none",
-                  how_.published, how_.listen);
+                  options_.published, options_.listen);
     }
     if (address->text.size() > address_bytes_max) {
       return fail(errc::invalid_argument,
                   "'{}' makes an address of {} bytes, '{}'; allowed are {}: publish the one that others reach this "
                   "node by",
-                  how_.listen, address->text.size(), address->text, address_bytes_max);
+                  options_.listen, address->text.size(), address->text, address_bytes_max);
     }
     return address->text;
   }
 
-  void warn_of_open_door() const {
+  void warn_if_unencrypted() const {
     if (context_->is_secure) return;
-    const auto endpoints = config::parse_endpoints(how_.listen);
-    for (const auto& one : *endpoints) {
-      if (one.is_loopback()) continue;
-      context_->log.write(
-          event{severity::warning, "cluster_without_tls"}
-              .with("listen", how_.listen)
-              .with("why",
-                    "whoever reaches this address can speak for any node of the cluster; listen with ssl, or at "
-                    "the loopback address"));
+    const auto endpoints = config::parse_endpoints(options_.listen);
+    for (const auto& endpoint : *endpoints) {
+      if (endpoint.is_loopback()) continue;
+      context_->log.write(event{severity::warning, "cluster_without_tls"}
+                              .with("listen", options_.listen)
+                              .with("why",
+                                    "any process that reaches this address can impersonate any node of the cluster; "
+                                    "listen with ssl, or at "
+                                    "the loopback address"));
       return;
     }
   }
 
-  const cluster_transport_options how_;
+  const cluster_transport_options options_;
   const std::shared_ptr<link_context> context_;
   std::array<std::shared_ptr<channel_links>, channels> links_;
   Ice::ObjectAdapterPtr adapter_;
   std::string address_;
 };
 
-result<std::shared_ptr<cluster_transport>> cluster_transport::make(cluster_transport_options how, event_log& log) {
-  auto inner = std::make_unique<parts>(std::move(how), log);
+result<std::shared_ptr<cluster_transport>> cluster_transport::make(cluster_transport_options options, event_log& log) {
+  auto inner = std::make_unique<parts>(std::move(options), log);
   if (auto made = inner->make_communicators(); !made) return fail(std::move(made).error());
   return std::shared_ptr<cluster_transport>{new cluster_transport{std::move(inner)}};
 }
@@ -224,6 +229,8 @@ bool cluster_transport::has_room(const std::string& address, cluster::channel on
   return parts_->of(on).has_room(address, frame_bytes);
 }
 
+void cluster_transport::connect(const std::string& address, cluster::channel on) { parts_->connect(address, on); }
+
 void cluster_transport::disconnect(const std::string& address) { parts_->disconnect(address); }
 
 void cluster_transport::expect(const std::string& address, std::string_view name) { parts_->expect(address, name); }
@@ -241,7 +248,7 @@ cluster_transport_counters cluster_transport::counted() const {
           .unreadable_addresses = now.unreadable_addresses,
           .unnamed = now.unnamed,
           .misnamed = now.misnamed,
-          .signs_of_life = now.signs_of_life};
+          .heartbeats = now.heartbeats};
 }
 
 }  // namespace muster::ice

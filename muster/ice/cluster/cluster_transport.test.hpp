@@ -37,16 +37,16 @@ inline instant steady_now() {
 
 using tests::eventually;
 
-/// Keeps what a transport hands over, and lets a test wait for it.
+/// Records a transport's input, and lets a test wait for it.
 class inbox final : public cluster::transport_receiver {
  public:
-  struct letter {
+  struct received_frame {
     bytes frame;
     std::string name;
   };
 
   void handle_frame(bytes frame, std::string_view authenticated_name) override {
-    change([&] { letters_.push_back({std::move(frame), std::string{authenticated_name}}); });
+    change([&] { received_.push_back({std::move(frame), std::string{authenticated_name}}); });
   }
   void handle_connection_lost(std::string_view address) override {
     change([&] { lost_.emplace_back(address); });
@@ -56,7 +56,7 @@ class inbox final : public cluster::transport_receiver {
   }
 
   [[nodiscard]] bool wait_for_frames(std::size_t count) const {
-    return wait([&] { return letters_.size() >= count; });
+    return wait([&] { return received_.size() >= count; });
   }
   [[nodiscard]] bool wait_for_loss(const std::string& address) const {
     return wait([&] { return std::ranges::find(lost_, address) != lost_.end(); });
@@ -64,9 +64,9 @@ class inbox final : public cluster::transport_receiver {
   [[nodiscard]] bool wait_for_refusal(const std::string& address) const {
     return wait([&] { return std::ranges::find(refused_, address) != refused_.end(); });
   }
-  [[nodiscard]] std::vector<letter> letters() const {
+  [[nodiscard]] std::vector<received_frame> received() const {
     const std::lock_guard lock{mutex_};
-    return letters_;
+    return received_;
   }
   [[nodiscard]] std::size_t refusals() const {
     const std::lock_guard lock{mutex_};
@@ -79,9 +79,9 @@ class inbox final : public cluster::transport_receiver {
 
  private:
   template <typename Change>
-  void change(const Change& what) {
+  void change(const Change& change) {
     const std::lock_guard lock{mutex_};
-    what();
+    change();
     changed_.notify_all();
   }
   template <typename Condition>
@@ -92,16 +92,16 @@ class inbox final : public cluster::transport_receiver {
 
   mutable std::mutex mutex_;
   mutable std::condition_variable changed_;
-  std::vector<letter> letters_;
+  std::vector<received_frame> received_;
   std::vector<std::string> lost_;
   std::vector<std::string> refused_;
 };
 
-/// A transport that listens, with what it hands over and what it logs.
-struct station {
-  explicit station(cluster_transport_options how = {}) {
-    if (!how.now) how.now = steady_now;
-    auto made = cluster_transport::make(std::move(how), log);
+/// A listening transport with its inbox and log.
+struct test_node {
+  explicit test_node(cluster_transport_options settings = {}) {
+    if (!settings.now) settings.now = steady_now;
+    auto made = cluster_transport::make(std::move(settings), log);
     if (!made) {
       ADD_FAILURE() << made.error().message;
       return;
@@ -125,7 +125,7 @@ struct station {
   std::string address;
 };
 
-inline std::string text_of(const inbox::letter& one) { return {one.frame.begin(), one.frame.end()}; }
+inline std::string text_of(const inbox::received_frame& frame) { return {frame.frame.begin(), frame.frame.end()}; }
 
 /// A peer that accepts a connection and then does only what the test says.
 class raw_peer {
@@ -149,7 +149,7 @@ class raw_peer {
 
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
 
-  /// Waits for a connection; says what Ice's protocol wants to hear from who has accepted it.
+  /// Accepts a connection and sends Ice's opening message.
   void accept() {
     hang_up();
     connection_ = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
@@ -159,7 +159,7 @@ class raw_peer {
     static constexpr std::array<std::uint8_t, 14> hello{'I', 'c', 'e', 'P', 1, 0, 1, 0, 3, 0, 14, 0, 0, 0};
     ASSERT_EQ(::send(connection_, hello.data(), hello.size(), 0), 14);
   }
-  /// As the end of a process does, without a word.
+  /// Closes the socket abruptly, as a dying process does.
   void hang_up() {
     if (connection_ >= 0) ::close(std::exchange(connection_, -1));
   }

@@ -9,14 +9,14 @@ namespace {
 using cluster::send_outcome;
 using testing::channel;
 using testing::eventually;
-using testing::station;
+using testing::test_node;
 using testing::text_of;
 
 cluster_transport_options with(config::property_map properties) {
-  cluster_transport_options how;
-  how.listen = "ssl -h 127.0.0.1";
-  how.properties = std::move(properties);
-  return how;
+  cluster_transport_options settings;
+  settings.listen = "ssl -h 127.0.0.1";
+  settings.properties = std::move(properties);
+  return settings;
 }
 
 class cluster_trust : public ::testing::Test {
@@ -28,8 +28,8 @@ class cluster_trust : public ::testing::Test {
 };
 
 TEST_F(cluster_trust, frames_come_with_the_name_in_the_senders_certificate) {
-  const station a{with(ours().issue("/O=Test/CN=a"))};
-  const station b{with(ours().issue("/O=Test/CN=b"))};
+  const test_node a{with(ours().issue("/O=Test/CN=a"))};
+  const test_node b{with(ours().issue("/O=Test/CN=b"))};
   EXPECT_TRUE(a.address.starts_with("ssl -h 127.0.0.1 -p ")) << a.address;
   for (const auto on : {channel::membership, channel::gossip, channel::actors}) {
     ASSERT_EQ(a.send(b.address, "from a", on), send_outcome::accepted);
@@ -37,78 +37,78 @@ TEST_F(cluster_trust, frames_come_with_the_name_in_the_senders_certificate) {
   }
   ASSERT_TRUE(b.in->wait_for_frames(3));
   ASSERT_TRUE(a.in->wait_for_frames(3));
-  for (const auto& one : b.in->letters()) EXPECT_EQ(one.name, "a");
-  for (const auto& one : a.in->letters()) EXPECT_EQ(one.name, "b");
+  for (const auto& frame : b.in->received()) EXPECT_EQ(frame.name, "a");
+  for (const auto& frame : a.in->received()) EXPECT_EQ(frame.name, "b");
 }
 
 TEST_F(cluster_trust, an_alternative_name_is_taken_before_the_subjects) {
-  const station a{with(ours().issue("/O=Test/CN=host7.example", "URI:https://example.org,URI:muster:a"))};
-  const station b{with(ours().issue("/O=Test/CN=b"))};
+  const test_node a{with(ours().issue("/O=Test/CN=host7.example", "URI:https://example.org,URI:muster:a"))};
+  const test_node b{with(ours().issue("/O=Test/CN=b"))};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
   ASSERT_TRUE(b.in->wait_for_frames(1));
-  EXPECT_EQ(b.in->letters().front().name, "a");
+  EXPECT_EQ(b.in->received().front().name, "a");
 }
 
 TEST_F(cluster_trust, nothing_is_taken_from_a_certificate_without_a_name) {
-  const station a{with(ours().issue("/O=Test"))};
-  const station b{with(ours().issue("/O=Test/CN=b"))};
+  const test_node a{with(ours().issue("/O=Test"))};
+  const test_node b{with(ours().issue("/O=Test/CN=b"))};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
   EXPECT_TRUE(b.log.wait_for("node_unnamed"));
   EXPECT_EQ(b.wire->counted().unnamed, 1U);
-  EXPECT_TRUE(b.in->letters().empty());
+  EXPECT_TRUE(b.in->received().empty());
 }
 
 TEST_F(cluster_trust, nothing_is_taken_from_and_sent_to_a_node_of_another_authority) {
   tests::certificate_authority theirs{"theirs"};
-  const station a{with(ours().issue("/O=Test/CN=a"))};
-  const station intruder{with(theirs.issue("/O=Test/CN=a"))};
+  const test_node a{with(ours().issue("/O=Test/CN=a"))};
+  const test_node intruder{with(theirs.issue("/O=Test/CN=a"))};
   ASSERT_EQ(intruder.send(a.address, "x"), send_outcome::accepted);
   EXPECT_TRUE(intruder.in->wait_for_loss(a.address));
   ASSERT_EQ(a.send(intruder.address, "x"), send_outcome::accepted);
   EXPECT_TRUE(a.in->wait_for_loss(intruder.address));
   EXPECT_TRUE(a.log.wait_for("node_not_reached", intruder.address));
-  EXPECT_TRUE(a.in->letters().empty());
-  EXPECT_TRUE(intruder.in->letters().empty());
+  EXPECT_TRUE(a.in->received().empty());
+  EXPECT_TRUE(intruder.in->received().empty());
 }
 
-TEST_F(cluster_trust, nothing_is_taken_from_somebody_without_a_certificate_or_without_tls) {
-  const station a{with(ours().issue("/O=Test/CN=a"))};
+TEST_F(cluster_trust, a_peer_without_a_certificate_or_without_tls_is_refused) {
+  const test_node a{with(ours().issue("/O=Test/CN=a"))};
   Ice::registerIceSSL(false);
   Ice::InitializationData start;
   start.properties = Ice::createProperties();
   start.properties->setProperty("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
   start.properties->setProperty("IceSSL.CAs", ours().trust().at("IceSSL.CAs"));
   start.properties->setProperty("Ice.Override.ConnectTimeout", "3000");
-  const Ice::CommunicatorHolder nobody{start};
-  EXPECT_THROW(nobody->stringToProxy("node:" + a.address)->ice_ping(), Ice::LocalException);
+  const Ice::CommunicatorHolder anonymous{start};
+  EXPECT_THROW(anonymous->stringToProxy("node:" + a.address)->ice_ping(), Ice::LocalException);
 
-  const station plain;
+  const test_node plain;
   const std::string port = a.address.substr(a.address.find("-p"));
   ASSERT_EQ(plain.send("tcp -h 127.0.0.1 " + port, "x"), send_outcome::accepted);
   EXPECT_TRUE(plain.in->wait_for_loss("tcp -h 127.0.0.1 " + port));
-  EXPECT_TRUE(a.in->letters().empty());
+  EXPECT_TRUE(a.in->received().empty());
 }
 
 TEST_F(cluster_trust, nothing_is_sent_to_a_node_of_another_name_than_expected) {
-  const station a{with(ours().issue("/O=Test/CN=a"))};
-  const station b{with(ours().issue("/O=Test/CN=b"))};
+  const test_node a{with(ours().issue("/O=Test/CN=a"))};
+  const test_node b{with(ours().issue("/O=Test/CN=b"))};
   a.wire->expect(b.address, "c");
   ASSERT_EQ(a.send(b.address, "for c"), send_outcome::accepted);
   EXPECT_TRUE(a.log.wait_for("node_misnamed", b.address, "'b'", "'c'"));
   EXPECT_TRUE(a.in->wait_for_loss(b.address));
   EXPECT_GE(a.wire->counted().misnamed, 1U);
-  EXPECT_TRUE(b.in->letters().empty());
+  EXPECT_TRUE(b.in->received().empty());
   EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(b.address, channel::gossip) == 0; }));
 
   a.wire->expect(b.address, "b");
   ASSERT_TRUE(
-      eventually([&] { return a.send(b.address, "for b") == send_outcome::accepted && !b.in->letters().empty(); }));
-  EXPECT_EQ(text_of(b.in->letters().front()), "for b");
+      eventually([&] { return a.send(b.address, "for b") == send_outcome::accepted && !b.in->received().empty(); }));
+  EXPECT_EQ(text_of(b.in->received().front()), "for b");
 }
 
 TEST_F(cluster_trust, a_connection_is_given_up_when_another_node_comes_to_be_expected_there) {
-  const station a{with(ours().issue("/O=Test/CN=a"))};
-  const station b{with(ours().issue("/O=Test/CN=b"))};
+  const test_node a{with(ours().issue("/O=Test/CN=a"))};
+  const test_node b{with(ours().issue("/O=Test/CN=b"))};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
   ASSERT_TRUE(b.in->wait_for_frames(1));
   a.wire->expect(b.address, "b");
@@ -118,12 +118,12 @@ TEST_F(cluster_trust, a_connection_is_given_up_when_another_node_comes_to_be_exp
   EXPECT_EQ(a.wire->counted().misnamed, 1U);
 }
 
-TEST_F(cluster_trust, names_what_is_lacking_for_it) {
+TEST_F(cluster_trust, missing_tls_properties_are_named) {
   tests::event_recorder log;
   const auto why_not = [&](config::property_map properties) {
-    auto how = with(std::move(properties));
-    how.now = testing::steady_now;
-    const auto made = cluster_transport::make(std::move(how), log);
+    auto settings = with(std::move(properties));
+    settings.now = testing::steady_now;
+    const auto made = cluster_transport::make(std::move(settings), log);
     return made ? std::string{} : made.error().message;
   };
   auto whole = ours().issue("/O=Test/CN=a");

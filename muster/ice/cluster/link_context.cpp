@@ -28,17 +28,17 @@ void receiver_gate::enter(Function&& function) const {
   struct leaving {
     const receiver_gate& gate;
     ~leaving() {
-      // Notified under the lock: who closes may be the last to know of the gate.
+      // Notify under the lock, because the closing thread may destroy the gate.
       const std::lock_guard lock{gate.mutex_};
       if (--gate.inside_ == 0) gate.left_.notify_all();
     }
   };
-  const leaving whatever_comes{*this};
+  const leaving guard{*this};
   function(*to);
 }
 
-void receiver_gate::frame(bytes what, std::string_view authenticated_name) const {
-  enter([&](cluster::transport_receiver& to) { to.handle_frame(std::move(what), authenticated_name); });
+void receiver_gate::frame(bytes content, std::string_view authenticated_name) const {
+  enter([&](cluster::transport_receiver& to) { to.handle_frame(std::move(content), authenticated_name); });
 }
 
 void receiver_gate::lost(std::string_view address) const {
@@ -77,10 +77,10 @@ bool link_context::is_former(const std::string& address) const {
 
 void link_context::note_failure(std::string_view name, const std::string& address, std::string_view why) {
   if (is_stopped) return;
-  constexpr std::size_t complaints_max = 1024;
+  constexpr std::size_t logged_failures_max = 1024;
   {
     const std::lock_guard lock{mutex_};
-    if (complained_of_.size() >= complaints_max || !complained_of_.insert(address).second) return;
+    if (logged_failures_.size() >= logged_failures_max || !logged_failures_.insert(address).second) return;
   }
   std::string line{why};
   std::ranges::replace(line, '\n', ' ');
@@ -89,7 +89,7 @@ void link_context::note_failure(std::string_view name, const std::string& addres
 
 void link_context::note_success(const std::string& address) {
   const std::lock_guard lock{mutex_};
-  complained_of_.erase(address);
+  logged_failures_.erase(address);
 }
 
 void link_context::note_busy() {

@@ -21,14 +21,14 @@
 
 namespace muster::ice {
 
-/// The way in to the receiver. When `close` has returned nobody is inside, and nobody comes in any more. Who is inside
-/// may come in once more, and does not close it.
+/// Guards the calls to the receiver. `close` waits for running calls and drops later ones. Calls may nest, but must not
+/// call `close`.
 class receiver_gate {
  public:
   void open(std::shared_ptr<cluster::transport_receiver> to);
   void close();
 
-  void frame(bytes what, std::string_view authenticated_name) const;
+  void frame(bytes content, std::string_view authenticated_name) const;
   void lost(std::string_view address) const;
   void refused(std::string_view address) const;
   void frame_lost(std::string_view address, const cluster::shared_frame& frame) const;
@@ -38,13 +38,13 @@ class receiver_gate {
   template <typename Function>
   void enter(Function&& function) const;
 
-  mutable std::mutex mutex_;  // a leaf
+  mutable std::mutex mutex_;  // no other lock is taken under it
   mutable std::condition_variable left_;
   mutable std::size_t inside_{0};
   std::shared_ptr<cluster::transport_receiver> receiver_;
 };
 
-/// What the connections of one transport share. Any thread. Inside the folder only.
+/// The state shared by a transport's connections. Thread-safe. Internal to this folder.
 struct link_context {
   struct counters {
     std::atomic<std::uint64_t> connections{0};
@@ -54,25 +54,25 @@ struct link_context {
     std::atomic<std::uint64_t> unreadable_addresses{0};
     std::atomic<std::uint64_t> unnamed{0};
     std::atomic<std::uint64_t> misnamed{0};
-    std::atomic<std::uint64_t> signs_of_life{0};
+    std::atomic<std::uint64_t> heartbeats{0};
   };
 
   link_context(event_log& to, std::function<instant()> clock) : log{to}, now{std::move(clock)} {}
 
-  /// The name that is expected at an address; empty: none in particular.
+  /// The name expected at an address, or empty.
   [[nodiscard]] std::string expected_at(const std::string& address) const;
   void expect(const std::string& address, std::string_view name);
-  /// A node that was expected there is gone: that nobody listens is no news.
+  /// Whether the node at this address has departed, so that a refused connection is not worth logging.
   [[nodiscard]] bool is_former(const std::string& address) const;
 
-  /// Says once of each address that something is wrong there, until `note_success` has been called for it.
+  /// Logs a failure once per address, until `note_success` is called for it.
   void note_failure(std::string_view name, const std::string& address, std::string_view why);
   void note_success(const std::string& address);
 
-  /// Connections that are there, or are being made.
+  /// Count the open and opening connections.
   void note_busy();
   void note_idle();
-  /// Until there are none; false when that takes longer.
+  /// Waits until that count is zero. Returns false on timeout.
   [[nodiscard]] bool wait_until_idle(std::chrono::milliseconds bound);
 
   event_log& log;
@@ -86,10 +86,10 @@ struct link_context {
   std::atomic<bool> is_stopped{false};
 
  private:
-  mutable std::mutex mutex_;  // a leaf
+  mutable std::mutex mutex_;  // no other lock is taken under it
   std::unordered_map<std::string, std::string> expected_;
   std::set<std::string, std::less<>> former_;
-  std::set<std::string, std::less<>> complained_of_;
+  std::set<std::string, std::less<>> logged_failures_;
   std::size_t busy_{0};
   std::condition_variable idle_;
 };

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::chrono::seconds gate_bound{30};
 
-/// Says when somebody is inside, and is told what to do there.
+/// Counts calls, and runs a function inside `handle_frame`.
 struct gate_receiver final : cluster::transport_receiver {
   explicit gate_receiver(std::function<void()> inside) : does{std::move(inside)} {}
   void handle_frame(bytes, std::string_view) override {
@@ -30,7 +30,7 @@ struct gate_receiver final : cluster::transport_receiver {
   int losses{0};
 };
 
-TEST(receiver_gate, closes_when_nobody_is_inside_any_more) {
+TEST(receiver_gate, waits_for_running_calls_when_it_closes) {
   receiver_gate gate;
   std::promise<void> is_inside;
   std::promise<void> may_leave;
@@ -49,14 +49,14 @@ TEST(receiver_gate, closes_when_nobody_is_inside_any_more) {
   EXPECT_EQ(to->frames, 1);
 }
 
-TEST(receiver_gate, lets_in_once_more_who_is_inside_and_never_blocks_him_by_closing) {
+TEST(receiver_gate, allows_nested_calls_and_does_not_block_them_while_closing) {
   receiver_gate gate;
   const gate_receiver* to_watch = nullptr;
   std::future<void> closed;
   const auto to = std::make_shared<gate_receiver>([&] {
     gate.lost("first");
     closed = std::async(std::launch::async, [&] { gate.close(); });
-    // From some moment on it is closed to all who come.
+    // Eventually the gate drops new calls.
     while (closed.wait_for(std::chrono::seconds{0}) != std::future_status::ready) {
       const int before = to_watch->losses;
       gate.lost("again");

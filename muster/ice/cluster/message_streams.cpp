@@ -15,43 +15,46 @@
 namespace muster::ice {
 namespace {
 
-// Others speak of adapters, plug-ins and logs of the program's own communicator, and would clash if they were opened
-// here a second time.
-constexpr std::array<std::string_view, 19> taken_over{"Ice.ACM.Client.",
-                                                      "Ice.AcceptClassCycles",
-                                                      "Ice.ClassGraphDepthMax",
-                                                      "Ice.Default.",
-                                                      "Ice.HTTPProxy",
-                                                      "Ice.IPv4",
-                                                      "Ice.IPv6",
-                                                      "Ice.LocatorCache",
-                                                      "Ice.MessageSizeMax",
-                                                      "Ice.Override.",
-                                                      "Ice.Plugin.IceSSL",
-                                                      "Ice.PreferIPv6Address",
-                                                      "Ice.RetryIntervals",
-                                                      "Ice.SOCKSProxy",
-                                                      "Ice.TCP.",
-                                                      "Ice.ThreadPool.Client.",
-                                                      "Ice.Trace.",
-                                                      "Ice.Warn.",
-                                                      "IceSSL."};
+// The other properties configure the adapters, plug-ins and logs of the program's own communicator. Opening those twice
+// would clash.
+constexpr std::array<std::string_view, 19> inherited_by_streams{"Ice.ACM.Client.",
+                                                                "Ice.AcceptClassCycles",
+                                                                "Ice.ClassGraphDepthMax",
+                                                                "Ice.Default.",
+                                                                "Ice.HTTPProxy",
+                                                                "Ice.IPv4",
+                                                                "Ice.IPv6",
+                                                                "Ice.LocatorCache",
+                                                                "Ice.MessageSizeMax",
+                                                                "Ice.Override.",
+                                                                "Ice.Plugin.IceSSL",
+                                                                "Ice.PreferIPv6Address",
+                                                                "Ice.RetryIntervals",
+                                                                "Ice.SOCKSProxy",
+                                                                "Ice.TCP.",
+                                                                "Ice.ThreadPool.Client.",
+                                                                "Ice.Trace.",
+                                                                "Ice.Warn.",
+                                                                "IceSSL."};
 
 config::property_map chosen(const config::property_map& properties) {
   config::property_map out;
   for (const auto& [name, value] : properties) {
     const std::string_view whole{name};
-    if (!std::ranges::any_of(taken_over, [&](std::string_view prefix) { return whole.starts_with(prefix); })) continue;
+    if (!std::ranges::any_of(inherited_by_streams,
+                             [&](std::string_view prefix) { return whole.starts_with(prefix); })) {
+      continue;
+    }
     out.emplace(name, value);
     if (whole.starts_with("IceSSL.")) out.emplace("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
   }
-  // A node ends in bounded time, whoever its proxies are of: Ice would wait a minute for each of these.
+  // Ice's defaults of one minute would let an unresponsive server delay the node's shutdown.
   out.emplace("Ice.Override.ConnectTimeout", "3000");
   out.emplace("Ice.Override.CloseTimeout", "1000");
   return out;
 }
 
-/// Proxies may outlive all else, and their run time keeps its logger.
+/// Owns the log, because proxies keep the communicator's logger alive after everything else.
 struct kept_logger {
   explicit kept_logger(std::shared_ptr<event_log> log) : into{std::move(log)}, logger{*into} {}
   const std::shared_ptr<event_log> into;
@@ -70,7 +73,7 @@ class message_streams::parts {
     if (communicator_) communicator_->destroy();
   }
 
-  /// Null where Ice does not start.
+  /// Null if Ice failed to start.
   [[nodiscard]] const Ice::CommunicatorPtr& communicator() {
     std::call_once(made_, [this] { communicator_ = make(); });
     return communicator_;

@@ -8,17 +8,16 @@
 
 namespace muster::ice {
 
-/// Streams by a communicator of their own, which is made when the first message is read that needs one, within some
-/// milliseconds: the proxies in messages are of this communicator, and it ends with the streams. Apart from a node's
-/// transport, so that calls by these proxies share no connection, thread or bound with it.
+/// Makes Ice streams for decoding messages. It owns a communicator, created on first use (which takes a few
+/// milliseconds), and decoded proxies belong to it. That communicator is separate from the transport's, so calls
+/// through the proxies share no connection, thread or limit with the cluster.
 class message_streams final : public message::ice_streams {
  public:
-  /// Of the properties those of Ice and IceSSL count that say how proxies are made and called, and what instances may
-  /// be: Ice.AcceptClassCycles and Ice.ClassGraphDepthMax. To connect takes 3 s at most and to close 1 s, unless
-  /// Ice.Override.ConnectTimeout and Ice.Override.CloseTimeout say otherwise. Nothing is looked at yet: what Ice
-  /// refuses is an error in the log, once, and makes messages with proxies or instances undecodable.
+  /// Uses the Ice and IceSSL properties for proxies and calls, plus Ice.AcceptClassCycles and Ice.ClassGraphDepthMax.
+  /// Ice.Override.ConnectTimeout defaults to 3 s and Ice.Override.CloseTimeout to 1 s. If Ice rejects the properties on
+  /// first use, that is logged once, and messages with proxies or instances are undecodable.
   message_streams(const config::property_map& properties, std::shared_ptr<event_log> log);
-  /// Waits until what runs on the communicator's threads is done. Not on one of these.
+  /// Waits for the communicator's threads, so it must not run on one of them.
   ~message_streams() override;
 
   [[nodiscard]] std::unique_ptr<Ice::InputStream> over(byte_view content) const override;

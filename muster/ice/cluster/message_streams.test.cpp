@@ -45,7 +45,7 @@ using message::reader;
 using message::writer;
 using message::testing::content_of;
 
-/// Each kind of place that a value may stand in.
+/// Has proxies and instances in every kind of container.
 struct everything {
   static constexpr std::string_view message_name = "test.everything";
   gate_ptr one;
@@ -78,11 +78,11 @@ bytes content_with_block(const bytes& block) {
   return out.written();
 }
 
-/// One that sends, with a communicator of its own, and one that reads.
-class messages_with_parts_of_ice : public ::testing::Test {
+/// A sender with its own communicator, and a reader.
+class messages_with_ice_types : public ::testing::Test {
  protected:
-  messages_with_parts_of_ice() : ours_{Ice::initialize()} {}
-  ~messages_with_parts_of_ice() override { ours_->destroy(); }
+  messages_with_ice_types() : ours_{Ice::initialize()} {}
+  ~messages_with_ice_types() override { ours_->destroy(); }
 
   [[nodiscard]] gate_ptr gate_at(const std::string& text) const {
     return Ice::uncheckedCast<MusterTest::GatePrx>(ours_->stringToProxy(text));
@@ -105,10 +105,10 @@ class messages_with_parts_of_ice : public ::testing::Test {
     return message::testing::message_of<T>(content, nullptr, &streams_);
   }
   template <typename T>
-  [[nodiscard]] std::optional<T> sent(const T& what) const {
-    return read<T>(content_of(what));
+  [[nodiscard]] std::optional<T> sent(const T& message) const {
+    return read<T>(content_of(message));
   }
-  /// What Ice reads of a block.
+  /// Decodes a block with Ice alone.
   template <typename T>
   [[nodiscard]] T as_ice_reads(const bytes& content) const {
     reader from{content};
@@ -126,7 +126,7 @@ class messages_with_parts_of_ice : public ::testing::Test {
   const message_streams streams_{{}, log_};
 };
 
-TEST_F(messages_with_parts_of_ice, bring_a_proxy_as_it_was) {
+TEST_F(messages_with_ice_types, bring_a_proxy_as_it_was) {
   const gate_ptr sent_one = some_gate();
   const auto got = sent(sent_one);
   ASSERT_TRUE(got);
@@ -142,7 +142,7 @@ TEST_F(messages_with_parts_of_ice, bring_a_proxy_as_it_was) {
   EXPECT_EQ(far->number, 7);
 }
 
-TEST_F(messages_with_parts_of_ice, can_be_read_by_ice_programs) {
+TEST_F(messages_with_ice_types, can_be_read_by_ice_programs) {
   EXPECT_TRUE(Ice::targetEqualTo(as_ice_reads<gate_ptr>(content_of(some_gate())), some_gate()));
   const auto seen = as_ice_reads<door>(content_of(some_door()));
   EXPECT_TRUE(Ice::targetEqualTo(seen.others.at(0), some_gate()));
@@ -154,7 +154,7 @@ TEST_F(messages_with_parts_of_ice, can_be_read_by_ice_programs) {
   EXPECT_EQ(as_ice_reads<house>(content_of(house{1, hall, hall, "street"})).street, "street");
 }
 
-TEST_F(messages_with_parts_of_ice, bring_an_instance_of_whatever_derived_class) {
+TEST_F(messages_with_ice_types, bring_an_instance_of_whatever_derived_class) {
   const auto got = sent<room_ptr>(some_hall("h", 2.5));
   ASSERT_TRUE(got);
   const auto hall = std::dynamic_pointer_cast<MusterTest::Hall>(*got);
@@ -166,7 +166,7 @@ TEST_F(messages_with_parts_of_ice, bring_an_instance_of_whatever_derived_class) 
   EXPECT_EQ(*none, nullptr);
 }
 
-TEST_F(messages_with_parts_of_ice, bring_what_is_held_twice_once) {
+TEST_F(messages_with_ice_types, keep_shared_instances_shared) {
   const auto shared = some_room("shared");
   shared->way = some_gate();
   shared->note = std::string{"n"};
@@ -182,7 +182,7 @@ TEST_F(messages_with_parts_of_ice, bring_what_is_held_twice_once) {
   EXPECT_EQ(got->street, "street");
 }
 
-TEST_F(messages_with_parts_of_ice, bring_a_cycle_only_where_a_property_allows_it) {
+TEST_F(messages_with_ice_types, bring_a_cycle_only_where_a_property_allows_it) {
   const auto top = some_room("top");
   top->next = {some_room("below")};
   top->next[0]->next = {top};
@@ -193,10 +193,10 @@ TEST_F(messages_with_parts_of_ice, bring_a_cycle_only_where_a_property_allows_it
   const auto got = message::testing::message_of<room_ptr>(content, nullptr, &allowing);
   ASSERT_TRUE(got);
   EXPECT_EQ((*got)->next[0]->next[0], *got);
-  (*got)->next[0]->next.clear();  // or it would never end
+  (*got)->next[0]->next.clear();  // breaks the cycle to avoid a leak
 }
 
-TEST_F(messages_with_parts_of_ice, may_have_them_anywhere) {
+TEST_F(messages_with_ice_types, may_have_them_anywhere) {
   const auto got = sent(some_of_all());
   ASSERT_TRUE(got);
   EXPECT_TRUE(Ice::targetEqualTo(got->one, got->several.at(0)));
@@ -218,7 +218,7 @@ bytes patched(bytes content, const std::string& old, const std::string& now) {
   return content;
 }
 
-TEST_F(messages_with_parts_of_ice, of_a_later_build_lose_the_classes_that_are_not_known) {
+TEST_F(messages_with_ice_types, of_a_later_build_lose_the_classes_that_are_not_known) {
   const bytes content = patched(content_of<room_ptr>(some_hall("h", 2.5)), "::MusterTest::Hall", "::MusterTest::Tall");
   const auto got = read<room_ptr>(content);
   ASSERT_TRUE(got);
@@ -236,7 +236,7 @@ TEST_F(messages_with_parts_of_ice, of_a_later_build_lose_the_classes_that_are_no
   EXPECT_EQ(content_of(*kept), later) << "what Slice preserves goes on as it came";
 }
 
-TEST_F(messages_with_parts_of_ice, grow_at_the_end_of_a_struct) {
+TEST_F(messages_with_ice_types, grow_at_the_end_of_a_struct) {
   bytes content = content_of(house{1, some_room("a"), nullptr, ""});
   ASSERT_EQ(content.back(), 0) << "an empty street";
   content.pop_back();
@@ -251,13 +251,13 @@ TEST_F(messages_with_parts_of_ice, grow_at_the_end_of_a_struct) {
   EXPECT_EQ(later->first->name, "a");
 }
 
-TEST_F(messages_with_parts_of_ice, of_another_class_are_not_taken) {
+TEST_F(messages_with_ice_types, of_another_class_are_not_taken) {
   const bytes content = content_of<std::shared_ptr<MusterTest::Kept>>(std::make_shared<MusterTest::Kept>());
   EXPECT_TRUE(read<std::shared_ptr<MusterTest::Kept>>(content));
   EXPECT_FALSE(read<room_ptr>(content));
 }
 
-TEST_F(messages_with_parts_of_ice, of_too_many_levels_are_not_taken) {
+TEST_F(messages_with_ice_types, of_too_many_levels_are_not_taken) {
   const auto nested = [](int levels) {
     room_ptr out = some_room("x");
     for (; levels > 1; --levels) {
@@ -276,9 +276,9 @@ TEST_F(messages_with_parts_of_ice, of_too_many_levels_are_not_taken) {
 
 enum class naming { by_name, by_number, by_empty_name, by_nothing };
 
-/// Each an instance of one slice, the last there is, with an indirection table of one: the next. Bytes that nobody
-/// reads stand behind it, so that memory is not what it fails for.
-bytes unknown_instances(std::size_t levels, naming how) {
+/// Nested instances, each with one slice whose indirection table holds the next. Padding follows, so that decoding does
+/// not fail on the memory limit.
+bytes unknown_instances(std::size_t levels, naming mode) {
   constexpr unsigned table = 0x08;
   constexpr unsigned size_and_last = 0x30;
   writer inner;
@@ -287,14 +287,14 @@ bytes unknown_instances(std::size_t levels, naming how) {
     const unsigned flags = size_and_last | (left == 1 ? 0 : table);
     const auto head = [&](unsigned name) { inner.u8(static_cast<std::uint8_t>(flags | name)); };
     inner.u8(1);  // an instance
-    if (how == naming::by_nothing) {
+    if (mode == naming::by_nothing) {
       head(0);
-    } else if (how == naming::by_number) {
+    } else if (mode == naming::by_number) {
       head(3);
       inner.size(77);
     } else if (is_first) {
       head(1);
-      inner.string(how == naming::by_name ? "::No::Such" : "");
+      inner.string(mode == naming::by_name ? "::No::Such" : "");
     } else {
       head(2);
       inner.size(1);  // as the first
@@ -306,13 +306,13 @@ bytes unknown_instances(std::size_t levels, naming how) {
   return content_with_block(inner.written());
 }
 
-TEST_F(messages_with_parts_of_ice, of_unknown_classes_within_each_other_are_not_taken) {
-  for (const auto how : {naming::by_name, naming::by_number, naming::by_empty_name, naming::by_nothing}) {
-    const int which = static_cast<int>(how);
-    EXPECT_TRUE(read<std::shared_ptr<Ice::Value>>(unknown_instances(50, how))) << which;
-    EXPECT_TRUE(read<std::shared_ptr<Ice::Value>>(unknown_instances(2'000, how))) << which;
-    EXPECT_FALSE(read<std::shared_ptr<Ice::Value>>(unknown_instances(6'000, how))) << which;
-    EXPECT_FALSE(read<std::shared_ptr<Ice::Value>>(unknown_instances(300'000, how))) << which;
+TEST_F(messages_with_ice_types, of_unknown_classes_within_each_other_are_not_taken) {
+  for (const auto mode : {naming::by_name, naming::by_number, naming::by_empty_name, naming::by_nothing}) {
+    const int index = static_cast<int>(mode);
+    EXPECT_TRUE(read<std::shared_ptr<Ice::Value>>(unknown_instances(50, mode))) << index;
+    EXPECT_TRUE(read<std::shared_ptr<Ice::Value>>(unknown_instances(2'000, mode))) << index;
+    EXPECT_FALSE(read<std::shared_ptr<Ice::Value>>(unknown_instances(6'000, mode))) << index;
+    EXPECT_FALSE(read<std::shared_ptr<Ice::Value>>(unknown_instances(300'000, mode))) << index;
   }
 }
 
@@ -332,7 +332,7 @@ bytes row_of(std::size_t count) {
   return content_with_block(inner.written());
 }
 
-TEST_F(messages_with_parts_of_ice, take_memory_for_instances_in_proportion) {
+TEST_F(messages_with_ice_types, take_memory_for_instances_in_proportion) {
   const auto got = read<std::shared_ptr<MusterTest::Row>>(row_of(100));
   ASSERT_TRUE(got);
   EXPECT_EQ((*got)->all.size(), 100U);
@@ -343,7 +343,7 @@ TEST_F(messages_with_parts_of_ice, take_memory_for_instances_in_proportion) {
   EXPECT_TRUE(sent(large)) << "as it is written there are more bytes to each";
 }
 
-/// Rooms beside each other in a message, each of which leads to the one before.
+/// A flat list of rooms, each of which refers to the previous one.
 bytes chain_of(std::size_t count) {
   writer inner;
   inner.u8(1);
@@ -364,7 +364,7 @@ bytes chain_of(std::size_t count) {
   return content_with_block(inner.written());
 }
 
-TEST_F(messages_with_parts_of_ice, hang_on_each_other_no_longer_than_one_can_destroy_the_next) {
+TEST_F(messages_with_ice_types, reject_chains_too_long_to_destroy_recursively) {
   const auto got = read<room_ptr>(chain_of(4'999));
   ASSERT_TRUE(got);
   EXPECT_EQ((*got)->next.at(4'998)->next.at(0), (*got)->next.at(4'997));
@@ -372,7 +372,7 @@ TEST_F(messages_with_parts_of_ice, hang_on_each_other_no_longer_than_one_can_des
   EXPECT_FALSE(read<room_ptr>(chain_of(1'000'000)));
 }
 
-TEST_F(messages_with_parts_of_ice, cut_short_at_each_byte_are_not_taken) {
+TEST_F(messages_with_ice_types, cut_short_at_each_byte_are_not_taken) {
   const bytes content = content_of(some_of_all());
   ASSERT_TRUE(read<everything>(content));
   for (std::size_t size = 0; size < content.size(); ++size) {
@@ -381,14 +381,14 @@ TEST_F(messages_with_parts_of_ice, cut_short_at_each_byte_are_not_taken) {
   }
 }
 
-TEST_F(messages_with_parts_of_ice, claim_endpoints_in_vain) {
+TEST_F(messages_with_ice_types, reject_a_false_endpoint_count) {
   // A name, no category, no facet, mode, not secure, versions, and 2^31 - 1 endpoints.
   const bytes content = message::testing::from_hex("01 10 01 6e 00 00 00 00 01 00 01 01 ff ff ff ff 7f 00");
   EXPECT_FALSE(read<gate_ptr>(content));
   EXPECT_TRUE(read<gate_ptr>(message::testing::from_hex("01 0c 01 6e 00 00 00 00 01 00 01 01 00 00")));
 }
 
-TEST_F(messages_with_parts_of_ice, at_random_do_no_harm) {
+TEST_F(messages_with_ice_types, at_random_do_no_harm) {
   prng random{11};
   const bytes valid = content_of(some_of_all());
   std::size_t taken = 0;
@@ -406,7 +406,7 @@ TEST_F(messages_with_parts_of_ice, at_random_do_no_harm) {
   EXPECT_LT(taken, std::size_t{tries});
   for (int i = 0; i < tries; ++i) {
     bytes content(2 + random.below(100));
-    for (auto& one : content) one = static_cast<std::uint8_t>(random.below(8) == 0 ? random() : random.below(4));
+    for (auto& octet : content) octet = static_cast<std::uint8_t>(random.below(8) == 0 ? random() : random.below(4));
     content[0] = message::content_version;
     content[1] = static_cast<std::uint8_t>(content.size() - 2);
     (void)read<room_ptr>(content);
@@ -415,7 +415,7 @@ TEST_F(messages_with_parts_of_ice, at_random_do_no_harm) {
   }
 }
 
-TEST_F(messages_with_parts_of_ice, bring_proxies_that_connect_as_the_properties_say_in_bounded_time) {
+TEST_F(messages_with_ice_types, bring_proxies_that_connect_as_the_properties_say_in_bounded_time) {
   const auto properties_with = [&](const config::property_map& given) {
     const message_streams by{given, log_};
     const auto got = message::testing::message_of<gate_ptr>(content_of(some_gate()), nullptr, &by);
@@ -432,7 +432,7 @@ TEST_F(messages_with_parts_of_ice, bring_proxies_that_connect_as_the_properties_
   EXPECT_EQ(properties_with({{"Ice.Override.CloseTimeout", "50"}})->getProperty("Ice.Override.CloseTimeout"), "50");
 }
 
-TEST_F(messages_with_parts_of_ice, are_dropped_with_a_line_in_the_log_where_ice_does_not_start) {
+TEST_F(messages_with_ice_types, are_dropped_with_a_line_in_the_log_where_ice_does_not_start) {
   const message_streams broken{{{"IceSSL.CAs", "/no/such/file"}}, log_};
   EXPECT_FALSE(message::testing::message_of<gate_ptr>(content_of(some_gate()), nullptr, &broken));
   EXPECT_FALSE(message::testing::message_of<room_ptr>(content_of(some_room("r")), nullptr, &broken));

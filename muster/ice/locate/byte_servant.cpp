@@ -58,18 +58,17 @@ void throw_no_such_operation(const Ice::Current& current) {
   throw Ice::OperationNotExistException{__FILE__, __LINE__, current.id, current.facet, current.operation};
 }
 
+void check_reply_size(const bytes& reply, const Ice::Current& current) {
+  if (is_large_reply(reply.size())) {
+    note_reply_size(current.adapter->getCommunicator(), current.operation, reply.size());
+  }
+}
+
 bool byte_servant::ice_invoke(std::pair<const Ice::Byte*, const Ice::Byte*> in, std::vector<Ice::Byte>& out,
                               const Ice::Current& current) {
   const byte_view params = to_view(in);
   switch (answer(current.operation, params, out)) {
-    case answered::reply:
-      // `Ice.MessageSizeMax` is at least 1 KB, so only the few larger replies need the check.
-      if (out.size() + reply_overhead_bytes > 1024) {
-        const auto refused = refuse_oversized(current.adapter->getCommunicator(), out.size(),
-                                              fmt::format("the answer to {}", current.operation), "");
-        if (refused) std::rethrow_exception(refused);
-      }
-      return true;
+    case answered::reply: check_reply_size(out, current); return true;
     case answered::user_exception: return false;
     case answered::no_such_operation: break;
   }

@@ -31,6 +31,8 @@ class object_types {
 
 [[noreturn]] void throw_unreadable(const error& why);
 [[noreturn]] void throw_no_such_operation(const Ice::Current& current);
+/// Logs a reply that is too large for clients with the default limit.
+void check_reply_size(const bytes& reply, const Ice::Current& current);
 
 /// Returns the parameters that were read. Throws for unreadable ones what the run time's own skeletons throw:
 /// `MarshalException`, or `UnsupportedEncodingException` for an encoding that Ice 3.7 does not know.

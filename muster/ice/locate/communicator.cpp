@@ -11,6 +11,8 @@
 
 #include "muster/config/number_text.hpp"
 #include "muster/ice/base/event_logger.hpp"
+#include "muster/ice/base/properties.hpp"
+#include "muster/ice/base/reply_size.hpp"
 #include "muster/ice/base/start_refusal.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
@@ -76,58 +78,96 @@ void fill_adapters(const config::registry_settings& settings, completion& to) {
   // The registrations of a server are handled in order of arrival, and so are the messages of a replica.
   to.force("IceGrid.Registry.Server.ThreadPool.Serialize", "1");
   to.force("IceGrid.Registry.Internal.ThreadPool.Serialize", "1");
-  to.force("Ice.ThreadPool.Client.Serialize", "1");  // the master answers on the slave's connection
   to.fill("IceGrid.Registry.Internal.MessageSizeMax", internal_message_size_max(to.value("Ice.MessageSizeMax")));
 
   const auto& sessions = settings.sessions;
   if (sessions.session_timeout) {
     to.fill("IceGrid.Registry.Client.ACM.Timeout", fmt::to_string(sessions.session_timeout->count()));
   }
+  // Heartbeats keep a router's connection open, so that its end tells of the router's end.
+  for (const std::string_view name : {"SessionManager", "AdminSessionManager"}) {
+    to.fill(fmt::format("IceGrid.Registry.{}.ACM.Heartbeat", name), "3");
+  }
   to.fill("IceGrid.Registry.Server.ACM.Timeout", "30");
   to.fill("IceGrid.Registry.Internal.ACM.Timeout", fmt::to_string(sessions.replica_session_timeout.count()));
+}
+
+// For replicas and nodes alike.
+void fill_daemon(const config::locator_settings& locator, completion& to) {
+  // Ice would open syslog again, with its default facility.
+  to.force("Ice.UseSyslog", "");
+  // Ice does not see which properties this program reads.
+  to.force("Ice.Warn.UnusedProperties", "");
+  to.force("Ice.ServerIdleTime", "0");
+  // The facet Process is replaced before the adapter opens, so that it ends this process cleanly.
+  to.force("Ice.Admin.DelayCreation", "1");
+  // Administrators reach the facets through their sessions, so this opens no port.
+  to.fill("Ice.Admin.Enabled", "1");
+  // The facet Logger sends with a communicator of its own. These bound its queue and its end if a follower is stuck.
+  to.fill("Ice.Admin.Logger.Properties", "Ice.Override.Timeout=5000 Ice.Override.CloseTimeout=500");
+  // Replicas send their messages on the connections of slaves and nodes, which handle them in order.
+  to.force("Ice.ThreadPool.Client.Serialize", "1");
+  // The callers in this program handle failures themselves. A silent second attempt would only double their timeouts.
+  to.fill("Ice.RetryIntervals", "-1");
+  // Refused requests are counted and answered. With a log line for each, a client could fill the log.
+  to.fill("Ice.Warn.Dispatch", "0");
+
+  to.name_entry_point("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
+  if (locator.uses_discovery_plugin && !locator.discovery_instance.empty()) {
+    // Without an instance name the plug-in uses the first grid that answers.
+    to.fill("IceLocatorDiscovery.InstanceName", locator.discovery_instance);
+  }
+}
+
+config::property_map complete_node_properties(const config::node_settings& settings, config::property_map properties) {
+  completion to{properties};
+  fill_daemon(settings.locator, to);
+  // A replica that does not respond delays the end of the process by at most this time.
+  to.fill("Ice.Override.CloseTimeout", "500");
+  complete_tls(properties, has_secure_endpoint(settings.endpoints) ||
+                               has_secure_endpoint(settings.locator.default_locator) ||
+                               (settings.registry && needs_tls(*settings.registry)));
+  return properties;
+}
+
+// A refusal names the `configured` values, which the operator can find.
+result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, const config::property_map& completed,
+                                        event_log& log) {
+  try {
+    // The plug-in is linked into the program, and loaded only if a property names it.
+    Ice::registerIceSSL(false);
+    Ice::InitializationData start;
+    start.properties = to_ice_properties(completed);
+    start.logger = std::make_shared<event_logger>(log);
+    auto communicator = Ice::initialize(start);
+    log_large_replies(*communicator, log);
+    return communicator;
+  } catch (const Ice::Exception&) {
+    return fail(errc::invalid_argument, "{}", start_refusal(configured, std::current_exception()));
+  }
 }
 
 }  // namespace
 
 config::property_map complete_properties(const config::registry_settings& settings, config::property_map properties) {
   completion to{properties};
-  to.force("Ice.PrintProcessId", "0");
-  to.force("Ice.ServerIdleTime", "0");
-  // The facet Process is replaced before the adapter opens, so that it ends this process in good order.
-  to.force("Ice.Admin.DelayCreation", "1");
+  fill_daemon(settings.locator, to);
   to.force("Ice.ACM.Server.Close", "3");
-  // The callers in this program handle failures themselves. A silent second attempt would only double their timeouts.
-  to.fill("Ice.RetryIntervals", "-1");
-  // Refused requests are counted and answered. With a log line for each, a client could fill the log.
-  to.fill("Ice.Warn.Dispatch", "0");
   // A client that does not respond delays the end of the process by at most this time.
   to.fill("Ice.Override.CloseTimeout", "2000");
   fill_adapters(settings, to);
-
-  to.name_entry_point("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
-  if (settings.locator.uses_discovery_plugin && !settings.locator.discovery_instance.empty()) {
-    // Without an instance name the plug-in uses the first grid that answers.
-    to.fill("IceLocatorDiscovery.InstanceName", settings.locator.discovery_instance);
-  }
   complete_tls(properties, needs_tls(settings));
   return properties;
 }
 
 result<Ice::CommunicatorPtr> make_communicator(const config::registry_settings& settings,
                                                const config::property_map& properties, event_log& log) {
-  try {
-    // The plug-in is linked into the program, and loaded only if a property names it.
-    Ice::registerIceSSL(false);
-    Ice::InitializationData start;
-    start.properties = Ice::createProperties();
-    start.logger = std::make_shared<event_logger>(log);
-    for (const auto& [name, value] : complete_properties(settings, properties)) {
-      start.properties->setProperty(name, value);
-    }
-    return Ice::initialize(start);
-  } catch (const Ice::Exception&) {
-    return fail(errc::invalid_argument, "{}", start_refusal(properties, std::current_exception()));
-  }
+  return initialize(properties, complete_properties(settings, properties), log);
+}
+
+result<Ice::CommunicatorPtr> make_communicator(const config::node_settings& settings,
+                                               const config::property_map& properties, event_log& log) {
+  return initialize(properties, complete_node_properties(settings, properties), log);
 }
 
 }  // namespace muster::ice

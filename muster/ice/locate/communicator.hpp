@@ -6,6 +6,7 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
+#include "muster/config/programs/node_settings.hpp"
 #include "muster/config/programs/registry_settings.hpp"
 #include "muster/config/property_map.hpp"
 
@@ -22,6 +23,9 @@ namespace muster::ice {
 /// time's log messages become the events `ice_*` of `log`, which must outlive the communicator. Errors say in one line
 /// what Ice refused.
 [[nodiscard]] result<Ice::CommunicatorPtr> make_communicator(const config::registry_settings& settings,
+                                                             const config::property_map& properties, event_log& log);
+/// Likewise for a node.
+[[nodiscard]] result<Ice::CommunicatorPtr> make_communicator(const config::node_settings& settings,
                                                              const config::property_map& properties, event_log& log);
 
 }  // namespace muster::ice

@@ -1,5 +1,6 @@
 #include "muster/ice/locate/locator_registry_servant.hpp"
 
+#include "muster/ice/base/remote_address.hpp"
 #include "muster/ice/locate/registration_exceptions.hpp"
 #include "muster/locator/requests.hpp"
 
@@ -20,13 +21,13 @@ void locator_registry_servant::ice_invokeAsync(std::pair<const Ice::Byte*, const
                                                refuse error, const Ice::Current& current) {
   const byte_view params = to_view(in);
   if (current.operation == "setAdapterDirectProxy") {
-    set_adapter(unwrap(locator::read_adapter_registration(params)), registration_kind::adapter, std::move(response),
-                std::move(error));
+    set_adapter(unwrap(locator::read_adapter_registration(params)), registration_kind::adapter, current,
+                std::move(response), std::move(error));
     return;
   }
   if (current.operation == "setReplicatedAdapterDirectProxy") {
     set_adapter(unwrap(locator::read_replicated_adapter_registration(params)), registration_kind::replicated_adapter,
-                std::move(response), std::move(error));
+                current, std::move(response), std::move(error));
     return;
   }
   if (current.operation == "setServerProcessProxy") {
@@ -40,9 +41,11 @@ void locator_registry_servant::ice_invokeAsync(std::pair<const Ice::Byte*, const
 }
 
 void locator_registry_servant::set_adapter(const locator::request<locator::adapter_registration>& request,
-                                           registration_kind kind, respond response, refuse error) {
+                                           registration_kind kind, const Ice::Current& current, respond response,
+                                           refuse error) {
   registry::adapter_registration registration{std::string{request.params.adapter_id},
-                                              std::string{request.params.replica_group_id}, request.params.proxy};
+                                              std::string{request.params.replica_group_id}, request.params.proxy,
+                                              remote_address(current.con)};
   const bool unregisters = registration.proxy.is_null();
   auto done = answer_to(request.version, kind, unregisters, std::move(response), std::move(error));
   if (logs_registrations_) done = logged(registration, std::move(done));

@@ -30,7 +30,7 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
 
  private:
   void set_adapter(const locator::request<locator::adapter_registration>& request, metrics::registration_kind kind,
-                   respond response, refuse error);
+                   const Ice::Current& current, respond response, refuse error);
   void set_process(const locator::request<locator::adapter_registration>& request, respond response, refuse error);
   /// A callback that logs a registration that was done, and then calls `done`.
   [[nodiscard]] registry::registration_done logged(const registry::adapter_registration& registration,

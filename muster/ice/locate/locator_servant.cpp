@@ -41,13 +41,12 @@ locator_servant::locator_servant(registry::service& service, metrics::registry_m
 
 locator_servant::scratch& locator_servant::scratch_of_this_thread() {
   static std::atomic<std::uint64_t> threads{0};
-  thread_local scratch mine{prng{options_.seed + threads.fetch_add(1, std::memory_order_relaxed)}, {}};
+  thread_local scratch mine{prng{options_.seed + threads.fetch_add(1, std::memory_order_relaxed)}, {}, {}};
   return mine;
 }
 
 byte_servant::answered locator_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
   if (operation == "findObjectById") return find_object(params, reply);
-  if (operation == "findAdapterById") return find_adapter(params, reply);
 
   const auto give = [&](const auto& pick) {
     const auto request = unwrap(locator::read_no_params(params));
@@ -79,20 +78,62 @@ byte_servant::answered locator_servant::find_object(byte_view params, bytes& rep
   return answered::reply;
 }
 
-byte_servant::answered locator_servant::find_adapter(byte_view params, bytes& reply) {
-  const auto request = unwrap(locator::read_string(params));
+bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) {
+  if (std::string_view{current.operation} != "findAdapterById") return byte_servant::_iceDispatch(incoming, current);
+  const Ice::Byte* params = nullptr;
+  Ice::Int params_bytes = 0;
+  incoming.readParamEncaps(params, params_bytes);
+  const auto request = unwrap(locator::read_string({params, static_cast<std::size_t>(params_bytes)}));
+
   const auto now = service_.current();
   auto& mine = scratch_of_this_thread();
-  const auto found = resolver_.find_adapter(now->view, request.params, request.version, mine.random, mine.merged);
+  auto found = resolver_.find_adapter(now->view, request.params, request.version, mine.random, mine.merged);
+  if (found.should_wait()) {
+    answer_later(incoming, request, std::move(found.missing), current);
+    return false;
+  }
+  write_answer(incoming, request, found, current);
+  if (!found.missing.adapters.empty()) service_.nodes().activate(std::move(found.missing.adapters));
+  return true;
+}
+
+// The servant outlives the wait: its adapter is destroyed only after all its requests are answered.
+void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
+                                   locator::demand missing, const Ice::Current& current) {
+  std::string id{request.params};
+  auto finish = [this, id, version = request.version, current,
+                 waiting = IceInternal::IncomingAsync::create(incoming)](const deployment::request_outcome& outcome) {
+    try {
+      // Ice retries after this exception, and a stopping replica has closed its endpoints by then. So the client turns
+      // to another replica, which it would not do after a null proxy.
+      if (!outcome) throw Ice::UnknownException{__FILE__, __LINE__, outcome.error().cause.message};
+      const auto now = service_.current();
+      auto& mine = scratch_of_this_thread();
+      const auto found = locator::resolver::find_adapter_again(now->view, id, version, mine.random, mine.merged);
+      write_answer(*waiting, {version, id}, found, current);
+    } catch (const Ice::Exception&) {
+      waiting->completed(std::current_exception());
+      return;
+    }
+    waiting->completed();
+  };
+  service_.nodes().await_active(std::move(id), std::move(missing), std::move(finish));
+}
+
+void locator_servant::write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request,
+                                   const located& found, const Ice::Current& current) {
   metrics_.locates[found.is_group ? locate_kind::replica_group : locate_kind::adapter][outcome_of(found.answer)].add();
-  if (found.answer == located::status::unknown) {
+  auto& reply = scratch_of_this_thread().reply;
+  reply.clear();
+  const bool is_known = found.answer != located::status::unknown;
+  if (is_known) {
+    locator::append_proxy_reply(request.version, found.proxy, reply);
+    check_reply_size(reply, current);
+  } else {
     if (options_.logs_unknown) log_unknown("adapter", std::string{request.params});
     locator::append(reply, locator::exception_reply(request.version, locator_exception::adapter_not_found));
-    return answered::user_exception;
   }
-  reply.reserve(usual_reply_bytes);
-  locator::append_proxy_reply(request.version, found.proxy, reply);
-  return answered::reply;
+  incoming.writeParamEncaps(reply.data(), static_cast<Ice::Int>(reply.size()), is_known);
 }
 
 void locator_servant::log_unknown(std::string_view kind, const std::string& name) {

@@ -29,6 +29,10 @@ class locator_servant final : public byte_servant {
   locator_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
                   locator_servant_options options);
 
+  /// Dispatches `findAdapterById` as generated skeletons do, but becomes asynchronous only for a request that waits for
+  /// a server. Ice's asynchronous base classes would cost every request several allocations. Returns false if it waits.
+  bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override;
+
  protected:
   [[nodiscard]] answered answer(const std::string& operation, byte_view params, bytes& reply) override;
 
@@ -37,11 +41,16 @@ class locator_servant final : public byte_servant {
   struct scratch {
     prng random;
     bytes merged;
+    bytes reply;
   };
+  using adapter_request = locator::request<std::string_view>;
 
   [[nodiscard]] scratch& scratch_of_this_thread();
   [[nodiscard]] answered find_object(byte_view params, bytes& reply);
-  [[nodiscard]] answered find_adapter(byte_view params, bytes& reply);
+  void answer_later(IceInternal::Incoming& incoming, const adapter_request& request, locator::demand missing,
+                    const Ice::Current& current);
+  void write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request, const locator::located& found,
+                    const Ice::Current& current);
   void log_unknown(std::string_view kind, const std::string& name);
 
   registry::service& service_;

@@ -50,7 +50,7 @@ result<std::vector<ping_answer>> ping_locator(const std::string& proxy_text, dur
     if (proxy) endpoints = proxy->ice_getEndpoints();
     if (endpoints.empty()) {
       return fail(errc::invalid_argument,
-                  "'{}' names no endpoint; a locator's proxy looks like IceGrid/Locator:tcp -h host -p 4061",
+                  "'{}' names no endpoint; a locator's proxy looks like MusterGrid/Locator:tcp -h host -p 4061",
                   proxy_text);
     }
     const auto bound = std::chrono::ceil<std::chrono::milliseconds>(timeout).count();

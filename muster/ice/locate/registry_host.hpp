@@ -68,7 +68,7 @@ class registry_host final : public registry::listener {
     std::vector<std::function<result<void>(const open_adapters&)>> add_servants;
     /// The replica serves clients now. Called on the shell.
     std::function<void()> on_ready;
-    /// The process has to end. An empty sentence means in good order; else it names the failure. Called on any thread,
+    /// The process has to end. An empty sentence means a clean end; else it names the failure. Called on any thread,
     /// perhaps more than once; must not block.
     std::function<void(std::string sentence)> on_end;
   };
@@ -90,7 +90,7 @@ class registry_host final : public registry::listener {
   void start();
   /// Closes the adapters for clients and servers, which then turn to other replicas. Does not wait for requests in
   /// progress: the service answers them when it stops. Other replicas stay connected until the communicator is
-  /// destroyed, so that the service can end its sessions with them in good order. Any thread; safe to repeat.
+  /// destroyed, so that the service can end its sessions with them cleanly. Any thread; safe to repeat.
   void close();
 
   /// Whether the replica takes requests of clients. Any thread.

@@ -10,10 +10,11 @@ byte_servant::answered stock_refusal_servant::answer(const std::string& operatio
                  .with("operation", operation)
                  .with("message",
                        "an icegridnode or icegridregistry asked for a session and was refused; this registry works "
-                       "only with other replicas of 'muster registry', and does not support nodes yet"));
+                       "only with 'muster registry' and 'muster node'"));
   throw IceGrid::PermissionDeniedException{
-      "this registry is Muster, whose replicas speak a protocol of their own: run 'muster registry' in place of "
-      "icegridregistry; in place of icegridnode there is nothing yet, so start its servers by other means"};
+      "this registry is Muster, whose replicas and nodes speak protocols of their own: run 'muster registry' in place "
+      "of "
+      "icegridregistry, and 'muster node' in place of icegridnode"};
 }
 
 }  // namespace muster::ice

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "muster/ice/base/byte_range.hpp"
+#include "muster/ice/base/remote_address.hpp"
 #include "muster/ice/replicas/forwarded_registration.hpp"
 #include "muster/ice/replicas/replica_transport.hpp"
 
@@ -36,7 +37,8 @@ void replica_servant::setAdapterAsync(std::string adapter_id, std::string replic
   handle_registration(
       direct,
       [&](catalog::encoded_proxy proxy) {
-        return registry::adapter_registration{std::move(adapter_id), std::move(replica_group_id), std::move(proxy)};
+        return registry::adapter_registration{std::move(adapter_id), std::move(replica_group_id), std::move(proxy),
+                                              remote_address(current.con)};
       },
       std::move(response), std::move(exception), current);
 }

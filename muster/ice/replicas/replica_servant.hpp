@@ -24,6 +24,8 @@ class replica_servant final : public Muster::Replica {
                        const Ice::Current& current) override;
   void setServerProcessAsync(std::string server_id, array process, std::function<void()> response,
                              std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
+  void inspectAsync(array request, std::function<void(const array&)> response,
+                    std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
   void shutdownAsync(std::function<void()> response, std::function<void(std::exception_ptr)> exception,
                      const Ice::Current& current) override;
 

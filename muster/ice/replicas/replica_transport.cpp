@@ -237,7 +237,7 @@ class replica_transport::discovery_round {
     return secure;
   }
 
-  /// Logs failures that only an operator can mend, such as a refused certificate. Replicas that do not run are normal
+  /// Logs failures that only an operator can fix, such as a refused certificate. Replicas that do not run are normal
   /// in a search, so they are not logged.
   void log_failure(const Ice::EndpointPtr& at, const std::exception_ptr& why) {
     try {

@@ -60,6 +60,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   void forward(replication::peer_id master, registry::process_registration registration,
                registry::registration_done done) override;
   void shut_down(replication::peer_id slave) override;
+  void inspect(replication::peer_id slave, const node_protocol::inspection& wanted,
+               const node_protocol::inspection_done& done) override;
 
   // For the servant.
   /// The link of a connection, which is made if there is none yet. Null after `close`.

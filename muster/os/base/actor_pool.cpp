@@ -4,67 +4,70 @@
 #include <utility>
 
 #include "muster/os/base/clock.hpp"
+#include "muster/os/base/own_threads.hpp"
 #include "muster/os/base/thread_start.hpp"
-#include "muster/os/base/turn_row.hpp"
+#include "muster/os/base/turn_chain.hpp"
+#include "muster/os/base/turn_threads.hpp"
 
 namespace muster::os {
 namespace {
 
 constexpr std::size_t threads_most = 1024;
 
-/// Who tells more often than this leaves it to the pool: it goes on meanwhile, and many messages make one turn.
+/// A thread that sends more often than this leaves the work to the pool, which then handles many messages in one turn.
 constexpr duration teller_pause{std::chrono::microseconds{15}};
-/// When this thread last told somebody who suits tellers something, or was done with it.
+/// When this thread last entered or left `execute_here`.
 thread_local instant told_last{};
 
-/// Notes that the thread does so now; whether it had paused.
+/// Records a send, and returns whether this thread had paused for `teller_pause` before it.
 bool has_paused() noexcept {
   const instant now = os::now();
   return std::exchange(told_last, now) <= now - teller_pause;
 }
 
-/// What an alarm was set for, when it is due. It deletes itself.
+/// Keeps an alarm's runnable alive until it has run, then deletes itself.
 class due_alarm final : public runnable {
  public:
-  explicit due_alarm(std::shared_ptr<runnable> what) : runnable{what->turns()}, what_{std::move(what)} {}
+  explicit due_alarm(std::shared_ptr<runnable> turn) : runnable{turn->turns()}, turn_{std::move(turn)} {}
   void run() noexcept override {
     const std::unique_ptr<due_alarm> self{this};
-    what_->run();
+    turn_->run();
   }
 
  private:
-  const std::shared_ptr<runnable> what_;
+  const std::shared_ptr<runnable> turn_;
 };
 
 }  // namespace
 
-result<std::shared_ptr<actor_pool>> actor_pool::make(options how) {
-  if (how.threads > threads_most) {
-    return fail(errc::invalid_argument, "an actor pool has at most {} threads, not {}", threads_most, how.threads);
+result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
+  if (settings.threads > threads_most) {
+    return fail(errc::invalid_argument, "an actor pool has at most {} threads, not {}", threads_most, settings.threads);
   }
-  if (how.blocking_threads == 0 || how.blocking_threads > threads_most) {
+  if (settings.blocking_threads == 0 || settings.blocking_threads > threads_most) {
     return fail(errc::invalid_argument, "an actor pool has 1 to {} threads for blocking work, not {}", threads_most,
-                how.blocking_threads);
+                settings.blocking_threads);
   }
   const std::size_t processors = std::max<std::size_t>(1, std::thread::hardware_concurrency());
   const signals_blocked while_threads_are_made;
-  return std::shared_ptr<actor_pool>{new actor_pool{how, how.threads != 0 ? how.threads : processors}};
+  return std::shared_ptr<actor_pool>{new actor_pool{settings, settings.threads != 0 ? settings.threads : processors}};
 }
 
-actor_pool::actor_pool(const options& how, std::size_t threads)
+actor_pool::actor_pool(const options& settings, std::size_t threads)
     : shared_threads_{threads},
-      tellers_help_{how.tellers_help},
-      threads_{
-          {.name = how.name, .shared = threads, .blocking = how.blocking_threads}, this, [this] { call_keeper(); }},
-      own_threads_{how.name + "-own", this},
+      tellers_help_{settings.tellers_help},
+      threads_{std::make_unique<turn_threads>(
+          turn_threads::options{.name = settings.name, .shared = threads, .blocking = settings.blocking_threads}, this,
+          [this] { call_keeper(); })},
+      own_threads_{std::make_unique<own_threads>(settings.name + "-own", this)},
       keeper_{[this] { keep(); }} {
-  set_name(keeper_, how.name + "-time");
+  set_name(keeper_, settings.name + "-time");
 }
 
 actor_pool::~actor_pool() {
-  // The keeper last: turns that still run may need more threads, or a timeout, to come to their end.
-  own_threads_.join();
-  threads_.drain();
+  // Stop the keeper last: running turns may need another thread or a timeout in order to finish.
+  own_threads_->join();
+  threads_->drain();
   {
     const std::lock_guard lock{keeper_mutex_};
     stopping_ = true;
@@ -73,48 +76,48 @@ actor_pool::~actor_pool() {
   keeper_.join();
 }
 
-result<void> actor_pool::admit(runnable& what) { return own_threads_.admit(what); }
+result<void> actor_pool::admit(runnable& turn) { return own_threads_->admit(turn); }
 
-void actor_pool::dismiss(runnable& what) { own_threads_.dismiss(what); }
+void actor_pool::dismiss(runnable& turn) { own_threads_->dismiss(turn); }
 
-void actor_pool::submit(runnable& what) {
-  what.turns() == turn_kind::own_thread ? own_threads_.execute(what) : threads_.execute(what);
+void actor_pool::submit(runnable& turn) {
+  turn.turns() == turn_kind::own_thread ? own_threads_->execute(turn) : threads_->execute(turn);
 }
 
-void actor_pool::execute(runnable& what) {
-  if (!turn_row::keep(this, what)) submit(what);
+void actor_pool::execute(runnable& turn) {
+  if (!turn_chain::keep(this, turn)) submit(turn);
 }
 
-void actor_pool::execute_here(runnable& what) {
-  // A turn tells others only on its own thread, so no turn ever stands on another one's stack.
-  if (!tellers_help_ || turn_row::is_running() || !has_paused()) return execute(what);
+void actor_pool::execute_here(runnable& turn) {
+  // Never run inline during a turn, so that turns do not nest on the stack.
+  if (!tellers_help_ || turn_chain::is_running() || !has_paused()) return execute(turn);
   int length = 0;
-  runnable* const left = turn_row::run(this, what, turn_row::on::teller, length);
+  runnable* const left = turn_chain::run(this, turn, turn_chain::on::teller, length);
   if (left != nullptr) submit(*left);
-  // Nothing of the pool is touched here any more: what has run may have been its last.
+  // Touch no member from here on: the pool may have been destroyed after that turn.
   told_last = os::now();
 }
 
-bool actor_pool::is_at_teller() const noexcept { return turn_row::is_at_teller(this); }
+bool actor_pool::is_at_teller() const noexcept { return turn_chain::is_at_teller(this); }
 
 void actor_pool::hand_over() {
-  if (runnable* const kept = turn_row::take_kept(this)) submit(*kept);
+  if (runnable* const kept = turn_chain::take_kept(this)) submit(*kept);
 }
 
 instant actor_pool::now() const { return os::now(); }
 
-void actor_pool::wake_at(instant when, std::shared_ptr<runnable> what) {
-  // What is taken back may end with it, which is not to happen under the lock.
+void actor_pool::wake_at(instant when, std::shared_ptr<runnable> turn) {
+  // The replaced alarm may hold the last reference to its runnable, so destroy it outside the lock.
   std::multimap<instant, std::shared_ptr<runnable>>::node_type before;
   bool sooner = false;
   {
     const std::lock_guard lock{keeper_mutex_};
-    // One alarm for each system: there are few.
+    // A linear search is enough: each system has one alarm.
     const auto set =
-        std::find_if(alarms_.begin(), alarms_.end(), [&](const auto& alarm) { return alarm.second == what; });
+        std::find_if(alarms_.begin(), alarms_.end(), [&](const auto& alarm) { return alarm.second == turn; });
     if (set != alarms_.end()) before = alarms_.extract(set);
     if (when != instant_never) {
-      const auto place = alarms_.emplace(when, std::move(what));
+      const auto place = alarms_.emplace(when, std::move(turn));
       sooner = place == alarms_.begin();
     }
   }
@@ -133,15 +136,15 @@ void actor_pool::keep() noexcept {
   while (!stopping_) {
     const instant now = os::now();
     if (!alarms_.empty() && alarms_.begin()->first <= now) {
-      auto what = std::move(alarms_.extract(alarms_.begin()).mapped());
+      auto turn = std::move(alarms_.extract(alarms_.begin()).mapped());
       lock.unlock();
       // On the threads of the pool, so that one system's many timers do not delay another's.
-      submit(*std::make_unique<due_alarm>(std::move(what)).release());
+      submit(*std::make_unique<due_alarm>(std::move(turn)).release());
       lock.lock();
     } else if (threads_need_care_ || care_due <= now) {
       threads_need_care_ = false;
       lock.unlock();
-      care_due = threads_.tend();
+      care_due = threads_->tend();
       lock.lock();
     } else if (const instant due = alarms_.empty() ? care_due : std::min(care_due, alarms_.begin()->first);
                due != instant_never) {
@@ -163,7 +166,7 @@ bool actor_pool::wait(const std::atomic<bool>& flag, instant deadline) {
 }
 
 void actor_pool::notify() {
-  // With the lock: a waiter between its look at the flag and its sleep must not miss this.
+  // Take the lock, so that a waiter cannot miss this between checking the flag and sleeping.
   { const std::lock_guard lock{wait_mutex_}; }
   notified_.notify_all();
 }

@@ -12,55 +12,54 @@
 #include "muster/actor/executor.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
-#include "muster/os/base/own_threads.hpp"
-#include "muster/os/base/turn_threads.hpp"
 
 namespace muster::os {
 
-/// The threads that run actor systems. What users' actors do never keeps the system's own actors and timers waiting:
-/// one thread is always left to them. An actor that blocks a thread delays the others for some 10 ms; then another
-/// thread takes over, up to 256 more. So a turn may wait for what another actor has to do, such as the answer to a
-/// question.
+class own_threads;
+class turn_threads;
+
+/// The threads that run actor systems. One thread always stays free for system actors and timers, so user actors cannot
+/// delay them. An actor that blocks delays other user actors by about 10 ms; then the pool adds a thread, up to 256
+/// extra. So a turn can safely wait for another actor's answer.
 ///
-/// One more thread rings the alarms and keeps the others: it makes them, and finds those that are blocked.
+/// One more thread, the keeper, fires alarms, detects blocked threads and starts new ones.
 ///
-/// Signals are blocked in all of these threads (signals.hpp). Its destructor, not to be run on one of them, runs what
-/// waits and joins: systems have ended by then.
+/// All these threads block signals (signals.hpp). The destructor runs the queued turns and joins the threads. It must
+/// run after the systems have stopped, and not on one of the pool's threads.
 class actor_pool final : public actor_executor {
  public:
   struct options {
-    /// Turns of users that take place at a time, while none blocks; 0: one for each processor.
+    /// The number of user turns that run in parallel, not counting blocked ones; 0: one per processor.
     std::size_t threads{0};
     std::string name{"actors"};
-    /// A thread that has told nobody here anything for a moment runs a few short turns of the system's own actors
-    /// within its call, so that a single message need not wait for a thread of the pool to wake. False: it never does.
+    /// Lets a thread that sends only occasionally run short turns of system actors inside `tell`. A single message then
+    /// need not wait for a pool thread to wake.
     bool tellers_help{true};
-    /// Turns at a time of actors that are to run on threads for blocking work (spawn_options.hpp). Such threads are
-    /// made when they are needed.
+    /// The number of `actor_threads::blocking` turns that run in parallel. Their threads start on demand.
     std::size_t blocking_threads{64};
   };
 
   /// `invalid_argument` for more than 1024 threads of either sort, or none for blocking work.
-  [[nodiscard]] static result<std::shared_ptr<actor_pool>> make(options how);
+  [[nodiscard]] static result<std::shared_ptr<actor_pool>> make(options settings);
   ~actor_pool() override;
 
-  [[nodiscard]] result<void> admit(runnable& what) override;
-  void dismiss(runnable& what) override;
-  void execute(runnable& what) override;
-  void execute_here(runnable& what) override;
+  [[nodiscard]] result<void> admit(runnable& turn) override;
+  void dismiss(runnable& turn) override;
+  void execute(runnable& turn) override;
+  void execute_here(runnable& turn) override;
   [[nodiscard]] bool is_at_teller() const noexcept override;
   void hand_over() override;
   [[nodiscard]] instant now() const override;
-  void wake_at(instant when, std::shared_ptr<runnable> what) override;
+  void wake_at(instant when, std::shared_ptr<runnable> turn) override;
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
   void notify() override;
 
   [[nodiscard]] std::size_t threads() const noexcept { return shared_threads_; }
 
  private:
-  actor_pool(const options& how, std::size_t threads);
-  /// To one of the pool's own threads.
-  void submit(runnable& what);
+  actor_pool(const options& settings, std::size_t threads);
+  /// Queues a turn for the pool's threads.
+  void submit(runnable& turn);
   void call_keeper();
   void keep() noexcept;
 
@@ -71,14 +70,14 @@ class actor_pool final : public actor_executor {
   std::condition_variable keeper_called_;
   // Under that mutex.
   std::multimap<instant, std::shared_ptr<runnable>> alarms_;
-  bool threads_need_care_{true};  // at first, some could perhaps not be made
+  bool threads_need_care_{true};  // true at first, in case some threads failed to start
   bool stopping_{false};
 
   std::mutex wait_mutex_;
   std::condition_variable notified_;
 
-  turn_threads threads_;
-  own_threads own_threads_;
+  const std::unique_ptr<turn_threads> threads_;
+  const std::unique_ptr<own_threads> own_threads_;
   std::thread keeper_;
 };
 

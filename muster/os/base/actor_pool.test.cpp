@@ -27,7 +27,7 @@ TEST(actor_pool, refuses_more_threads_than_make_sense) {
   EXPECT_GE(actor_pool::make({}).value()->threads(), 1U);
 }
 
-TEST(actor_pool, answers_who_asks_from_outside) {
+TEST(actor_pool, answers_an_ask_from_outside) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   const auto doubler =
       system.spawn<request>("doubler", [](const request& asked) { asked.reply_to.tell(asked.number * 2); });
@@ -52,14 +52,14 @@ TEST(actor_pool, lets_the_first_turn_that_a_brief_one_asks_for_follow_on_its_thr
                     brief_on = std::this_thread::get_id();
                     pool->execute(first);
                     pool->execute(second);
-                    // The second is another thread's, at once: this one is not done yet.
+                    // The second turn starts on another thread while this one is still running.
                     EXPECT_EQ(second_done.get_future().wait_for(generous), std::future_status::ready);
                   }};
   pool->execute(brief);
   EXPECT_EQ(first_on.get_future().get(), brief_on);
 }
 
-TEST(actor_pool, keeps_nobody_waiting_for_a_brief_turn_that_goes_on) {
+TEST(actor_pool, does_not_delay_the_successor_of_a_brief_turn_that_continues) {
   const auto pool = pool_of(2);
   std::promise<void> told_done;
   some_turn told{false, [&] { told_done.set_value(); }};
@@ -107,12 +107,12 @@ TEST(actor_pool, lets_others_have_their_turn_when_brief_ones_ask_for_each_other_
 
 // --- on the threads of tellers ---
 
-/// What a teller may handle; says who does.
+/// A message that may be handled on the sender's thread. It reports the handling thread.
 struct light {
   static constexpr bool teller_may_handle = true;
   std::promise<std::thread::id>* handled_on;
 };
-/// What it may not.
+/// A message that must go to the pool.
 struct heavy {
   std::promise<std::thread::id>* handled_on;
 };
@@ -126,46 +126,46 @@ using light_or_heavy = std::variant<light, heavy>;
 
 const spawn_options brief{.name = {}, .is_brief = true};
 
-/// A thread that has told nobody anything yet tells it; whether it then has the message handled itself, at once.
+/// Sends from a fresh thread, and returns whether that thread handled the message.
 template <typename Message>
-bool handles_itself(const actor_ref<Message>& whom) {
+bool handles_itself(const actor_ref<Message>& target) {
   std::promise<std::thread::id> handled_on;
   auto seen = handled_on.get_future();
   std::thread::id told_on;
   std::jthread{[&] {
     told_on = std::this_thread::get_id();
-    whom.tell(Message{&handled_on});
+    target.tell(Message{&handled_on});
   }}.join();
   EXPECT_EQ(seen.wait_for(generous), std::future_status::ready);
   return seen.get() == told_on;
 }
 
-/// Likewise, of an actor that may not have come to rest since its start.
+/// The same for an actor that may not be idle yet.
 template <typename Message>
-bool handles_itself_in_the_end(const actor_ref<Message>& whom) {
+bool handles_itself_in_the_end(const actor_ref<Message>& target) {
   const auto deadline = std::chrono::steady_clock::now() + generous;
-  while (!handles_itself(whom)) {
+  while (!handles_itself(target)) {
     if (std::chrono::steady_clock::now() > deadline) return false;
   }
   return true;
 }
 
-auto says_who = [](const auto& what) { what.handled_on->set_value(std::this_thread::get_id()); };
+auto reports_thread = [](const auto& received) { received.handled_on->set_value(std::this_thread::get_id()); };
 
 TEST(actor_pool, lets_a_brief_actor_of_the_system_handle_a_message_within_the_call_that_tells_it) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
-  EXPECT_TRUE(handles_itself_in_the_end(system.spawn_system<light>(brief, says_who)));
+  EXPECT_TRUE(handles_itself_in_the_end(system.spawn_system<light>(brief, reports_thread)));
   EXPECT_TRUE(system.shutdown(generous));
 }
 
-TEST(actor_pool, keeps_from_the_threads_of_tellers_what_is_not_meant_for_them) {
+TEST(actor_pool, handles_only_marked_messages_on_the_senders_thread) {
   constexpr int attempts = 200;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   actor_system other{"other", {.runs_on = actor_pool::make({.threads = 2, .tellers_help = false}).value()}};
-  const auto of_a_user = system.spawn<light>(brief, says_who);
-  const auto not_brief = system.spawn_system<light>("long", says_who);
-  const auto by_a_heavy_message = system.spawn_system<heavy>(brief, says_who);
-  const auto of_another_pool = other.spawn_system<light>(brief, says_who);
+  const auto of_a_user = system.spawn<light>(brief, reports_thread);
+  const auto not_brief = system.spawn_system<light>("long", reports_thread);
+  const auto by_a_heavy_message = system.spawn_system<heavy>(brief, reports_thread);
+  const auto of_another_pool = other.spawn_system<light>(brief, reports_thread);
   for (int i = 0; i < attempts; ++i) {
     EXPECT_FALSE(handles_itself(of_a_user));
     EXPECT_FALSE(handles_itself(not_brief));
@@ -174,11 +174,12 @@ TEST(actor_pool, keeps_from_the_threads_of_tellers_what_is_not_meant_for_them) {
   }
 }
 
-TEST(actor_pool, runs_nobody_of_a_user_on_the_thread_of_who_told_the_system_something) {
+TEST(actor_pool, runs_no_user_actor_on_the_senders_thread) {
   constexpr int attempts = 200;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
-  const auto of_a_user = system.spawn<light>(brief, says_who);
-  const auto passes_on = system.spawn_system<light>(brief, [of_a_user](const light& what) { of_a_user.tell(what); });
+  const auto of_a_user = system.spawn<light>(brief, reports_thread);
+  const auto passes_on =
+      system.spawn_system<light>(brief, [of_a_user](const light& received) { of_a_user.tell(received); });
   for (int i = 0; i < attempts; ++i) EXPECT_FALSE(handles_itself(passes_on));
 }
 
@@ -186,8 +187,8 @@ TEST(actor_pool, leaves_the_rest_of_a_turn_to_its_own_threads_in_the_order_of_te
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   std::array<std::promise<std::thread::id>, 3> handled_on;
   std::vector<int> order;
-  const auto whom = system.spawn_system<light_or_heavy>(brief, [&](auto& self, const light_or_heavy& what) {
-    auto* const mine = std::visit([](const auto& one) { return one.handled_on; }, what);
+  const auto target = system.spawn_system<light_or_heavy>(brief, [&](auto& self, const light_or_heavy& received) {
+    auto* const mine = std::visit([](const auto& one) { return one.handled_on; }, received);
     if (mine == &handled_on[0]) {
       self.self().tell(heavy{&handled_on[1]});
       self.self().tell(light{&handled_on[2]});
@@ -197,11 +198,11 @@ TEST(actor_pool, leaves_the_rest_of_a_turn_to_its_own_threads_in_the_order_of_te
     }
     mine->set_value(std::this_thread::get_id());
   });
-  ASSERT_TRUE(handles_itself_in_the_end(actor_ref<light>{whom}));
+  ASSERT_TRUE(handles_itself_in_the_end(actor_ref<light>{target}));
   std::thread::id told_on;
   std::jthread{[&] {
     told_on = std::this_thread::get_id();
-    whom.tell(light{handled_on.data()});
+    target.tell(light{handled_on.data()});
   }}.join();
   std::array<std::thread::id, 3> seen;
   for (std::size_t i = 0; i < seen.size(); ++i) {
@@ -235,7 +236,7 @@ TEST(actor_pool, keeps_order_and_one_turn_at_a_time_when_tellers_help) {
       threads.emplace_back([&to, sender] {
         for (int i = 0; i < each; ++i) {
           to.tell({sender, i});
-          // Long enough to help with the next one, now and then.
+          // Sometimes pause long enough for the next message to be handled on this thread.
           const auto until = std::chrono::steady_clock::now() + std::chrono::microseconds{i % 64 == 0 ? 30 : 0};
           while (std::chrono::steady_clock::now() < until) {
           }
@@ -296,8 +297,8 @@ TEST(actor_pool, brings_one_terminated_to_each_of_many_watchers_that_come_as_the
   for (int i = 0; i < watchers; ++i) {
     system
         .spawn<message>("",
-                        [&, victim](actor_context<message>& self, const message& what) {
-                          if (std::holds_alternative<int>(what)) return self.watch(victim);
+                        [&, victim](actor_context<message>& self, const message& received) {
+                          if (std::holds_alternative<int>(received)) return self.watch(victim);
                           if (heard.fetch_add(1) + 1 == watchers) all.set_value();
                         })
         .tell(1);
@@ -469,7 +470,8 @@ TEST(actor_pool, gives_up_an_actor_that_blocks_and_names_it) {
     const auto outcome = system.shutdown(50ms);
     ASSERT_FALSE(outcome);
     EXPECT_EQ(outcome.error().code, errc::timed_out);
-    EXPECT_EQ(outcome.error().message, "of the actors of 'pool' 1 did not stop within 50 ms: /user/stuck");
+    EXPECT_EQ(outcome.error().message,
+              "in the actor system 'pool', 1 of the actors did not stop within 50 ms: /user/stuck");
     EXPECT_TRUE(system.has_stopped());
     EXPECT_EQ(stuck.try_tell(2).error().code, errc::unavailable);
     release.set_value();

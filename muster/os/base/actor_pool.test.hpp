@@ -16,7 +16,9 @@ namespace muster::os {
 /// Far beyond what any wait here takes on a busy machine.
 inline constexpr auto generous = std::chrono::seconds{30};
 
-inline std::shared_ptr<actor_pool> pool_of(const actor_pool::options& how) { return actor_pool::make(how).value(); }
+inline std::shared_ptr<actor_pool> pool_of(const actor_pool::options& options) {
+  return actor_pool::make(options).value();
+}
 inline std::shared_ptr<actor_pool> pool_of(std::size_t threads) {
   return pool_of(actor_pool::options{.threads = threads});
 }

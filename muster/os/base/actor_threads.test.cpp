@@ -57,7 +57,7 @@ TEST(actor_threads, own_is_one_thread_for_all_turns_which_ends_with_the_actor) {
   EXPECT_EQ(seen.size(), 1U);
 }
 
-TEST(actor_threads, own_belongs_to_one_actor_and_one_that_blocks_it_is_in_nobodys_way) {
+TEST(actor_threads, own_thread_can_block_without_delaying_other_actors) {
   constexpr int actors = 20;
   actor_system system{"pool", {.runs_on = pool_of({.threads = 1, .blocking_threads = 1})}};
   std::latch all_here{actors};
@@ -70,9 +70,9 @@ TEST(actor_threads, own_belongs_to_one_actor_and_one_that_blocks_it_is_in_nobody
 
 TEST(actor_threads, own_ends_too_when_the_name_is_taken) {
   actor_system system{"pool", {.runs_on = pool_of({.threads = 1})}};
-  const spawn_options how{.name = "bound", .threads = actor_threads::own};
-  const auto first = system.spawn<int>(how, [](int) {});
-  EXPECT_EQ(system.try_spawn<int>(how, [](int) {}).error().code, errc::already_exists);
+  const spawn_options options{.name = "bound", .threads = actor_threads::own};
+  const auto first = system.spawn<int>(options, [](int) {});
+  EXPECT_EQ(system.try_spawn<int>(options, [](int) {}).error().code, errc::already_exists);
 }
 
 TEST(actor_threads, blocking_has_so_many_turns_at_a_time_as_the_pool_allows) {
@@ -93,7 +93,7 @@ TEST(actor_threads, blocking_has_so_many_turns_at_a_time_as_the_pool_allows) {
         .tell(1);
   }
   EXPECT_TRUE(eventually([&] { return inside == most; }));
-  // The others have their thread all the same, for many more turns than would let in another that blocks.
+  // Other actors still run. Meanwhile another blocking turn would have had time to start.
   std::promise<void> counted;
   const auto other = system.spawn<int>(
       "other", [&](auto& self, int left) { left == 0 ? counted.set_value() : self.self().tell(left - 1); });
@@ -114,14 +114,14 @@ TEST(actor_threads, are_refused_where_they_make_no_sense) {
   EXPECT_EQ(t.system.try_spawn<int>({.name = "db", .is_brief = true, .threads = actor_threads::own}, [](int) {})
                 .error()
                 .message,
-            "the actor 'db' is to be brief, which is for the shared threads only, not for one of its own");
+            "the actor 'db' sets is_brief, which needs actor_threads::shared, not actor_threads::own");
   EXPECT_EQ(t.system.try_spawn<int>({.name = "db", .is_brief = true, .threads = actor_threads::blocking}, [](int) {})
                 .error()
                 .message,
-            "the actor 'db' is to be brief, which is for the shared threads only, not for those that may block");
+            "the actor 'db' sets is_brief, which needs actor_threads::shared, not actor_threads::blocking");
 }
 
-TEST(actor_threads, mean_nothing_where_there_is_but_one) {
+TEST(actor_threads, are_ignored_by_a_single_threaded_executor) {
   testing::test_system t;
   const testing::probe<int> own{t.system, {.threads = actor_threads::own}};
   const testing::probe<int> blocking{t.system, {.threads = actor_threads::blocking}};

@@ -19,10 +19,10 @@ namespace {
 using namespace std::chrono_literals;
 using tests::eventually;
 
-result<int> ask_and_wait(actor_system& in, const actor_ref<request>& whom, duration timeout) {
+result<int> ask_and_wait(actor_system& in, const actor_ref<request>& target, duration timeout) {
   return in
       .ask<int>(
-          whom,
+          target,
           [](actor_ref<int> to) {
             return request{7, std::move(to)};
           },
@@ -68,7 +68,7 @@ TEST(blocking_actors, keep_no_system_actor_and_no_timer_waiting_however_many_the
   const auto of_the_system = system.spawn_system<request>({.name = "echo", .is_brief = true}, echo);
   const auto of_a_user = system.spawn<request>("echo", echo);
   blocked_actors others{system, threads_of_users + 20};
-  // All that there will ever be: nothing of a user's runs from here on.
+  // The pool has reached its limit, so no more user turns run.
   ASSERT_TRUE(eventually([&] { return others.blocked() == threads_of_users; }));
 
   EXPECT_EQ(ask_and_wait(system, of_the_system, generous), 7);
@@ -111,7 +111,7 @@ TEST(blocking_actors, get_the_answers_that_all_threads_wait_for) {
   }
 }
 
-TEST(blocking_actors, hear_in_time_that_nobody_answers) {
+TEST(blocking_actors, time_out_when_no_answer_comes) {
   constexpr duration timeout = 50ms;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   const auto silent = system.spawn<request>("silent", [](const request&) {});

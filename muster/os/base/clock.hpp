@@ -18,7 +18,7 @@ namespace muster::os {
       std::chrono::duration_cast<std::chrono::steady_clock::duration>(when.time_since_epoch())};
 }
 
-/// Milliseconds since 1970 by the wall clock: for stamps shown to people (rule 7 of the design), never for a timeout.
+/// Wall-clock milliseconds since 1970. Use it for timestamps, never for a timeout.
 [[nodiscard]] inline std::int64_t wall_clock_ms() noexcept {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
       .count();

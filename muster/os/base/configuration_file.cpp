@@ -8,12 +8,12 @@
 
 namespace muster::os {
 
-result<config::property_map> read_configuration(const std::filesystem::path& file) {
+result<config::property_map> read_configuration(std::string_view file) {
   const config::hocon_bounds bounds;
   const auto content = read_file(file, bounds.text_bytes_max);
   if (!content) return fail(content.error());
   const std::string text{content->begin(), content->end()};
-  return config::read_hocon(text, file.string(), bounds);
+  return config::read_hocon(text, std::string{file}, bounds);
 }
 
 }  // namespace muster::os

@@ -1,15 +1,29 @@
 #pragma once
 
-#include <filesystem>
+#include <string_view>
 
 #include "muster/base/result.hpp"
 #include "muster/config/property_map.hpp"
 
 namespace muster::os {
 
-/// The values of a configuration file (docs/configuration.md) by their full names. `not_found` or `io_error` when it
-/// cannot be read, `limit_exceeded` when it is too large, `invalid_argument` with line and column when something in it
-/// is not understood; each sentence names the file.
-[[nodiscard]] result<config::property_map> read_configuration(const std::filesystem::path& file);
+/// Reads a configuration file (docs/configuration.md) into properties with full names. Fails with `not_found` or
+/// `io_error` if it cannot be read, `limit_exceeded` if it is too large, or `invalid_argument` with line and column for
+/// a syntax error. Each message names the file.
+[[nodiscard]] result<config::property_map> read_configuration(std::string_view file);
+
+/// The same for a `std::filesystem::path`. A template, because its header is slow to compile.
+template <typename Path>
+requires requires(const Path& file) { file.native(); }
+[[nodiscard]] result<config::property_map> read_configuration(const Path& file) {
+  return read_configuration(file.native());
+}
+
+/// The same for a `std::filesystem::directory_entry`.
+template <typename Entry>
+requires requires(const Entry& file) { file.path(); }
+[[nodiscard]] result<config::property_map> read_configuration(const Entry& file) {
+  return read_configuration(file.path());
+}
 
 }  // namespace muster::os

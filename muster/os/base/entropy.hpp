@@ -11,11 +11,11 @@ namespace muster::os {
 /// ready, early at boot.
 [[nodiscard]] std::uint64_t entropy_seed() noexcept;
 
-/// A generator that nobody else has.
+/// A generator with a random seed.
 [[nodiscard]] inline prng seeded_prng() noexcept { return prng{entropy_seed()}; }
 
-/// A version 4 uuid whose 122 bits all come from the kernel: for database ids and term ids, which must never meet an
-/// equal. (One made from a `prng` has no more than the 64 bits of its seed.)
+/// A version 4 UUID with all 122 bits from the kernel, for database ids and term ids, which must never collide. A UUID
+/// from a `prng` has only the 64 bits of its seed.
 [[nodiscard]] uuid random_uuid() noexcept;
 
 }  // namespace muster::os

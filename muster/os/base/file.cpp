@@ -13,29 +13,11 @@
 namespace muster::os {
 namespace {
 
-result<void> write_all(int fd, byte_view content, const std::filesystem::path& file) {
-  while (!content.empty()) {
-    const ssize_t written = ::write(fd, content.data(), content.size());
-    if (written < 0) {
-      if (errno == EINTR) {
-        continue;
-      }
-      return storage_failure(errno, fmt::format("cannot write '{}'", file.string()));
-    }
-    content = content.subspan(static_cast<std::size_t>(written));
-  }
-  return {};
-}
-
 /// Syncs what `path` names; `flags` as for open(2).
 result<void> sync_path(const std::filesystem::path& path, int flags) {
   const file_descriptor opened{::open(path.c_str(), flags | O_RDONLY | O_CLOEXEC)};
-  if (!opened) {
-    return storage_failure(errno, fmt::format("cannot open '{}' to sync it", path.string()));
-  }
-  if (::fsync(opened.get()) != 0) {
-    return storage_failure(errno, fmt::format("cannot sync '{}'", path.string()));
-  }
+  if (!opened) return storage_failure(errno, fmt::format("cannot open '{}' to sync it", path.string()));
+  if (::fsync(opened.get()) != 0) return storage_failure(errno, fmt::format("cannot sync '{}'", path.string()));
   return {};
 }
 
@@ -43,32 +25,38 @@ result<void> sync_path(const std::filesystem::path& path, int flags) {
 
 std::string system_message(int errno_value) { return std::system_category().message(errno_value); }
 
-tl::unexpected<error> storage_failure(int errno_value, std::string what) {
+tl::unexpected<error> storage_failure(int errno_value, std::string description) {
   const bool full = errno_value == ENOSPC || errno_value == EDQUOT;
-  return fail(full ? errc::storage_full : errc::io_error, "{}: {}", what, system_message(errno_value));
+  return fail(full ? errc::storage_full : errc::io_error, "{}: {}", description, system_message(errno_value));
 }
 
 file_descriptor& file_descriptor::operator=(file_descriptor&& other) noexcept {
   if (this != &other) {
-    if (fd_ >= 0) {
-      ::close(fd_);
-    }
+    if (fd_ >= 0) ::close(fd_);
     fd_ = std::exchange(other.fd_, -1);
   }
   return *this;
 }
 
 file_descriptor::~file_descriptor() {
-  if (fd_ >= 0) {
-    ::close(fd_);
+  if (fd_ >= 0) ::close(fd_);
+}
+
+result<void> write_all(int fd, byte_view content, const std::filesystem::path& file) {
+  while (!content.empty()) {
+    const ssize_t written = ::write(fd, content.data(), content.size());
+    if (written < 0) {
+      if (errno == EINTR) continue;
+      return storage_failure(errno, fmt::format("cannot write '{}'", file.string()));
+    }
+    content = content.subspan(static_cast<std::size_t>(written));
   }
+  return {};
 }
 
 bytes file_identity(int fd) {
   struct statx found {};
-  if (::statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &found) != 0) {
-    return {};
-  }
+  if (::statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &found) != 0) return {};
   byte_writer out;
   out.u64(found.stx_ino);
   if ((found.stx_mask & STATX_BTIME) != 0) {
@@ -92,12 +80,8 @@ result<void> save_file(const std::filesystem::path& file, byte_view content) {
 
   {
     const file_descriptor out{::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, file_mode)};
-    if (!out) {
-      return storage_failure(errno, fmt::format("cannot make '{}'", temporary.string()));
-    }
-    if (auto written = write_all(out.get(), content, temporary); !written) {
-      return give_up(std::move(written).error());
-    }
+    if (!out) return storage_failure(errno, fmt::format("cannot make '{}'", temporary.string()));
+    if (auto written = write_all(out.get(), content, temporary); !written) return give_up(std::move(written).error());
     if (::fsync(out.get()) != 0) {
       return give_up(storage_failure(errno, fmt::format("cannot sync '{}'", temporary.string())).value());
     }
@@ -119,14 +103,10 @@ result<bytes> read_file(const std::filesystem::path& file, std::size_t bytes_max
   while (true) {
     const ssize_t got = ::read(in.get(), part.data(), part.size());
     if (got < 0) {
-      if (errno == EINTR) {
-        continue;
-      }
+      if (errno == EINTR) continue;
       return fail(errc::io_error, "cannot read '{}': {}", file.string(), system_message(errno));
     }
-    if (got == 0) {
-      return out;
-    }
+    if (got == 0) return out;
     if (out.size() + static_cast<std::size_t>(got) > bytes_max) {
       return fail(errc::limit_exceeded, "'{}' is larger than {} bytes", file.string(), bytes_max);
     }

@@ -12,18 +12,18 @@
 
 namespace muster::os {
 
-/// What is made here is for its owner, to be looked at by the group.
+/// The owner may read and write; the group may read.
 inline constexpr mode_t file_mode = 0640;
 inline constexpr mode_t directory_mode = 0750;
 
 /// The text of an `errno` value. Any thread.
 [[nodiscard]] std::string system_message(int errno_value);
 
-/// `storage_full` where the disk or a quota is full, `io_error` for everything else; the sentence is `what` and the
-/// system's message.
-[[nodiscard]] tl::unexpected<error> storage_failure(int errno_value, std::string what);
+/// Returns `storage_full` for a full disk or quota, and `io_error` otherwise. The message is `description` followed by
+/// the system's text.
+[[nodiscard]] tl::unexpected<error> storage_failure(int errno_value, std::string description);
 
-/// An open file, closed once. -1 means none.
+/// Owns a file descriptor, or -1 for none.
 class file_descriptor {
  public:
   file_descriptor() noexcept = default;
@@ -41,9 +41,12 @@ class file_descriptor {
   int fd_ = -1;
 };
 
-/// Tells an open file from every copy of it: its inode, and when that was made where the file system knows it. Renaming
-/// the file changes nothing. Empty where the system does not say.
+/// Distinguishes an open file from its copies, by its inode and, if available, its creation time. Renaming does not
+/// change the result. It is empty if statx(2) fails.
 [[nodiscard]] bytes file_identity(int fd);
+
+/// `file` names the descriptor in errors. After a failure, a part of the content may have been written.
+[[nodiscard]] result<void> write_all(int fd, byte_view content, const std::filesystem::path& file);
 
 /// Makes the names in a directory durable: a file that was made or renamed survives a power cut only after this.
 [[nodiscard]] result<void> sync_directory(const std::filesystem::path& directory);
@@ -51,9 +54,9 @@ class file_descriptor {
 /// Makes the content and length of a file durable.
 [[nodiscard]] result<void> sync_file(const std::filesystem::path& file);
 
-/// Writes a whole file so that after a crash or a power cut at any instant the name shows all of the new content or
-/// what was there before: a temporary file beside it is written, synced and renamed, then the directory is synced.
-/// On return the file is durable. `storage_full` or `io_error`: the name shows what it showed.
+/// Replaces a file atomically and durably: after a crash or power cut it has either the old or the new content. Writes,
+/// syncs and renames a temporary file, then syncs the directory. Fails with `storage_full` or `io_error`; the old
+/// content then remains, unless only the last sync failed.
 [[nodiscard]] result<void> save_file(const std::filesystem::path& file, byte_view content);
 
 /// The whole content; `not_found`, `limit_exceeded` above `bytes_max`, or `io_error`.

@@ -16,13 +16,14 @@
 
 namespace muster::os {
 
-result<std::unique_ptr<line_reader>> line_reader::start(options how) {
+result<std::unique_ptr<line_reader>> line_reader::start(options settings) {
   file_descriptor stop{::eventfd(0, EFD_CLOEXEC)};
   if (!stop) return fail(errc::io_error, "cannot make an eventfd: {}", system_message(errno));
-  return std::unique_ptr<line_reader>{new line_reader{std::move(how), std::move(stop)}};
+  return std::unique_ptr<line_reader>{new line_reader{std::move(settings), std::move(stop)}};
 }
 
-line_reader::line_reader(options how, file_descriptor stop) : how_{std::move(how)}, stop_{std::move(stop)} {
+line_reader::line_reader(options settings, file_descriptor stop)
+    : options_{std::move(settings)}, stop_{std::move(stop)} {
   thread_ = std::thread{[this] {
     sigset_t all;
     sigfillset(&all);
@@ -40,14 +41,14 @@ line_reader::~line_reader() {
   }
   const std::uint64_t one = 1;
   MUSTER_INVARIANT(::write(stop_.get(), &one, sizeof one) == static_cast<ssize_t>(sizeof one),
-                   "an eventfd that nobody has written to takes a number");
+                   "the first write to an eventfd succeeds");
   thread_.join();
 }
 
 bool line_reader::hand_over(std::string text, bool is_too_long) {
   {
     std::unique_lock lock{account_->mutex};
-    account_->changed.wait(lock, [&] { return account_->stopping || account_->held < how_.lines_max; });
+    account_->changed.wait(lock, [&] { return account_->stopping || account_->held < options_.lines_max; });
     if (account_->stopping) return false;
     ++account_->held;
   }
@@ -56,12 +57,12 @@ bool line_reader::hand_over(std::string text, bool is_too_long) {
                                      --account->held;
                                      account->changed.notify_all();
                                    }};
-  how_.on_line({++number_, std::move(text), is_too_long, std::move(held)});
+  options_.on_line({++number_, std::move(text), is_too_long, std::move(held)});
   return true;
 }
 
 void line_reader::run() {
-  std::array<pollfd, 2> waiting{pollfd{how_.fd, POLLIN, 0}, pollfd{stop_.get(), POLLIN, 0}};
+  std::array<pollfd, 2> waiting{pollfd{options_.fd, POLLIN, 0}, pollfd{stop_.get(), POLLIN, 0}};
   std::array<char, 16384> block{};
   std::string begun;
   bool is_too_long = false;
@@ -71,14 +72,14 @@ void line_reader::run() {
       break;
     }
     if ((waiting[1].revents & POLLIN) != 0) return;
-    const ssize_t count = ::read(how_.fd, block.data(), block.size());
+    const ssize_t count = ::read(options_.fd, block.data(), block.size());
     if (count < 0 && (errno == EINTR || errno == EAGAIN)) continue;
     if (count <= 0) break;
     std::string_view rest{block.data(), static_cast<std::size_t>(count)};
     while (!rest.empty()) {
       const std::size_t end = rest.find('\n');
       const std::string_view part = rest.substr(0, end);
-      is_too_long = is_too_long || begun.size() + part.size() > how_.line_bytes_max;
+      is_too_long = is_too_long || begun.size() + part.size() > options_.line_bytes_max;
       if (is_too_long) {
         begun.clear();
       } else {
@@ -90,7 +91,7 @@ void line_reader::run() {
     }
   }
   if ((!begun.empty() || is_too_long) && !hand_over(std::move(begun), is_too_long)) return;
-  how_.on_end();
+  options_.on_end();
 }
 
 }  // namespace muster::os

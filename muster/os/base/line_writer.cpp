@@ -19,13 +19,14 @@
 
 namespace muster::os {
 
-result<std::unique_ptr<line_writer>> line_writer::start(options how) {
+result<std::unique_ptr<line_writer>> line_writer::start(options settings) {
   file_descriptor stop{::eventfd(0, EFD_CLOEXEC)};
   if (!stop) return fail(errc::io_error, "cannot make an eventfd: {}", system_message(errno));
-  return std::unique_ptr<line_writer>{new line_writer{std::move(how), std::move(stop)}};
+  return std::unique_ptr<line_writer>{new line_writer{std::move(settings), std::move(stop)}};
 }
 
-line_writer::line_writer(options how, file_descriptor stop) : how_{std::move(how)}, stop_{std::move(stop)} {
+line_writer::line_writer(options settings, file_descriptor stop)
+    : options_{std::move(settings)}, stop_{std::move(stop)} {
   thread_ = std::thread{[this] {
     sigset_t all;
     sigfillset(&all);
@@ -43,14 +44,14 @@ line_writer::~line_writer() {
   }
   const std::uint64_t one = 1;
   MUSTER_INVARIANT(::write(stop_.get(), &one, sizeof one) == static_cast<ssize_t>(sizeof one),
-                   "an eventfd that nobody has written to takes a number");
+                   "the first write to an eventfd succeeds");
   thread_.join();
 }
 
 bool line_writer::write(std::string line) {
   line.push_back('\n');
   const std::lock_guard lock{mutex_};
-  if (broken_ || waiting_.size() + writing_bytes_ + line.size() > how_.bytes_max) return false;
+  if (broken_ || waiting_.size() + writing_bytes_ + line.size() > options_.bytes_max) return false;
   waiting_ += line;
   changed_.notify_all();
   return true;
@@ -91,14 +92,14 @@ void line_writer::run() {
       changed_.notify_all();
       if (stopping_) return;
     }
-    if (how_.on_broken) how_.on_broken(cause);
+    if (options_.on_broken) options_.on_broken(cause);
     return;
   }
 }
 
 bool line_writer::write_all(const std::string& text) {
   std::string_view rest{text};
-  std::array<pollfd, 2> waiting{pollfd{how_.fd, POLLOUT, 0}, pollfd{stop_.get(), POLLIN, 0}};
+  std::array<pollfd, 2> waiting{pollfd{options_.fd, POLLOUT, 0}, pollfd{stop_.get(), POLLIN, 0}};
   while (!rest.empty()) {
     if (::poll(waiting.data(), waiting.size(), -1) < 0) {
       if (errno == EINTR) continue;
@@ -109,8 +110,8 @@ bool line_writer::write_all(const std::string& text) {
       errno = EBADF;
       return false;
     }
-    // A pipe that can be written to takes so many bytes without waiting.
-    const ssize_t written = ::write(how_.fd, rest.data(), std::min<std::size_t>(rest.size(), PIPE_BUF));
+    // A writable pipe accepts PIPE_BUF bytes without blocking.
+    const ssize_t written = ::write(options_.fd, rest.data(), std::min<std::size_t>(rest.size(), PIPE_BUF));
     if (written >= 0) {
       rest.remove_prefix(static_cast<std::size_t>(written));
     } else if (errno != EINTR && errno != EAGAIN) {

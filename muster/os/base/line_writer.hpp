@@ -14,38 +14,38 @@
 
 namespace muster::os {
 
-/// Writes lines to a descriptor, each at once, on a thread of its own: who writes never waits for a reader that is
-/// slow, suspended or gone. What waits is bounded; a line beyond that is refused, whole. The descriptor's flags stay as
-/// they are, since others may share it (a terminal with its shell).
+/// Writes lines to a descriptor on its own thread, so that the caller never waits for a slow reader. The buffer is
+/// bounded, and a line that does not fit is refused whole. It does not make the descriptor non-blocking, because
+/// another process, such as a shell, may share it.
 class line_writer {
  public:
   struct options {
-    int fd{1};  ///< not closed
+    int fd{1};  ///< the caller keeps ownership
     std::size_t bytes_max{std::size_t{16} * 1024 * 1024};
-    /// Nobody will read any more, or the disk is full. Once, on the writer's thread.
+    /// Called once, on the writer's thread, when a write fails: the reader is gone, or the disk is full.
     std::function<void(int errno_value)> on_broken{};
   };
 
-  [[nodiscard]] static result<std::unique_ptr<line_writer>> start(options how);
+  [[nodiscard]] static result<std::unique_ptr<line_writer>> start(options settings);
   line_writer(const line_writer&) = delete;
   line_writer& operator=(const line_writer&) = delete;
-  /// What has not been written is dropped.
+  /// Drops unwritten lines.
   ~line_writer();
 
-  /// Adds a line feed. False when there is no room, or nobody to write to: nothing of the line is written then.
+  /// Queues the line with a line feed. Drops it and returns false if the buffer is full or the output is broken.
   [[nodiscard]] bool write(std::string line);
-  /// All has been written.
+  /// True if everything has been written.
   [[nodiscard]] bool is_empty() const;
   /// Waits until all has been written, but not longer than `bound`. False when something was left.
   bool drain(duration bound);
 
  private:
-  line_writer(options how, file_descriptor stop);
+  line_writer(options settings, file_descriptor stop);
   void run();
   [[nodiscard]] bool write_all(const std::string& text);
 
-  const options how_;
-  const file_descriptor stop_;  // readable: end now
+  const options options_;
+  const file_descriptor stop_;  // an eventfd that stops the thread
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;

@@ -47,12 +47,12 @@ struct pipe_ends {
   }
 };
 
-/// What other threads tell, to be waited for.
+/// Collects values from other threads, and lets the test wait for them.
 class heard {
  public:
-  void tell(std::string what) {
+  void tell(std::string text) {
     const std::lock_guard lock{mutex_};
-    all_.push_back(std::move(what));
+    all_.push_back(std::move(text));
     changed_.notify_all();
   }
   std::vector<std::string> wait_for(std::size_t count) {
@@ -78,7 +78,7 @@ TEST(line_writer, writes_each_line_at_once) {
   EXPECT_TRUE(out->is_empty());
 }
 
-TEST(line_writer, refuses_whole_lines_when_nobody_reads_and_goes_on_when_somebody_does) {
+TEST(line_writer, refuses_whole_lines_while_the_reader_stalls_and_then_resumes) {
   const pipe_ends ends;
   constexpr std::size_t room = 1'000'000;
   const auto out = line_writer::start({.fd = ends.write.get(), .bytes_max = room}).value();
@@ -94,7 +94,7 @@ TEST(line_writer, refuses_whole_lines_when_nobody_reads_and_goes_on_when_somebod
   EXPECT_EQ(ends.get(1000).size(), 1000U);
 }
 
-TEST(line_writer, ends_though_nobody_reads) {
+TEST(line_writer, ends_without_a_reader) {
   const pipe_ends ends;
   const auto out = line_writer::start({.fd = ends.write.get()}).value();
   ASSERT_TRUE(out->write(std::string(1'000'000, 'x')));
@@ -169,7 +169,7 @@ TEST(line_reader, reads_no_faster_than_lines_are_used) {
   EXPECT_THAT(lines.wait_for(4), ElementsAre("a", "b", "c", "end"));
 }
 
-TEST(line_reader, ends_though_nobody_writes_or_uses_a_line) {
+TEST(line_reader, ends_without_a_writer_or_consumer) {
   const pipe_ends ends;
   heard lines;
   std::shared_ptr<const void> held;

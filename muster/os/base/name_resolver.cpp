@@ -30,7 +30,7 @@ std::string host_name() {
 
 bool is_numeric_host(const std::string& host) {
   std::array<unsigned char, sizeof(in6_addr)> ignored{};
-  // An IPv6 address of one link is followed by that link.
+  // A link-local IPv6 address may end in "%interface".
   const std::string address = host.substr(0, host.find('%'));
   return ::inet_pton(AF_INET, address.c_str(), ignored.data()) == 1 ||
          ::inet_pton(AF_INET6, address.c_str(), ignored.data()) == 1;
@@ -93,8 +93,7 @@ name_resolver::~name_resolver() {
     is_busy = state_->is_busy;
   }
   state_->changed.notify_one();
-  // getaddrinfo(3) cannot be interrupted. The thread that is in there ends by itself, and touches nothing but its
-  // state.
+  // getaddrinfo(3) cannot be interrupted, so detach a busy thread. It touches only the shared state.
   if (is_busy) {
     thread_.detach();
   } else {

@@ -16,24 +16,24 @@ namespace muster::os {
 /// An IPv4 or IPv6 address, not a name that must be looked up.
 [[nodiscard]] bool is_numeric_host(const std::string& host);
 
-/// The host's addresses in numbers, each once, in the order of preference; `not_found` with the reason else. Blocks for
-/// as long as the name servers take.
+/// Returns the host's numeric addresses in order of preference, without duplicates, or `not_found`. Blocks until the
+/// name servers answer.
 [[nodiscard]] result<std::vector<std::string>> addresses_of(const std::string& host);
 
-/// Looks host names up, one after the other, on a thread of its own: a name server may take its time.
+/// Resolves host names one at a time on its own thread, because a name server can be slow.
 class name_resolver {
  public:
-  /// What `addresses_of` gives.
+  /// Receives the result of `addresses_of`.
   using found = std::function<void(result<std::vector<std::string>>)>;
 
   name_resolver();
   name_resolver(const name_resolver&) = delete;
   name_resolver& operator=(const name_resolver&) = delete;
-  /// Returns at once, also while a lookup takes its time: what it finds is dropped, as is what waits.
+  /// Does not wait for a running lookup. Its result and all queued lookups are dropped.
   ~name_resolver();
 
-  /// Any thread; never waits. `then` is called on the resolver's thread. False, and nothing comes of it, when a
-  /// thousand names wait already.
+  /// Queues a lookup; `then` runs on the resolver's thread. Returns false if 1,000 lookups are already queued. Any
+  /// thread.
   bool look_up(std::string host, found then);
 
  private:

@@ -8,9 +8,9 @@
 namespace muster::os {
 namespace {
 
-result<std::vector<std::string>> ask(name_resolver& whom, const std::string& host) {
+result<std::vector<std::string>> ask(name_resolver& resolver, const std::string& host) {
   std::promise<result<std::vector<std::string>>> answered;
-  EXPECT_TRUE(whom.look_up(host, [&](auto found) { answered.set_value(std::move(found)); }));
+  EXPECT_TRUE(resolver.look_up(host, [&](auto found) { answered.set_value(std::move(found)); }));
   return answered.get_future().get();
 }
 

@@ -3,52 +3,51 @@
 #include <utility>
 
 #include "muster/base/invariant.hpp"
-#include "muster/os/base/turn_row.hpp"
+#include "muster/os/base/turn_chain.hpp"
 
 namespace muster::os {
 
-result<void> own_threads::admit(const runnable& what) {
-  const auto made = std::make_shared<seat>();
+result<void> own_threads::admit(const runnable& owner) {
+  const auto made = std::make_shared<thread_state>();
   {
     const std::lock_guard lock{mutex_};
-    seats_.emplace(&what, made);
+    states_.emplace(&owner, made);
   }
   if (threads_.start([this, made] { work(*made); })) return {};
   const std::lock_guard lock{mutex_};
-  seats_.erase(&what);
-  return fail(
-      errc::limit_exceeded,
-      "no thread can be made for an actor that is to have its own: the process has as many as the system allows");
+  states_.erase(&owner);
+  return fail(errc::limit_exceeded,
+              "cannot start a thread for an actor: the process has reached the system's limit of threads");
 }
 
-void own_threads::dismiss(const runnable& what) {
+void own_threads::dismiss(const runnable& owner) {
   const std::lock_guard lock{mutex_};
-  const auto found = seats_.find(&what);
-  if (found == seats_.end()) return;
+  const auto found = states_.find(&owner);
+  if (found == states_.end()) return;
   found->second->dismissed = true;
   found->second->changed.notify_one();
-  // At once: when `what` is gone, another may live at its address.
-  seats_.erase(found);
+  // Erase it now, because a new runnable may reuse the address.
+  states_.erase(found);
 }
 
-void own_threads::execute(runnable& what) {
+void own_threads::execute(runnable& owner) {
   const std::lock_guard lock{mutex_};
-  const auto found = seats_.find(&what);
-  MUSTER_INVARIANT(found != seats_.end(), "what has a thread of its own is admitted before its first turn");
-  found->second->asked = &what;
+  const auto found = states_.find(&owner);
+  MUSTER_INVARIANT(found != states_.end(), "a runnable with its own thread is admitted before its first turn");
+  found->second->asked = &owner;
   found->second->changed.notify_one();
 }
 
-void own_threads::work(seat& mine) noexcept {
+void own_threads::work(thread_state& mine) noexcept {
   std::unique_lock lock{mutex_};
   while (true) {
     mine.changed.wait(lock, [&] { return mine.asked != nullptr || mine.dismissed; });
     if (mine.asked == nullptr) return;
     runnable& turn = *std::exchange(mine.asked, nullptr);
     lock.unlock();
-    // Nothing is left over: only a brief turn is followed by another.
+    // The result is always null: only a brief turn has a successor.
     int length = 0;
-    static_cast<void>(turn_row::run(pool_, turn, turn_row::on::user_place, length));
+    static_cast<void>(turn_chain::run(pool_, turn, turn_chain::on::user_slot, length));
     lock.lock();
   }
 }
@@ -56,7 +55,7 @@ void own_threads::work(seat& mine) noexcept {
 void own_threads::join() {
   {
     const std::lock_guard lock{mutex_};
-    for (const auto& [what, one] : std::exchange(seats_, {})) {
+    for (const auto& [owner, one] : std::exchange(states_, {})) {
       one->dismissed = true;
       one->changed.notify_one();
     }

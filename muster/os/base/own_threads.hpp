@@ -12,35 +12,35 @@
 
 namespace muster::os {
 
-/// Threads that have the turns of one runnable each. Any thread may use it.
+/// Dedicated threads, one for each admitted runnable. Any thread may use it.
 class own_threads {
  public:
-  /// `pool` is whose turns they are (turn_row.hpp).
+  /// `pool` identifies the owner to `turn_chain`.
   own_threads(std::string name, const void* pool) : pool_{pool}, threads_{std::move(name)} {}
   own_threads(const own_threads&) = delete;
   own_threads& operator=(const own_threads&) = delete;
   ~own_threads() { join(); }
 
-  /// Makes the thread. `limit_exceeded` when the process can have no more.
-  [[nodiscard]] result<void> admit(const runnable& what);
-  /// The thread ends after the turn that it runs or was asked for, if there is one.
-  void dismiss(const runnable& what);
-  void execute(runnable& what);
+  /// Starts the thread, or fails with `limit_exceeded`.
+  [[nodiscard]] result<void> admit(const runnable& owner);
+  /// Ends the thread after its running or scheduled turn.
+  void dismiss(const runnable& owner);
+  void execute(runnable& owner);
   /// Dismisses all, and waits for their threads.
   void join();
 
  private:
-  struct seat {
+  struct thread_state {
     std::condition_variable changed{};
     runnable* asked{nullptr};
     bool dismissed{false};
   };
-  void work(seat& mine) noexcept;
+  void work(thread_state& mine) noexcept;
 
   const void* const pool_;
   std::mutex mutex_;
-  // Under that mutex. A seat lives as long as its thread, which may be longer than its place here.
-  std::unordered_map<const runnable*, std::shared_ptr<seat>> seats_;
+  // Guarded by the mutex. Each thread shares ownership of its state, because it may outlive its entry here.
+  std::unordered_map<const runnable*, std::shared_ptr<thread_state>> states_;
   thread_group threads_;
 };
 

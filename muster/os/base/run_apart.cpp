@@ -26,18 +26,14 @@ bytes encode(const result<void>& outcome) {
   return std::move(out).take();
 }
 
-result<void> decode(byte_view answer, std::string_view what) {
+result<void> decode(byte_view answer, std::string_view description) {
   byte_reader in{answer};
   const bool succeeded = in.u8() == 1;
-  if (in.failed()) {
-    return fail(errc::corrupt, "{} ended without a result", what);
-  }
-  if (succeeded) {
-    return {};
-  }
+  if (in.failed()) return fail(errc::corrupt, "{} ended without a result", description);
+  if (succeeded) return {};
   const auto code = static_cast<errc>(in.u8());
   const std::string_view message = in.string();
-  return in.failed() ? fail(errc::corrupt, "{} ended without a result", what) : fail(code, "{}", message);
+  return in.failed() ? fail(errc::corrupt, "{} ended without a result", description) : fail(code, "{}", message);
 }
 
 bytes read_all(int fd) {
@@ -45,16 +41,14 @@ bytes read_all(int fd) {
   std::array<std::uint8_t, 4096> part{};
   ssize_t got = 0;
   while ((got = ::read(fd, part.data(), part.size())) > 0 || (got < 0 && errno == EINTR)) {
-    if (got > 0) {
-      out.insert(out.end(), part.begin(), part.begin() + got);
-    }
+    if (got > 0) out.insert(out.end(), part.begin(), part.begin() + got);
   }
   return out;
 }
 
 }  // namespace
 
-result<void> run_apart(std::string_view what, const std::function<result<void>()>& work) {
+result<void> run_apart(std::string_view description, const std::function<result<void>()>& work) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
     return fail(errc::io_error, "cannot make a pipe: {}", system_message(errno));
@@ -62,9 +56,7 @@ result<void> run_apart(std::string_view what, const std::function<result<void>()
   const file_descriptor from{ends[0]};
   file_descriptor to{ends[1]};
   const pid_t copy = ::fork();
-  if (copy < 0) {
-    return fail(errc::io_error, "cannot make a process: {}", system_message(errno));
-  }
+  if (copy < 0) return fail(errc::io_error, "cannot make a process: {}", system_message(errno));
   if (copy == 0) {
     const bytes answer = encode(work());
     const bool told = ::write(to.get(), answer.data(), answer.size()) == static_cast<ssize_t>(answer.size());
@@ -76,9 +68,10 @@ result<void> run_apart(std::string_view what, const std::function<result<void>()
   while (::waitpid(copy, &ended, 0) < 0 && errno == EINTR) {
   }
   if (WIFSIGNALED(ended)) {
-    return fail(errc::corrupt, "{} ended by signal {} ({})", what, WTERMSIG(ended), ::strsignal(WTERMSIG(ended)));
+    return fail(errc::corrupt, "{} ended by signal {} ({})", description, WTERMSIG(ended),
+                ::strsignal(WTERMSIG(ended)));
   }
-  return decode(answer, what);
+  return decode(answer, description);
 }
 
 }  // namespace muster::os

@@ -7,9 +7,9 @@
 
 namespace muster::os {
 
-/// Runs `work` in a copy of this process (fork(2)) and gives its result; what it changes in memory stays there. Where
-/// the copy dies of a signal the result is `corrupt`, "`what` ended by signal …": damaged files read through a map can
-/// do that. To be called while this process has one thread.
-[[nodiscard]] result<void> run_apart(std::string_view what, const std::function<result<void>()>& work);
+/// Runs `work` in a forked child and returns its result. This protects the caller from a crash, such as one from
+/// reading a damaged memory-mapped file. If a signal kills the child, the result is `corrupt` with the message
+/// "`description` ended by signal …". Call it only while the process has a single thread.
+[[nodiscard]] result<void> run_apart(std::string_view description, const std::function<result<void>()>& work);
 
 }  // namespace muster::os

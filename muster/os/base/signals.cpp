@@ -35,9 +35,7 @@ void listen(int signal_fd, int stop_fd, const std::function<void(int)>& received
       MUSTER_INVARIANT(errno == EINTR, "poll fails only when it is interrupted");
       continue;
     }
-    if ((waiting[1].revents & POLLIN) != 0) {
-      return;
-    }
+    if ((waiting[1].revents & POLLIN) != 0) return;
     signalfd_siginfo info{};
     if (::read(signal_fd, &info, sizeof info) == static_cast<ssize_t>(sizeof info)) {
       received(static_cast<int>(info.ssi_signo));
@@ -84,13 +82,11 @@ signal_listener::~signal_listener() {
   if (thread_.joinable()) {
     const std::uint64_t one = 1;
     MUSTER_INVARIANT(::write(stop_fd_, &one, sizeof one) == static_cast<ssize_t>(sizeof one),
-                     "an eventfd that nobody has written to takes a number");
+                     "the first write to an eventfd succeeds");
     thread_.join();
   }
   for (const int fd : {signal_fd_, stop_fd_}) {
-    if (fd >= 0) {
-      ::close(fd);
-    }
+    if (fd >= 0) ::close(fd);
   }
 }
 

@@ -28,9 +28,7 @@ bool strand::push(task& function, bool bounded, bool& full) {
   bool wake = false;
   {
     const std::lock_guard lock{mutex_};
-    if (stopping_) {
-      return false;
-    }
+    if (stopping_) return false;
     if (bounded && queue_.size() >= options_.queue_max) {
       ++counters_.refused;
       full = true;
@@ -38,22 +36,18 @@ bool strand::push(task& function, bool bounded, bool& full) {
     }
     queue_.push_back(std::move(function));
     counters_.depth_max_seen = std::max(counters_.depth_max_seen, queue_.size());
-    // Only the first one after it fell asleep wakes it; the others find it awake.
+    // Only the first post to a sleeping strand needs to wake it.
     wake = std::exchange(sleeping_, false);
   }
-  if (wake) {
-    wake_.notify_one();
-  }
+  if (wake) wake_.notify_one();
   return true;
 }
 
 result<void> strand::try_post(task function) {
   bool full = false;
-  if (push(function, true, full)) {
-    return {};
-  }
+  if (push(function, true, full)) return {};
   if (full) {
-    return fail(errc::limit_exceeded, "{} requests wait for '{}' already, the most that it takes", options_.queue_max,
+    return fail(errc::limit_exceeded, "{} requests wait for '{}' already, which is the limit", options_.queue_max,
                 options_.name);
   }
   return fail(errc::unavailable, "'{}' is stopping", options_.name);
@@ -70,29 +64,21 @@ strand::timer strand::at(instant when, task function) {
   {
     const std::lock_guard lock{mutex_};
     made = timer{when, ++last_timer_};
-    if (stopping_) {
-      return made;
-    }
+    if (stopping_) return made;
     const auto place = timers_.emplace(made, std::move(function)).first;
     // A later timer does not shorten the sleep.
-    if (place == timers_.begin()) {
-      wake = std::exchange(sleeping_, false);
-    }
+    if (place == timers_.begin()) wake = std::exchange(sleeping_, false);
   }
-  if (wake) {
-    wake_.notify_one();
-  }
+  if (wake) wake_.notify_one();
   return made;
 }
 
 bool strand::cancel(const timer& which) {
-  // What the function owns is destroyed outside the lock: it may well post something.
+  // Destroy the function outside the lock, because its destructor may post.
   task cancelled;
   const std::lock_guard lock{mutex_};
   const auto place = timers_.find(which);
-  if (place == timers_.end()) {
-    return false;
-  }
+  if (place == timers_.end()) return false;
   cancelled = std::move(place->second);
   timers_.erase(place);
   return true;
@@ -101,21 +87,19 @@ bool strand::cancel(const timer& which) {
 void strand::at_turn_end(task hook) { turn_end_ = std::move(hook); }
 
 void strand::wake_at(instant when) {
-  // On the strand, so awake: the loop reads it before it sleeps again.
+  // No wake-up is needed: this runs on the strand, which reads the value before it sleeps.
   const std::lock_guard lock{mutex_};
   wake_at_ = when;
 }
 
 void strand::run_due_timers(instant until) {
-  // One by one, so that a timer may cancel the next. Timers set meanwhile for a time before `until` run as well; one
-  // that sets itself anew for "now" reads a later clock and so waits for the next turn.
+  // Take timers one by one, so that a timer can cancel the next. New timers that are due by `until` run too. A timer
+  // that reschedules itself for "now" reads a later time, and so waits for the next turn.
   while (true) {
     task due;
     {
       const std::lock_guard lock{mutex_};
-      if (timers_.empty() || timers_.begin()->first.deadline > until) {
-        return;
-      }
+      if (timers_.empty() || timers_.begin()->first.deadline > until) return;
       due = std::move(timers_.begin()->second);
       timers_.erase(timers_.begin());
       ++counters_.tasks;
@@ -132,9 +116,7 @@ void strand::run() noexcept {
       std::unique_lock lock{mutex_};
       while (queue_.empty() && !stopping_) {
         const instant deadline = timers_.empty() ? wake_at_ : std::min(wake_at_, timers_.begin()->first.deadline);
-        if (deadline <= os::now()) {
-          break;
-        }
+        if (deadline <= os::now()) break;
         sleeping_ = true;
         if (deadline == instant_never) {
           wake_.wait(lock);
@@ -143,9 +125,7 @@ void strand::run() noexcept {
         }
       }
       sleeping_ = false;
-      if (wake_at_ <= os::now()) {
-        wake_at_ = instant_never;
-      }
+      if (wake_at_ <= os::now()) wake_at_ = instant_never;
       if (queue_.size() <= options_.turn_tasks_max) {
         batch_.swap(queue_);
       } else {
@@ -159,21 +139,15 @@ void strand::run() noexcept {
     }
 
     const instant begin = os::now();
-    if (!last) {
-      run_due_timers(begin);
-    }
+    if (!last) run_due_timers(begin);
     for (task& function : batch_) {
       function();
-      // What it owns goes now and not when the whole turn has ended.
+      // Release its captures now, not at the end of the turn.
       function.reset();
     }
     batch_.clear();
-    if (batch_.capacity() > batch_kept_max) {
-      batch_ = std::vector<task>{};
-    }
-    if (turn_end_) {
-      turn_end_();
-    }
+    if (batch_.capacity() > batch_kept_max) batch_ = std::vector<task>{};
+    if (turn_end_) turn_end_();
     const duration took = os::now() - begin;
     const std::lock_guard lock{mutex_};
     counters_.longest_turn = std::max(counters_.longest_turn, took);
@@ -185,9 +159,7 @@ void strand::run() noexcept {
 void strand::stop() {
   MUSTER_INVARIANT(!on_this_thread(), "a strand cannot wait for its own end");
   const std::lock_guard only_one{stop_mutex_};
-  if (!thread_.joinable()) {
-    return;
-  }
+  if (!thread_.joinable()) return;
   {
     const std::lock_guard lock{mutex_};
     stopping_ = true;

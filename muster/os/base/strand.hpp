@@ -23,10 +23,9 @@ namespace muster::os {
 /// One thread with a queue: functions posted from any thread run on it one after the other, in the order of their
 /// posting. A core lives on a strand and needs no lock.
 ///
-/// The thread works in *turns*. A turn runs the timers that are due, then everything that was waiting in the queue when
-/// the turn began (at most `turn_tasks_max`), then the hook set by `at_turn_end`. So what arrives while a turn is busy
-/// with the disk is handled together in the next one: group commit without an artificial wait, and a lone change is
-/// handled at once. A wake-up costs a system call only when the thread sleeps.
+/// The thread works in *turns*. A turn runs the due timers, then the functions that were queued when it began (at most
+/// `turn_tasks_max`), then the `at_turn_end` hook. Work that arrives while a turn waits for the disk is handled
+/// together in the next turn. This gives group commit without delaying a single change.
 ///
 /// Functions must not throw (the process would end) and must not block on anything but the store.
 class strand final : public executor {
@@ -34,12 +33,12 @@ class strand final : public executor {
   struct options {
     /// The thread's name, of which Linux shows 15 characters.
     std::string name = "strand";
-    /// `try_post` refuses when so many functions wait.
+    /// `try_post` fails when this many functions are queued.
     std::size_t queue_max = 65536;
     std::size_t turn_tasks_max = 4096;
   };
 
-  /// Names a timer for `cancel`. A default one names none.
+  /// Identifies a timer for `cancel`. The default value matches no timer.
   struct timer {
     instant deadline = instant_never;
     std::uint64_t number = 0;
@@ -59,34 +58,32 @@ class strand final : public executor {
 
   /// Starts the thread, with all signals blocked in it.
   explicit strand(options settings);
-  /// Stops first where nobody has.
+  /// Calls `stop`.
   ~strand() override;
 
-  /// For input from outside: `limit_exceeded` when the queue is full, `unavailable` when the strand has been stopped.
-  /// Nothing else happens then; the function is destroyed. Any thread.
+  /// Posts new work from outside. Fails with `limit_exceeded` if the queue is full, or `unavailable` after `stop`; the
+  /// function is then destroyed. Any thread.
   [[nodiscard]] result<void> try_post(task function) override;
 
-  /// For consequences of work that was let in already (answers of peers, completions), whose number is bounded by that
-  /// work: never refused for a full queue. False when the strand has been stopped: the function is destroyed, not run.
-  /// Any thread.
+  /// Posts a continuation of accepted work, such as a peer's answer, ignoring `queue_max`. After `stop` it returns
+  /// false and destroys the function. Any thread.
   bool post(task function) override;
 
   /// Runs the function in the first turn at or after `when`; timers of one turn run in the order of their instants.
   /// Any thread; a timer that has not run when the strand stops never runs.
   timer at(instant when, task function);
 
-  /// True when the timer had not run and now never will. Called on the strand the answer is exact; from another thread
-  /// false may also mean that it runs at this moment.
+  /// Returns true if the timer was still pending. On another thread, false can also mean that it is running right now.
   bool cancel(const timer& which);
 
-  /// Sets what ends each turn, in place of what was set before. Call it on the strand or before the first `post`.
+  /// Replaces the hook that runs at the end of each turn. Call it on the strand or before the first `post`.
   void at_turn_end(task hook) override;
 
-  /// Asks for a turn at `when` or sooner; replaces what was asked before. Call it on the strand.
+  /// Schedules a turn no later than `when`, replacing any earlier request. Call it on the strand.
   void wake_at(instant when) override;
 
-  /// Takes no more functions, runs those that wait, ends with a last turn's hook, drops the timers and joins the
-  /// thread. Safe to repeat; not to be called on the strand itself.
+  /// Refuses new functions, runs the queued ones and the hook, drops the timers and joins the thread. It may be called
+  /// repeatedly, but not on the strand.
   void stop();
 
   [[nodiscard]] bool on_this_thread() const noexcept { return std::this_thread::get_id() == thread_id_.load(); }
@@ -112,7 +109,7 @@ class strand final : public executor {
   bool stopping_ = false;
   instant wake_at_ = instant_never;
 
-  // Of the strand's thread alone.
+  // Used only by the strand's thread.
   std::vector<task> batch_;
   task turn_end_;
 

@@ -7,13 +7,13 @@
 
 namespace muster::os {
 
-struct thread_group::beginning {
+struct thread_group::start_args {
   thread_group& of;
   std::function<void()> body;
 };
 
 bool thread_group::start(std::function<void()> body) {
-  auto with = std::make_unique<beginning>(beginning{*this, std::move(body)});
+  auto with = std::make_unique<start_args>(start_args{*this, std::move(body)});
   {
     const std::lock_guard lock{mutex_};
     ++alive_;
@@ -30,7 +30,7 @@ bool thread_group::start(std::function<void()> body) {
 }
 
 void* thread_group::enter(void* with) noexcept {
-  std::unique_ptr<beginning> mine{static_cast<beginning*>(with)};
+  std::unique_ptr<start_args> mine{static_cast<start_args*>(with)};
   thread_group& group = mine->of;
   set_name(pthread_self(), group.name_);
   mine->body();
@@ -44,7 +44,7 @@ void thread_group::leave() noexcept {
   {
     const std::lock_guard lock{mutex_};
     before = std::exchange(last_ended_, pthread_self());
-    // Under the lock: who waits may destroy the group as soon as it has joined this thread.
+    // Notify under the lock: the waiter may destroy the group as soon as it has joined this thread.
     if (--alive_ == 0) ended_.notify_all();
   }
   if (before) pthread_join(*before, nullptr);

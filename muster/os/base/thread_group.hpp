@@ -11,9 +11,8 @@
 
 namespace muster::os {
 
-/// Threads that come and go, and that somebody joins all the same: each that ends joins the one that ended before it,
-/// and `join` the last one. So nobody who has other things to do waits for what a thread does at its very end, such as
-/// the destructors of a user's thread-local objects.
+/// A changing set of threads, all of which get joined. Each exiting thread joins the one that exited before it, and
+/// `join` joins the last. So no working thread waits for another's exit, which may run slow thread-local destructors.
 ///
 /// Signals are blocked in them (signals.hpp). Any thread may use it.
 class thread_group {
@@ -24,13 +23,13 @@ class thread_group {
   thread_group& operator=(const thread_group&) = delete;
   ~thread_group() { join(); }
 
-  /// A thread that runs `body`, which throws nothing. False when the process can have no more.
+  /// Starts a thread that runs `body`, which must not throw. Returns false if the system refuses another thread.
   [[nodiscard]] bool start(std::function<void()> body);
-  /// Waits until all have ended. Not on one of them.
+  /// Waits until all threads have exited. Do not call it from one of them.
   void join();
 
  private:
-  struct beginning;
+  struct start_args;
   static void* enter(void* with) noexcept;
   void leave() noexcept;
 

@@ -30,7 +30,7 @@ struct late {
 };
 thread_local late at_the_end;
 
-TEST(thread_group, keeps_nobody_who_starts_threads_waiting_for_one_that_does_not_end) {
+TEST(thread_group, starts_threads_while_another_is_slow_to_exit) {
   std::promise<void> release;
   std::promise<void> next_ran;
   thread_group group{"test"};

@@ -14,12 +14,12 @@
 
 namespace muster::os {
 
-/// Where a thread sleeps until another lets it go on: a futex (futex(2)) in place of a condition variable, because
-/// `wake` uses nothing of it but the address. So who has let a thread go on under a lock wakes it after that, when the
-/// thread may have gone on and ended already; to wake it under the lock would make it wait for the lock at once.
+/// Parks a thread on a futex(2). Unlike with a condition variable, `wake` uses only the object's address, so it is safe
+/// even if the thread has already exited. The waker can therefore release its lock first, and the woken thread does not
+/// block on that lock.
 class thread_sleep {
  public:
-  /// Under the lock of who wakes.
+  /// Call `prepare` and `let_go_on` under the owner's lock.
   void prepare() noexcept { may_go_on_.store(0, std::memory_order_relaxed); }
   void let_go_on() noexcept { may_go_on_.store(1, std::memory_order_release); }
   [[nodiscard]] bool may_go_on() const noexcept { return may_go_on_.load(std::memory_order_acquire) != 0; }
@@ -28,7 +28,7 @@ class thread_sleep {
   static void wake(const thread_sleep* which) noexcept {
     syscall(SYS_futex, &which->may_go_on_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
   }
-  /// Without the lock, until it may go on or `bound` has passed.
+  /// Sleeps until `let_go_on` or the timeout. Call it without the lock.
   void sleep(std::optional<duration> bound) noexcept {
     timespec rest{};
     if (bound) {

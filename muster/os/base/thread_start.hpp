@@ -9,8 +9,8 @@
 
 namespace muster::os {
 
-/// While it lives, threads are made that get no signals: those go to the thread that waits for them (signals.hpp), and
-/// a new thread inherits the mask of its maker.
+/// Blocks all signals in this thread for its lifetime. Threads started meanwhile inherit the mask, so signals reach
+/// only the `signal_listener`.
 class signals_blocked {
  public:
   signals_blocked() {

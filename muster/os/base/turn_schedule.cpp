@@ -3,13 +3,13 @@
 namespace muster::os {
 namespace {
 
-/// So many turns of the system go before one of a user that could begin: else a busy system would be all that runs.
+/// The most system turns in a row while a user turn is ready. This keeps system actors from starving user actors.
 constexpr int system_in_a_row_max = 8;
 
 }  // namespace
 
-turn_queue& turn_schedule::queue_of(const runnable& what) noexcept {
-  switch (what.turns()) {
+turn_queue& turn_schedule::queue_of(const runnable& turn) noexcept {
+  switch (turn.turns()) {
     case turn_kind::system: return system_;
     case turn_kind::blocking: return blocking_.waiting;
     case turn_kind::brief:
@@ -19,39 +19,39 @@ turn_queue& turn_schedule::queue_of(const runnable& what) noexcept {
   return shared_.waiting;
 }
 
-void turn_schedule::push_next(runnable& what) noexcept {
-  turn_queue& queue = queue_of(what);
-  const bool has_place = &queue != &shared_.waiting || (shared_.running < shared_.places && free_threads() >= 2);
-  has_place ? queue.push_front(what) : queue.push_back(what);
+void turn_schedule::push_next(runnable& turn) noexcept {
+  turn_queue& queue = queue_of(turn);
+  const bool has_slot = &queue != &shared_.waiting || (shared_.running < shared_.slots && free_threads() >= 2);
+  has_slot ? queue.push_front(turn) : queue.push_back(turn);
 }
 
-runnable* turn_schedule::begin(place& at) noexcept {
-  const bool users_may = with_a_place() != 0 && free_threads() >= 2;
+runnable* turn_schedule::begin(slot& at) noexcept {
+  const bool users_may = with_a_slot() != 0 && free_threads() >= 2;
   if (!system_.empty() && (!users_may || system_in_a_row_ < system_in_a_row_max)) {
     ++system_in_a_row_;
     ++running_;
-    at = place::system;
+    at = slot::system;
     return &system_.pop();
   }
   system_in_a_row_ = 0;
   if (!users_may) return nullptr;
-  // Turns that may block first: they take no place from the others.
-  const bool is_blocking = blocking_.with_a_place() != 0;
+  // Blocking turns go first, because they use no shared slot.
+  const bool is_blocking = blocking_.with_a_slot() != 0;
   lane& from = is_blocking ? blocking_ : shared_;
   ++from.running;
   ++running_;
-  at = is_blocking ? place::blocking : place::shared;
+  at = is_blocking ? slot::blocking : slot::shared;
   return &from.waiting.pop();
 }
 
-void turn_schedule::end(place at) noexcept {
+void turn_schedule::end(slot at) noexcept {
   --running_;
   switch (at) {
-    case place::shared: --shared_.running; break;
-    case place::lent: --lent_; break;
-    case place::blocking: --blocking_.running; break;
-    case place::none:
-    case place::system: break;
+    case slot::shared: --shared_.running; break;
+    case slot::lent: --lent_; break;
+    case slot::blocking: --blocking_.running; break;
+    case slot::none:
+    case slot::system: break;
   }
 }
 

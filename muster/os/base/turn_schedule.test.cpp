@@ -8,7 +8,7 @@
 namespace muster::os {
 namespace {
 
-using place = turn_schedule::place;
+using slot = turn_schedule::slot;
 
 struct numbered_turn final : runnable {
   numbered_turn(turn_kind kind, int is) : runnable{kind}, number{is} {}
@@ -22,7 +22,7 @@ struct scheduled {
     for (int i = 0; i < threads; ++i) schedule.add_thread();
   }
   void push(turn_kind kind, int number) { schedule.push(turns.emplace_back(kind, number)); }
-  /// What begins on the next free thread; 0: nothing.
+  /// The number of the turn that starts next, or 0 for none.
   int begin() {
     const auto* const next = static_cast<numbered_turn*>(schedule.begin(at));
     return next == nullptr ? 0 : next->number;
@@ -30,7 +30,7 @@ struct scheduled {
 
   turn_schedule schedule;
   std::deque<numbered_turn> turns;
-  place at{place::none};
+  slot at{slot::none};
 };
 
 TEST(turn_schedule, begins_turns_of_the_system_first_and_others_in_their_order) {
@@ -53,10 +53,10 @@ TEST(turn_schedule, leaves_a_thread_to_the_system_whatever_waits) {
   EXPECT_TRUE(s.schedule.lacks_threads());
   s.push(turn_kind::system, 20);
   EXPECT_EQ(s.begin(), 20);
-  EXPECT_EQ(s.at, place::system);
+  EXPECT_EQ(s.at, slot::system);
 }
 
-TEST(turn_schedule, wants_so_many_threads_as_have_places_and_one_more) {
+TEST(turn_schedule, wants_one_thread_per_slot_and_one_more) {
   scheduled s{2, 3, 0};
   int threads = 0;
   for (int i = 1; i <= 10; ++i) {
@@ -70,7 +70,7 @@ TEST(turn_schedule, wants_so_many_threads_as_have_places_and_one_more) {
   }
   EXPECT_EQ(threads, 2 + 3 + 1);
   EXPECT_FALSE(s.schedule.has_spare_threads());
-  EXPECT_TRUE(s.schedule.lacks_places());
+  EXPECT_TRUE(s.schedule.lacks_slots());
 }
 
 TEST(turn_schedule, lets_a_user_in_when_the_system_never_rests) {
@@ -81,21 +81,21 @@ TEST(turn_schedule, lets_a_user_in_when_the_system_never_rests) {
     s.schedule.end(s.at);
     s.push(turn_kind::system, 2);
   }
-  EXPECT_EQ(s.at, place::shared);
+  EXPECT_EQ(s.at, slot::shared);
   EXPECT_EQ(before, 8);
 }
 
-TEST(turn_schedule, begins_the_next_turn_when_one_lends_its_place_and_keeps_to_the_places_afterwards) {
+TEST(turn_schedule, starts_the_next_turn_in_a_lent_slot_and_keeps_the_limit_afterwards) {
   scheduled s{1, 1, 3};
   for (int i = 1; i <= 4; ++i) s.push(turn_kind::plain, i);
   EXPECT_EQ(s.begin(), 1);
   EXPECT_EQ(s.begin(), 0);
-  EXPECT_TRUE(s.schedule.lacks_places());
+  EXPECT_TRUE(s.schedule.lacks_slots());
   s.schedule.lend();
   EXPECT_EQ(s.begin(), 2);
-  s.schedule.end(place::lent);
+  s.schedule.end(slot::lent);
   EXPECT_EQ(s.begin(), 0);
-  s.schedule.end(place::shared);
+  s.schedule.end(slot::shared);
   EXPECT_EQ(s.begin(), 3);
 }
 
@@ -109,8 +109,8 @@ TEST(turn_schedule, spares_no_thread_that_the_system_needs_while_others_are_bloc
   s.schedule.lend();
   EXPECT_EQ(s.begin(), 3);
   EXPECT_FALSE(s.schedule.has_spare_threads());
-  s.schedule.end(place::lent);
-  s.schedule.end(place::blocking);
+  s.schedule.end(slot::lent);
+  s.schedule.end(slot::blocking);
   EXPECT_TRUE(s.schedule.has_spare_threads());
 }
 
@@ -122,7 +122,7 @@ TEST(turn_schedule, puts_a_turn_that_follows_another_before_the_rest_only_if_it_
   EXPECT_EQ(s.begin(), 2);
   numbered_turn comes_too_late{turn_kind::plain, 3};
   s.schedule.push_next(comes_too_late);
-  s.schedule.end(place::shared);
+  s.schedule.end(slot::shared);
   EXPECT_EQ(s.begin(), 1);
 }
 

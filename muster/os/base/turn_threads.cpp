@@ -10,42 +10,42 @@
 #include <fmt/format.h>
 
 #include "muster/os/base/clock.hpp"
-#include "muster/os/base/turn_row.hpp"
+#include "muster/os/base/turn_chain.hpp"
 
 namespace muster::os {
 namespace {
 
-using place = turn_schedule::place;
+using slot = turn_schedule::slot;
 
-/// A turn that sleeps for longer than this while others wait lends its place.
-constexpr duration look_interval{std::chrono::milliseconds{10}};
-/// Turns that block come in crowds: after one there are so many looks at this interval.
-constexpr duration quick_look_interval{std::chrono::milliseconds{1}};
-constexpr int quick_looks = 20;
-/// A turn that computes lends its place only after so many looks at which none had begun, since more threads than
-/// processors make nothing faster. It may be waiting in a loop for a turn that waits for its place.
-constexpr std::size_t looks_without_turn_max = 10;
-/// So many threads are looked at in one go.
-constexpr std::size_t looked_at_max = 32;
+/// A turn that blocks for longer than this while others wait lends its slot.
+constexpr duration check_interval{std::chrono::milliseconds{10}};
+/// Blocked turns tend to come in bursts, so the keeper checks more often after it finds one.
+constexpr duration quick_check_interval{std::chrono::milliseconds{1}};
+constexpr int quick_checks = 20;
+/// A computing turn lends its slot only after this many checks without any new turn, because extra threads do not speed
+/// up computation. It must lend eventually: it may be spinning on a turn that needs its slot.
+constexpr std::size_t checks_without_turn_max = 10;
+/// The most threads that one check inspects.
+constexpr std::size_t checked_threads_max = 32;
 
-/// The thread, of this process, waits for a lock, a socket, a disk (proc(5), /proc/pid/stat).
+/// True if the thread is blocked, for example on a lock, a socket or a disk (proc(5), /proc/pid/stat).
 bool is_asleep(pid_t thread) {
   std::ifstream file{fmt::format("/proc/self/task/{}/stat", thread)};
   std::string text;
   std::getline(file, text);
   const auto name_end = text.rfind(')');
-  // Where nothing can be read, to be wrong costs a thread; the other way round it would cost time.
+  // If /proc is unreadable, assume that it is blocked: an extra thread costs less than a stall.
   return name_end == std::string::npos || name_end + 2 >= text.size() || text[name_end + 2] != 'R';
 }
 
 }  // namespace
 
-turn_threads::turn_threads(options how, const void* pool, std::function<void()> call_keeper)
+turn_threads::turn_threads(options settings, const void* pool, std::function<void()> call_keeper)
     : pool_{pool},
-      spare_max_{how.spare_max},
+      spare_max_{settings.spare_max},
       call_keeper_{std::move(call_keeper)},
-      schedule_{how.shared, how.blocking},
-      threads_{std::move(how.name)} {
+      schedule_{settings.shared, settings.blocking},
+      threads_{std::move(settings.name)} {
   std::unique_lock lock{mutex_};
   while (schedule_.lacks_threads() && make_thread(lock)) {
   }
@@ -65,14 +65,14 @@ void turn_threads::drain() {
   idle_now_.wait(lock, [&] { return schedule_.is_idle(); });
 }
 
-void turn_threads::execute(runnable& what) {
+void turn_threads::execute(runnable& turn) {
   const thread_sleep* called = nullptr;
   {
     const std::lock_guard lock{mutex_};
-    schedule_.push(what);
+    schedule_.push(turn);
     called = keep_up();
   }
-  // From here on the pool may be gone, if that was its last turn.
+  // Touch no member from here on: the turn may have run, and the pool may be destroyed.
   if (called != nullptr) thread_sleep::wake(called);
 }
 
@@ -84,11 +84,11 @@ const thread_sleep* turn_threads::call_idle() {
 }
 
 const thread_sleep* turn_threads::keep_up() {
-  // One that is on its way takes a turn, and then looks for more here.
+  // Waking one thread is enough: it calls this function again when it takes its turn.
   const thread_sleep* const called = idle_ != nullptr && waking_ < schedule_.startable() ? call_idle() : nullptr;
-  const keeper needed = schedule_.lacks_threads()  ? keeper::called
-                        : schedule_.lacks_places() ? keeper::comes_back
-                                                   : keeper::at_rest;
+  const keeper needed = schedule_.lacks_threads() ? keeper::called
+                        : schedule_.lacks_slots() ? keeper::comes_back
+                                                  : keeper::at_rest;
   if (needed > keeper_) {
     keeper_ = keeper::called;
     call_keeper_();
@@ -111,16 +111,16 @@ void turn_threads::work() noexcept {
     }
     if (turn != left) length = 0;
     ++me.turn;
-    if (me.at == place::shared) ++users_turns_;
+    if (me.at == slot::shared) ++users_turns_;
     const thread_sleep* const called = keep_up();
-    const auto where = me.at == place::system ? turn_row::on::system_place : turn_row::on::user_place;
+    const auto where = me.at == slot::system ? turn_chain::on::system_slot : turn_chain::on::user_slot;
     lock.unlock();
     if (called != nullptr) thread_sleep::wake(called);
-    left = turn_row::run(pool_, *turn, where, length);
+    left = turn_chain::run(pool_, *turn, where, length);
     lock.lock();
-    schedule_.end(std::exchange(me.at, place::none));
+    schedule_.end(std::exchange(me.at, slot::none));
     if (std::exchange(me.crowds, false)) --crowding_;
-    if (left != nullptr && length < turn_row::length_max) {
+    if (left != nullptr && length < turn_chain::length_max) {
       schedule_.push_next(*left);
     } else if (left != nullptr) {
       schedule_.push(*std::exchange(left, nullptr));
@@ -153,7 +153,7 @@ bool turn_threads::sleep(worker& me, std::unique_lock<std::mutex>& lock) {
 // --- the keeper ---
 
 bool turn_threads::make_thread(std::unique_lock<std::mutex>& lock) {
-  // Others count on it from now on, so that one lack makes one thread.
+  // Count the thread before unlocking, so that one shortage starts only one thread.
   schedule_.add_thread();
   lock.unlock();
   const bool made = threads_.start([this] { work(); });
@@ -165,23 +165,23 @@ bool turn_threads::make_thread(std::unique_lock<std::mutex>& lock) {
 instant turn_threads::tend() {
   std::unique_lock lock{mutex_};
   const instant now = os::now();
-  if (!schedule_.lacks_places()) {
-    looks_without_turn_ = 0;
-  } else if (now >= look_at_) {
-    if (relieve(lock)) quick_looks_left_ = quick_looks;
-    look_at_ = now + (quick_looks_left_ > 0 ? quick_look_interval : look_interval);
-    quick_looks_left_ = std::max(0, quick_looks_left_ - 1);
+  if (!schedule_.lacks_slots()) {
+    checks_without_turn_ = 0;
+  } else if (now >= check_at_) {
+    if (lend_slots(lock)) quick_checks_left_ = quick_checks;
+    check_at_ = now + (quick_checks_left_ > 0 ? quick_check_interval : check_interval);
+    quick_checks_left_ = std::max(0, quick_checks_left_ - 1);
   }
   if (schedule_.lacks_threads()) {
     const bool made = make_thread(lock);
     keeper_ = keeper::called;
-    return made ? now : now + look_interval;
+    return made ? now : now + check_interval;
   }
-  keeper_ = schedule_.lacks_places() ? keeper::comes_back : keeper::at_rest;
-  return keeper_ == keeper::at_rest ? instant_never : look_at_;
+  keeper_ = schedule_.lacks_slots() ? keeper::comes_back : keeper::at_rest;
+  return keeper_ == keeper::at_rest ? instant_never : check_at_;
 }
 
-bool turn_threads::relieve(std::unique_lock<std::mutex>& lock) {
+bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
   struct long_turn {
     pid_t thread;
     std::uint64_t number;
@@ -189,11 +189,11 @@ bool turn_threads::relieve(std::unique_lock<std::mutex>& lock) {
   };
   std::vector<long_turn> found;
   for (worker* const one : workers_) {
-    if (one->at != place::shared || found.size() == looked_at_max) continue;
+    if (one->at != slot::shared || found.size() == checked_threads_max) continue;
     if (std::exchange(one->turn_seen, one->turn) == one->turn) found.push_back({one->thread, one->turn, false});
   }
   const bool none_began = std::exchange(users_turns_seen_, users_turns_) == users_turns_;
-  looks_without_turn_ = none_began ? looks_without_turn_ + 1 : 0;
+  checks_without_turn_ = none_began ? checks_without_turn_ + 1 : 0;
   if (found.empty()) return false;
 
   lock.unlock();
@@ -205,15 +205,15 @@ bool turn_threads::relieve(std::unique_lock<std::mutex>& lock) {
     const auto same = std::find_if(found.begin(), found.end(), [&](const long_turn& turn) {
       return turn.thread == one->thread && turn.number == one->turn;
     });
-    if (same == found.end() || one->at != place::shared || !schedule_.lacks_places()) continue;
+    if (same == found.end() || one->at != slot::shared || !schedule_.lacks_slots()) continue;
     if (!same->sleeps) {
-      // The more compute already, the longer the next one waits.
-      if (looks_without_turn_ < looks_without_turn_max * (1 + crowding_)) continue;
-      looks_without_turn_ = 0;
+      // Each computing turn that has lent its slot makes the next one wait longer.
+      if (checks_without_turn_ < checks_without_turn_max * (1 + crowding_)) continue;
+      checks_without_turn_ = 0;
       one->crowds = true;
       ++crowding_;
     }
-    one->at = place::lent;
+    one->at = slot::lent;
     schedule_.lend();
     has_lent = true;
     if (const auto* const called = keep_up()) thread_sleep::wake(called);

@@ -41,7 +41,7 @@ TEST(turn_threads, end_those_that_were_made_for_turns_that_blocked) {
   EXPECT_TRUE(eventually([&] { return counts_after_care(blocked_turns); }));
   go_on = true;
   go_on.notify_all();
-  // One for a turn of a user and one for the system stay. Which two, nobody knows: perhaps some that had no turn yet.
+  // Two threads stay: one for user turns and one for the system. They may be threads that never ran a turn.
   EXPECT_TRUE(eventually([&] { return threads_alive <= 2; }));
   threads.drain();
 }

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "muster/os/base/file.hpp"
+#include "muster/os/daemon/text_file.hpp"
 
 namespace muster::os {
 namespace {
@@ -36,15 +36,24 @@ bool are_equal(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
+/// Whether the word has a form of crypt(5), or locks the account on purpose.
+bool is_hash_or_lock(const std::string& word) {
+  if (word.front() == '*' || word.front() == '!') return true;
+  if (::crypt_checksalt(word.c_str()) == CRYPT_SALT_INVALID) return false;
+  constexpr std::size_t des_length = 13;
+  constexpr std::size_t extended_des_length = 20;
+  return word.front() == '$' || word.size() == (word.front() == '_' ? extended_des_length : des_length);
+}
+
 }  // namespace
 
 result<crypt_password_file> crypt_password_file::load(const std::filesystem::path& file) {
-  const auto content = read_file(file, file_bytes_max);
+  const auto content = read_text_file(file, file_bytes_max);
   if (!content) {
     return fail(content.error().code, "{}; allowed is a file with a line 'user hash' for each user",
                 content.error().message);
   }
-  return parse({reinterpret_cast<const char*>(content->data()), content->size()}, file.string());
+  return parse(*content, file.string());
 }
 
 result<crypt_password_file> crypt_password_file::parse(std::string_view text, std::string_view name_in_messages) {
@@ -64,6 +73,12 @@ result<crypt_password_file> crypt_password_file::parse(std::string_view text, st
     if (!out.hashes_.emplace(words[0], words[1]).second) {
       return fail(errc::invalid_argument, "{} line {}: user {} appears twice; allowed is one line for each user",
                   name_in_messages, number, words[0]);
+    }
+    if (!is_hash_or_lock(std::string{words[1]})) {
+      out.warnings_.push_back(fmt::format(
+          "{} line {}: user {} cannot log in, because the line has a plain-text password or an unknown kind of "
+          "hash; make a hash with 'openssl passwd -6'",
+          name_in_messages, number, words[0]));
     }
   }
   return out;

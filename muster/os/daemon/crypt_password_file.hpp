@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "muster/base/result.hpp"
 
@@ -27,8 +28,11 @@ class crypt_password_file {
   [[nodiscard]] bool accepts(std::string_view user, std::string_view password) const;
 
   [[nodiscard]] std::size_t user_count() const noexcept { return hashes_.size(); }
+  /// A sentence for each line that no password can match.
+  [[nodiscard]] const std::vector<std::string>& warnings() const noexcept { return warnings_; }
 
  private:
+  std::vector<std::string> warnings_;
   std::unordered_map<std::string, std::string> hashes_;
 };
 

@@ -1,11 +1,15 @@
 #include "muster/os/daemon/daemon.hpp"
+#include "muster/config/number_text.hpp"
 
 #include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
+#include <limits>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -21,9 +25,10 @@ void print_error(const std::string& program, const std::string& sentence) {
   std::fflush(stderr);
 }
 
-void send_word(const file_descriptor& to_command, char word) {
+void send_word(const file_descriptor& to_command, char word, const std::string& note = {}) {
+  const std::string message = word + note;
   // The command may have ended already. The daemon does not depend on it.
-  (void)!::write(to_command.get(), &word, 1);
+  (void)!::write(to_command.get(), message.data(), message.size());
 }
 
 /// The state of a start, until the daemon has its link.
@@ -47,6 +52,10 @@ struct startup {
   } while (got < 0 && errno == EINTR);
   // Without a word the daemon was killed or has crashed.
   if (got != 1) print_error(program, "the daemon ended before it was ready");
+  if (word == failed_word) {
+    std::array<char, 1024> note{};
+    if (::read(from_daemon.get(), note.data(), note.size() - 1) > 0) print_error(program, note.data());
+  }
   ::_exit(got == 1 && word == ready_word ? 0 : 1);
 }
 
@@ -74,10 +83,29 @@ void close_inherited(int kept) {
   (void)::close_range(keep + 1, ~0U, 0);
 }
 
-result<void> write_pid_file(const std::filesystem::path& file, const std::string& text, int flags) {
-  const file_descriptor out{::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | flags, 0644)};
-  if (out && ::write(out.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size())) return {};
-  return fail(errc::unavailable, "--pidfile {}: cannot be written: {}", file.string(), system_message(errno));
+file_descriptor open_pid_file(const std::filesystem::path& file) {
+  return file_descriptor{::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644)};
+}
+
+std::string pid_file_failure(const std::filesystem::path& file) {
+  const std::string cause = system_message(errno);
+  return fmt::format("--pidfile {}: cannot be written: {}", file.string(), cause);
+}
+
+/// 0 if the file names no process.
+pid_t pid_in(const std::filesystem::path& file) {
+  const bytes content = read_file(file, 32).value_or(bytes{});
+  const std::string text{content.begin(), content.end()};
+  const auto number = config::parse_integer(text.substr(0, text.find('\n'))).value_or(0);
+  return number > 0 && number <= std::numeric_limits<pid_t>::max() ? static_cast<pid_t>(number) : 0;
+}
+
+result<void> redirect_stream(int stream, std::string_view property, const std::string& file) {
+  if (file.empty()) return {};
+  const file_descriptor out{::open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)};
+  if (out && ::dup2(out.get(), stream) == stream) return {};
+  return fail(errc::unavailable, "{}={}: {}; allowed is a writable file in an existing directory", property, file,
+              system_message(errno));
 }
 
 }  // namespace
@@ -119,52 +147,63 @@ result<daemon_link> daemonise(const daemon_options& options) {
     close_inherited(start.to_command.get());
     redirect_to_null({STDIN_FILENO});
   }
-  // Only checks that the file can be written. It may belong to a running daemon, so it is not changed yet.
-  if (!pid_file.empty()) {
-    if (const auto writable = write_pid_file(pid_file, "", 0); !writable) start.abort(writable.error().message);
-  }
-
   daemon_link link;
+  // The file may belong to a running daemon, so it is not changed yet.
+  if (!pid_file.empty()) {
+    link.open_pid_file_ = open_pid_file(pid_file);
+    if (!link.open_pid_file_) start.abort(pid_file_failure(pid_file));
+  }
   link.to_command_ = std::move(start.to_command);
   link.pid_file_ = pid_file;
-  link.keeps_descriptors_ = options.keeps_descriptors;
+  link.keeps_output_ = options.keeps_descriptors || options.redirects_output;
+  link.keeps_error_ = options.keeps_descriptors || options.redirects_error;
   return link;
 }
 
-daemon_link::daemon_link(daemon_link&& other) noexcept
-    : to_command_{std::move(other.to_command_)},
-      pid_file_{std::exchange(other.pid_file_, {})},
-      has_written_pid_{other.has_written_pid_},
-      keeps_descriptors_{other.keeps_descriptors_} {}
+result<void> redirect_standard_streams(const std::string& output_file, const std::string& error_file) {
+  open_standard_streams();
+  if (auto done = redirect_stream(STDOUT_FILENO, "Ice.StdOut", output_file); !done) return done;
+  return redirect_stream(STDERR_FILENO, "Ice.StdErr", error_file);
+}
 
 result<void> daemon_link::write_pid() {
-  if (pid_file_.empty()) return {};
-  auto written = write_pid_file(pid_file_, std::to_string(::getpid()) + "\n", O_TRUNC);
-  has_written_pid_ = written.has_value();
-  return written;
+  if (!open_pid_file_) return {};
+  const pid_t named = pid_in(pid_file_);
+  const bool is_running = named != 0 && (::kill(named, 0) == 0 || errno == EPERM);
+  return is_running ? result<void>{} : replace_pid();
+}
+
+result<void> daemon_link::replace_pid() {
+  // A daemon that has ended meanwhile has removed the file.
+  if (auto again = open_pid_file(pid_file_)) open_pid_file_ = std::move(again);
+  const std::string text = fmt::format("{}\n", ::getpid());
+  const int fd = open_pid_file_.get();
+  if (::ftruncate(fd, 0) == 0 && ::pwrite(fd, text.data(), text.size(), 0) == std::ssize(text)) return {};
+  return fail(errc::unavailable, "{}", pid_file_failure(pid_file_));
 }
 
 void daemon_link::ready() {
   if (!to_command_) return;
+  if (open_pid_file_ && pid_in(pid_file_) != ::getpid()) (void)replace_pid();
   std::fflush(nullptr);
-  if (!keeps_descriptors_) redirect_to_null({STDOUT_FILENO, STDERR_FILENO});
+  if (!keeps_output_) redirect_to_null({STDOUT_FILENO});
+  if (!keeps_error_) redirect_to_null({STDERR_FILENO});
   send_word(to_command_, ready_word);
   to_command_ = {};
 }
 
-void daemon_link::has_reported_failure() {
+void daemon_link::has_reported_failure(const std::string& note) {
   if (!to_command_) return;
   std::fflush(nullptr);
-  send_word(to_command_, failed_word);
+  send_word(to_command_, failed_word, note);
   to_command_ = {};
 }
 
 daemon_link::~daemon_link() {
-  if (pid_file_.empty()) return;
+  if (!open_pid_file_) return;
   std::error_code ignored;
-  if (has_written_pid_ || std::filesystem::file_size(pid_file_, ignored) == 0) {
-    std::filesystem::remove(pid_file_, ignored);
-  }
+  if (pid_in(pid_file_) != ::getpid() && std::filesystem::file_size(pid_file_, ignored) != 0) return;
+  if (!std::filesystem::remove(pid_file_, ignored)) (void)!::ftruncate(open_pid_file_.get(), 0);
 }
 
 }  // namespace muster::os

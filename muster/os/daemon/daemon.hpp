@@ -13,37 +13,41 @@ struct daemon_options {
   std::filesystem::path pid_file;  ///< empty if there is none; relative to the command's working directory
   bool keeps_descriptors{};        ///< --noclose
   bool keeps_directory{};          ///< --nochdir
+  bool redirects_output{};         ///< standard output will go to a file, and stays open
+  bool redirects_error{};
 };
 
 /// The daemon's link to the command that started it, which waits at the other end. While the link is open, the daemon
 /// writes to the command's standard output and error, so the user sees why a start fails.
 class daemon_link {
  public:
-  daemon_link(daemon_link&& other) noexcept;
+  daemon_link(daemon_link&& other) noexcept = default;
   daemon_link& operator=(daemon_link&&) = delete;
-  /// Removes the pid file if this daemon wrote it. If `ready` was not called, the command ends with status 1.
+  /// Removes the pid file if it names this daemon. If `ready` was not called, the command ends with status 1.
   ~daemon_link();
 
-  /// Writes this process's id to the pid file. To be called once this process has locked the database: until then the
-  /// file may belong to another daemon that was started with the same options.
+  /// Writes this process's id to the pid file. If the file names a running process, only `ready` writes it, because
+  /// this start may still fail.
   [[nodiscard]] result<void> write_pid();
 
   /// The replica serves, so the command ends with status 0. From now on standard output and error are discarded, unless
   /// descriptors are kept.
   void ready();
 
-  /// The start has failed and the daemon has printed the reason. The command ends with status 1 and prints nothing
-  /// more.
-  void has_reported_failure();
+  /// The start has failed and the daemon has printed the reason. The command ends with status 1 and prints only the
+  /// note, if there is one.
+  void has_reported_failure(const std::string& note = {});
 
  private:
   friend result<daemon_link> daemonise(const daemon_options& options);
   daemon_link() = default;
+  [[nodiscard]] result<void> replace_pid();
 
   file_descriptor to_command_;
   std::filesystem::path pid_file_;
-  bool has_written_pid_{};
-  bool keeps_descriptors_{};
+  file_descriptor open_pid_file_;  ///< stays writable after Ice.ChangeUser
+  bool keeps_output_{};
+  bool keeps_error_{};
 };
 
 /// Makes this process a daemon, as the options of icegridregistry define it: in a new session without a terminal, with
@@ -53,5 +57,8 @@ class daemon_link {
 /// Returns only in the daemon. The calling process waits until the daemon is ready, and exits with status 0, or until
 /// the daemon has ended before that, and exits with status 1. Errors are returned in the calling process.
 [[nodiscard]] result<daemon_link> daemonise(const daemon_options& options);
+
+/// Appends standard output and error to the files of Ice.StdOut and Ice.StdErr. An empty name changes nothing.
+[[nodiscard]] result<void> redirect_standard_streams(const std::string& output_file, const std::string& error_file);
 
 }  // namespace muster::os

@@ -4,12 +4,13 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <mutex>
 #include <string>
 #include <system_error>
 #include <utility>
 
 #include <spdlog/logger.h>
-#include <spdlog/sinks/basic_file_sink.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/sinks/syslog_sink.h>
 #ifdef MUSTER_HAVE_SYSTEMD
@@ -17,6 +18,7 @@
 #endif
 
 #include "muster/base/log_line.hpp"
+#include "muster/os/daemon/log_file.hpp"
 
 namespace muster::os {
 namespace {
@@ -41,8 +43,34 @@ spdlog::sink_ptr standard_error_sink() {
                                                                           : spdlog::color_mode::automatic);
 }
 
-result<spdlog::sink_ptr> file_sink(const std::string& file) {
-  // spdlog would create missing directories. As in Ice, a missing directory counts as a mistake in the path.
+class log_file_sink final : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  explicit log_file_sink(log_file file) : file_{std::move(file)} {}
+
+ private:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    const std::string line = formatted(message);
+    const auto room = file_.make_room(line.size());
+    if (!room && had_room_) {
+      const auto text = to_log_line(event{severity::error, "log_not_archived"}.with("message", room.error().message));
+      file_.append(formatted({message.logger_name, spdlog::level::err, text}));
+    }
+    had_room_ = room.has_value();
+    file_.append(line);
+  }
+  void flush_() override {}
+
+  std::string formatted(const spdlog::details::log_msg& message) {
+    spdlog::memory_buf_t line;
+    formatter_->format(message, line);
+    return {line.data(), line.size()};
+  }
+
+  log_file file_;
+  bool had_room_{true};
+};
+
+result<spdlog::sink_ptr> file_sink(const std::string& file, log_file::limits bounds) {
   const auto parent = std::filesystem::path{file}.parent_path();
   std::error_code unknown;
   if (!parent.empty() && !std::filesystem::is_directory(parent, unknown)) {
@@ -50,19 +78,19 @@ result<spdlog::sink_ptr> file_sink(const std::string& file) {
                 "Ice.LogFile={}: the directory '{}' does not exist; allowed is a file in an existing directory", file,
                 parent.string());
   }
-  try {
-    return std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
-  } catch (const spdlog::spdlog_ex& cause) {
-    return fail(errc::unavailable, "Ice.LogFile={}: the file cannot be opened for writing ({})", file, cause.what());
-  }
+  auto opened = log_file::open(file, bounds);
+  if (opened) return std::make_shared<log_file_sink>(*std::move(opened));
+  return fail(errc::unavailable, "Ice.LogFile={}: the file cannot be opened for writing ({})", file,
+              opened.error().message);
 }
 
 result<spdlog::sink_ptr> make_sink(const config::log_settings& settings) {
   switch (settings.target) {
     case config::log_target::standard_error: return standard_error_sink();
-    case config::log_target::file: return file_sink(settings.file);
+    case config::log_target::file: return file_sink(settings.file, {settings.file_bytes_max, settings.archives_max});
     case config::log_target::syslog:
-      return std::make_shared<spdlog::sinks::syslog_sink_mt>(settings.program, LOG_PID, LOG_DAEMON, true);
+      return std::make_shared<spdlog::sinks::syslog_sink_mt>(settings.program, LOG_PID, settings.syslog_facility << 3,
+                                                             true);
     case config::log_target::journal:
 #ifdef MUSTER_HAVE_SYSTEMD
       return std::make_shared<spdlog::sinks::systemd_sink_mt>(settings.program, true);

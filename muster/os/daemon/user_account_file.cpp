@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "muster/os/base/file.hpp"
+#include "muster/os/daemon/text_file.hpp"
 
 namespace muster::os {
 namespace {
@@ -18,12 +18,12 @@ std::string_view trimmed(std::string_view text) {
 }  // namespace
 
 result<user_accounts> load_user_accounts(const std::filesystem::path& file) {
-  const auto content = read_file(file, user_account_file_bytes_max);
+  const auto content = read_text_file(file, user_account_file_bytes_max);
   if (!content) {
     return fail(content.error().code, "{}; allowed is a file with a line 'account user' for each user",
                 content.error().message);
   }
-  return parse_user_accounts({reinterpret_cast<const char*>(content->data()), content->size()}, file.string());
+  return parse_user_accounts(*content, file.string());
 }
 
 result<user_accounts> parse_user_accounts(std::string_view text, std::string_view name_in_messages) {

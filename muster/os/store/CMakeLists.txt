@@ -4,7 +4,7 @@ muster_folder(os_store TOGETHER
     LIBRARIES PkgConfig::LMDB
     TEST_LIBRARIES muster_test_support)
 
-# Programs and a disk to be hurt: made in tests/support.
+# The crash tests need a writer program and a simulated disk from tests/support.
 if(TARGET os_store_test)
   target_compile_definitions(os_store_test PRIVATE
       POWER_CUT_SHIM="$<TARGET_FILE:muster_power_cut>"

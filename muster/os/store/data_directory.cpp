@@ -47,9 +47,7 @@ tl::unexpected<error> failure_to(const std::string& action, int errno_value) {
 result<file_descriptor> lock(const std::filesystem::path& directory) {
   const std::filesystem::path name = directory / lock_name;
   file_descriptor fd{::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, lock_mode)};
-  if (!fd) {
-    return failure_to(fmt::format("write in the database directory '{}'", directory.string()), errno);
-  }
+  if (!fd) return failure_to(fmt::format("write in the database directory '{}'", directory.string()), errno);
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno == EWOULDBLOCK) {
       return fail(errc::locked, "the database directory '{}' is in use by {}: one directory serves one replica",
@@ -63,6 +61,19 @@ result<file_descriptor> lock(const std::filesystem::path& directory) {
   return fd;
 }
 
+/// A stock registry takes a write lock on this file before it opens its database, so a read lock keeps it out.
+result<file_descriptor> lock_out_stock(const std::filesystem::path& directory) {
+  const std::filesystem::path name = directory / "icedb.lock";
+  file_descriptor fd{::open(name.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, lock_mode)};
+  if (!fd) return failure_to(fmt::format("open the lock file '{}'", name.string()), errno);
+  struct flock whole {};
+  whole.l_type = F_RDLCK;
+  if (::fcntl(fd.get(), F_OFD_SETLK, &whole) == 0) return fd;
+  if (errno != EAGAIN && errno != EACCES) return failure_to(fmt::format("lock '{}'", name.string()), errno);
+  return fail(errc::locked, "the database directory '{}' is in use by a stock icegridregistry ({}); stop that first",
+              directory.string(), owner_in(fd.get()));
+}
+
 /// Creates the directory if its parent exists. Returns whether the directory existed before.
 result<bool> make_directory(const std::filesystem::path& path) {
   struct stat found {};
@@ -73,9 +84,7 @@ result<bool> make_directory(const std::filesystem::path& path) {
     }
     return true;
   }
-  if (errno != ENOENT) {
-    return failure_to(fmt::format("look at the database directory '{}'", path.string()), errno);
-  }
+  if (errno != ENOENT) return failure_to(fmt::format("look at the database directory '{}'", path.string()), errno);
   const std::filesystem::path parent = path.has_parent_path() ? path.parent_path() : std::filesystem::path{"."};
   if (::mkdir(path.c_str(), directory_mode) != 0) {
     if (errno == ENOENT && ::stat(parent.c_str(), &found) != 0) {
@@ -85,17 +94,13 @@ result<bool> make_directory(const std::filesystem::path& path) {
     }
     return failure_to(fmt::format("make the database directory '{}'", path.string()), errno);
   }
-  if (auto synced = sync_directory(parent); !synced) {
-    return fail(std::move(synced).error());
-  }
+  if (auto synced = sync_directory(parent); !synced) return fail(std::move(synced).error());
   return false;
 }
 
 result<void> refuse_foreign_database(const std::filesystem::path& path) {
   auto probe = probe_database(path);
-  if (!probe) {
-    return fail(std::move(probe).error());
-  }
+  if (!probe) return fail(std::move(probe).error());
   if (probe->kind != database_kind::none && probe->kind != database_kind::muster) {
     return fail(errc::incompatible, "{}", probe->sentence);
   }
@@ -107,31 +112,23 @@ result<void> refuse_foreign_database(const std::filesystem::path& path) {
 result<data_directory> data_directory::take(const std::filesystem::path& directory) {
   // "db/" means "db".
   const std::filesystem::path path = directory.has_filename() ? directory : directory.parent_path();
-  if (path.empty()) {
-    return fail(errc::invalid_argument, "the database directory has no name");
-  }
+  if (path.empty()) return fail(errc::invalid_argument, "the database directory has no name");
   auto was_there = make_directory(path);
-  if (!was_there) {
-    return fail(std::move(was_there).error());
-  }
+  if (!was_there) return fail(std::move(was_there).error());
   // A directory without our lock file may belong to another program. It is examined before a lock file is created in
   // it. A directory of ours is examined only under the lock, because its owner may be writing to the database.
   const bool is_ours = *was_there && ::access((path / lock_name).c_str(), F_OK) == 0;
   if (*was_there && !is_ours) {
-    if (auto fit = refuse_foreign_database(path); !fit) {
-      return fail(std::move(fit).error());
-    }
+    if (auto fit = refuse_foreign_database(path); !fit) return fail(std::move(fit).error());
   }
   auto locked = lock(path);
-  if (!locked) {
-    return fail(std::move(locked).error());
-  }
+  if (!locked) return fail(std::move(locked).error());
+  auto stock_lock = lock_out_stock(path);
+  if (!stock_lock) return fail(std::move(stock_lock).error());
   if (is_ours) {
-    if (auto fit = refuse_foreign_database(path); !fit) {
-      return fail(std::move(fit).error());
-    }
+    if (auto fit = refuse_foreign_database(path); !fit) return fail(std::move(fit).error());
   }
-  return data_directory{path, std::move(*locked)};
+  return data_directory{path, std::move(*locked), std::move(*stock_lock)};
 }
 
 }  // namespace muster::os

@@ -24,10 +24,12 @@ class data_directory {
   [[nodiscard]] std::filesystem::path database_file() const { return path_ / "data.mdb"; }
 
  private:
-  data_directory(std::filesystem::path path, file_descriptor lock) : path_{std::move(path)}, lock_{std::move(lock)} {}
+  data_directory(std::filesystem::path path, file_descriptor lock, file_descriptor stock_lock)
+      : path_{std::move(path)}, lock_{std::move(lock)}, stock_lock_{std::move(stock_lock)} {}
 
   std::filesystem::path path_;
   file_descriptor lock_;
+  file_descriptor stock_lock_;  ///< `icedb.lock`, which keeps a stock registry out
 };
 
 }  // namespace muster::os

@@ -34,9 +34,7 @@ void make_tables(const std::filesystem::path& directory, const std::vector<const
 
 std::string refusal(const std::filesystem::path& path, errc code) {
   const auto taken = data_directory::take(path);
-  if (taken) {
-    return "it was not refused";
-  }
+  if (taken) return "it was not refused";
   EXPECT_EQ(taken.error().code, code);
   return taken.error().message;
 }

@@ -35,15 +35,9 @@ result<std::optional<byte_view>> find_meta(MDB_txn* txn, std::string_view name) 
   MDB_val key = lmdb::value_of(name);
   MDB_val value{};
   int status = mdb_dbi_open(txn, format::meta_table, 0, &table);
-  if (status == 0) {
-    status = mdb_get(txn, table, &key, &value);
-  }
-  if (status == MDB_NOTFOUND) {
-    return std::optional<byte_view>{};
-  }
-  if (status != 0) {
-    return lmdb::failure(status, fmt::format("cannot read the database's record '{}'", name));
-  }
+  if (status == 0) status = mdb_get(txn, table, &key, &value);
+  if (status == MDB_NOTFOUND) return std::optional<byte_view>{};
+  if (status != 0) return lmdb::failure(status, fmt::format("cannot read the database's record '{}'", name));
   return std::optional{lmdb::view_of(value)};
 }
 
@@ -52,22 +46,19 @@ result<database_probe> examine(MDB_txn* txn, const std::filesystem::path& direct
   if (const int status = lmdb::environment::list_tables(txn, names); status != 0) {
     return lmdb::failure(status, fmt::format("cannot read the database in '{}'", directory.string()));
   }
-  if (has_stock_tables(names)) {
-    return database_probe{
-        database_kind::stock,
-        fmt::format("'{}' holds the database of a stock icegridregistry, which muster cannot open and has not "
-                    "changed: give muster a directory of its own, and add the applications and objects to it "
-                    "(icegridadmin 'application add', 'object add'); adapters appear when their servers register",
-                    directory.string())};
-  }
   std::uint64_t version = 0;
   if (std::ranges::find(names, format::meta_table) != names.end()) {
     auto record = find_meta(txn, format::format_key);
-    if (!record) {
-      return fail(std::move(record).error());
-    }
+    if (!record) return fail(std::move(record).error());
     const auto decoded = *record ? format::decode_format(**record) : result<std::uint64_t>{0};
     version = decoded.value_or(0);
+  }
+  if (version == 0 && has_stock_tables(names)) {
+    return database_probe{
+        database_kind::stock,
+        fmt::format("'{}' holds the database of a stock icegridregistry, which muster cannot open and has not "
+                    "changed: give muster a directory of its own, and bring the data over with 'muster db import'",
+                    directory.string())};
   }
   if (version == 0) {
     return database_probe{database_kind::foreign,
@@ -106,14 +97,10 @@ result<void> for_each_record(MDB_txn* txn, const std::string& name, Take take) {
   MDB_dbi table = 0;
   lmdb::cursor at;
   int status = mdb_dbi_open(txn, name.c_str(), MDB_INTEGERKEY, &table);
-  if (status == 0) {
-    status = at.open(txn, table);
-  }
+  if (status == 0) status = at.open(txn, table);
   MDB_val key{};
   MDB_val value{};
-  if (status == 0) {
-    status = at.move(key, value, MDB_FIRST);
-  }
+  if (status == 0) status = at.move(key, value, MDB_FIRST);
   while (status == 0) {
     std::uint64_t number = 0;
     if (key.mv_size != sizeof number) {
@@ -121,9 +108,7 @@ result<void> for_each_record(MDB_txn* txn, const std::string& name, Take take) {
                   sizeof number);
     }
     std::memcpy(&number, key.mv_data, sizeof number);
-    if (auto taken = take(number, lmdb::view_of(value)); !taken) {
-      return taken;
-    }
+    if (auto taken = take(number, lmdb::view_of(value)); !taken) return taken;
     status = at.move(key, value, MDB_NEXT);
   }
   return status == MDB_NOTFOUND ? result<void>{}
@@ -139,9 +124,7 @@ result<std::map<std::uint8_t, std::string>> present_tables(MDB_txn* txn, std::ui
   std::map<std::uint8_t, std::string> out;
   for (std::string& name : names) {
     const auto rows = format::parse_rows_table(name);
-    if (rows && rows->generation == generation) {
-      out.emplace(rows->table, std::move(name));
-    }
+    if (rows && rows->generation == generation) out.emplace(rows->table, std::move(name));
   }
   return out;
 }
@@ -156,12 +139,8 @@ result<lmdb::transaction> begin_read(lmdb::environment& env, const std::filesyst
 
 result<std::uint64_t> generation_in(MDB_txn* txn, const std::filesystem::path& directory) {
   auto record = find_meta(txn, format::generation_key);
-  if (!record) {
-    return fail(std::move(record).error());
-  }
-  if (!*record) {
-    return fail(errc::corrupt, "the database in '{}' has no generation record", directory.string());
-  }
+  if (!record) return fail(std::move(record).error());
+  if (!*record) return fail(errc::corrupt, "the database in '{}' has no generation record", directory.string());
   return format::decode_generation(**record);
 }
 
@@ -169,15 +148,9 @@ result<std::uint64_t> generation_in(MDB_txn* txn, const std::filesystem::path& d
 int write_new_database(lmdb::environment& env) {
   lmdb::transaction txn;
   int status = env.begin_write(txn);
-  if (status == 0) {
-    status = lmdb::put_meta(txn.get(), format::format_key, format::encode_format());
-  }
-  if (status == 0) {
-    status = lmdb::put_meta(txn.get(), format::generation_key, format::encode_generation(1));
-  }
-  if (status == 0) {
-    status = lmdb::clear_log(txn.get());
-  }
+  if (status == 0) status = lmdb::put_meta(txn.get(), format::format_key, format::encode_format());
+  if (status == 0) status = lmdb::put_meta(txn.get(), format::generation_key, format::encode_generation(1));
+  if (status == 0) status = lmdb::clear_log(txn.get());
   return status == 0 ? txn.commit() : status;
 }
 
@@ -186,9 +159,7 @@ int write_new_database(lmdb::environment& env) {
 result<database_probe> probe_database(const std::filesystem::path& directory) {
   struct stat found {};
   if (::stat(data_file(directory).c_str(), &found) != 0) {
-    if (errno == ENOENT) {
-      return database_probe{};
-    }
+    if (errno == ENOENT) return database_probe{};
     if (errno == EACCES) {
       return fail(errc::invalid_argument, "cannot look into the database directory '{}': {}", directory.string(),
                   system_message(errno));
@@ -213,9 +184,7 @@ result<database_probe> probe_database(const std::filesystem::path& directory) {
     }
     return fail(std::move(env).error());
   }
-  if (auto complete = check_length(*env, directory); !complete) {
-    return fail(std::move(complete).error());
-  }
+  if (auto complete = check_length(*env, directory); !complete) return fail(std::move(complete).error());
   auto txn = begin_read(*env, directory);
   return txn ? examine(txn->get(), directory) : fail(std::move(txn).error());
 }
@@ -223,9 +192,7 @@ result<database_probe> probe_database(const std::filesystem::path& directory) {
 result<void> create_database_if_missing(const std::filesystem::path& directory) {
   const std::filesystem::path final_name = data_file(directory);
   struct stat found {};
-  if (::stat(final_name.c_str(), &found) == 0 && found.st_size > 0) {
-    return {};
-  }
+  if (::stat(final_name.c_str(), &found) == 0 && found.st_size > 0) return {};
   std::filesystem::path name = final_name;
   name += ".new";
   std::filesystem::path lock = name;
@@ -235,9 +202,7 @@ result<void> create_database_if_missing(const std::filesystem::path& directory) 
   auto made = [&]() -> result<void> {
     auto env = lmdb::environment::open(
         name, {.map_bytes = new_database_map_bytes, .single_file = true, .tables_max = database_format::tables_max});
-    if (!env) {
-      return fail(std::move(env).error());
-    }
+    if (!env) return fail(std::move(env).error());
     if (const int status = write_new_database(*env); status != 0) {
       return lmdb::failure(status, fmt::format("cannot make a database in '{}'", directory.string()));
     }
@@ -248,9 +213,7 @@ result<void> create_database_if_missing(const std::filesystem::path& directory) 
     ::unlink(name.c_str());
     return made;
   }
-  if (auto synced = sync_file(name); !synced) {
-    return synced;
-  }
+  if (auto synced = sync_file(name); !synced) return synced;
   if (::rename(name.c_str(), final_name.c_str()) != 0) {
     return storage_failure(errno, fmt::format("cannot make '{}'", final_name.string()));
   }
@@ -258,65 +221,52 @@ result<void> create_database_if_missing(const std::filesystem::path& directory) 
 }
 
 result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesystem::path& directory) {
-  if (auto complete = check_length(env, directory); !complete) {
-    return fail(std::move(complete).error());
-  }
+  if (auto complete = check_length(env, directory); !complete) return fail(std::move(complete).error());
   auto txn = begin_read(env, directory);
-  if (!txn) {
-    return fail(std::move(txn).error());
-  }
+  if (!txn) return fail(std::move(txn).error());
   auto probe = examine(txn->get(), directory);
-  if (!probe) {
-    return fail(std::move(probe).error());
-  }
-  if (probe->kind != database_kind::muster) {
-    return fail(errc::incompatible, "{}", probe->sentence);
-  }
+  if (!probe) return fail(std::move(probe).error());
+  if (probe->kind != database_kind::muster) return fail(errc::incompatible, "{}", probe->sentence);
   return generation_in(txn->get(), directory);
 }
 
-result<std::optional<bytes>> read_home(lmdb::environment& env, const std::filesystem::path& directory) {
+result<std::optional<bytes>> read_record(lmdb::environment& env, const std::filesystem::path& directory,
+                                         std::string_view name) {
   auto txn = begin_read(env, directory);
-  if (!txn) {
-    return fail(std::move(txn).error());
-  }
-  auto record = find_meta(txn->get(), format::home_key);
-  if (!record) {
-    return fail(std::move(record).error());
-  }
+  if (!txn) return fail(std::move(txn).error());
+  auto record = find_meta(txn->get(), name);
+  if (!record) return fail(std::move(record).error());
   return *record ? std::optional{bytes{(*record)->begin(), (*record)->end()}} : std::nullopt;
+}
+
+std::vector<std::string> foreign_tables(lmdb::environment& env) {
+  lmdb::transaction txn;
+  std::vector<std::string> names;
+  if (env.begin_read(txn) != 0 || lmdb::environment::list_tables(txn.get(), names) != 0) return {};
+  std::erase_if(names, [](const std::string& name) {
+    return name == format::meta_table || name == format::log_table || format::parse_rows_table(name);
+  });
+  return names;
 }
 
 result<void> read_database(lmdb::environment& env, const std::filesystem::path& directory,
                            replication::load_visitor& visitor) {
   auto txn = begin_read(env, directory);
-  if (!txn) {
-    return fail(std::move(txn).error());
-  }
+  if (!txn) return fail(std::move(txn).error());
   auto state = find_meta(txn->get(), format::state_key);
-  if (!state) {
-    return fail(std::move(state).error());
-  }
+  if (!state) return fail(std::move(state).error());
   if (*state) {
-    if (auto taken = visitor.meta(**state); !taken) {
-      return taken;
-    }
+    if (auto taken = visitor.meta(**state); !taken) return taken;
   }
   auto generation = generation_in(txn->get(), directory);
-  if (!generation) {
-    return fail(std::move(generation).error());
-  }
+  if (!generation) return fail(std::move(generation).error());
   auto tables = present_tables(txn->get(), *generation);
-  if (!tables) {
-    return fail(std::move(tables).error());
-  }
+  if (!tables) return fail(std::move(tables).error());
   for (const auto& [table, name] : *tables) {
     const auto take = [&visitor, number = table](std::uint64_t key, byte_view value) {
       return visitor.row(number, key, value);
     };
-    if (auto read = for_each_record(txn->get(), name, take); !read) {
-      return read;
-    }
+    if (auto read = for_each_record(txn->get(), name, take); !read) return read;
   }
   return for_each_record(txn->get(), format::log_table, [&visitor](std::uint64_t number, byte_view change) {
     return visitor.log(replication::serial{number}, change);

@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "muster/base/result.hpp"
 #include "muster/os/store/lmdb_environment.hpp"
@@ -37,8 +39,12 @@ struct database_probe {
 /// is shorter than its header says.
 [[nodiscard]] result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesystem::path& directory);
 
-/// The record `home` (database_format.hpp), or nothing if there is none yet.
-[[nodiscard]] result<std::optional<bytes>> read_home(lmdb::environment& env, const std::filesystem::path& directory);
+/// A record of the table `meta` (database_format.hpp), or nothing if there is none yet.
+[[nodiscard]] result<std::optional<bytes>> read_record(lmdb::environment& env, const std::filesystem::path& directory,
+                                                       std::string_view name);
+
+/// The tables that other programs have put beside Muster's.
+[[nodiscard]] std::vector<std::string> foreign_tables(lmdb::environment& env);
 
 /// Reads all records, in the order that the visitor expects.
 [[nodiscard]] result<void> read_database(lmdb::environment& env, const std::filesystem::path& directory,

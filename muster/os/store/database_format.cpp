@@ -32,9 +32,7 @@ result<std::uint64_t> decode_format(byte_view record) {
   byte_reader in{record};
   const std::string_view found = in.string();
   const std::uint64_t number = in.size();
-  if (in.failed() || found != magic) {
-    return fail(errc::corrupt, "the database's format record is not readable");
-  }
+  if (in.failed() || found != magic) return fail(errc::corrupt, "the database's format record is not readable");
   return number;
 }
 
@@ -47,9 +45,7 @@ bytes encode_generation(std::uint64_t generation) {
 result<std::uint64_t> decode_generation(byte_view record) {
   byte_reader in{record};
   const std::uint64_t generation = in.u64();
-  if (auto read = in.finish("the database's generation record"); !read) {
-    return fail(std::move(read).error());
-  }
+  if (auto read = in.finish("the database's generation record"); !read) return fail(std::move(read).error());
   return generation;
 }
 
@@ -58,9 +54,7 @@ std::string rows_table(std::uint64_t generation, std::uint8_t table) {
 }
 
 std::optional<rows_table_name> parse_rows_table(std::string_view name) {
-  if (!name.starts_with(rows_prefix)) {
-    return std::nullopt;
-  }
+  if (!name.starts_with(rows_prefix)) return std::nullopt;
   name.remove_prefix(rows_prefix.size());
   const std::size_t dash = name.find('-');
   rows_table_name out;

@@ -15,6 +15,7 @@
 ///   - `generation` (u64): the generation of the current rows
 ///   - `state`: the replication core's record, which it writes with each commit; opaque here
 ///   - `home`: the `file_identity` of the database's own file. If it differs from the file's, the file is a copy.
+///   - `instance`: the instance name of the last start; earlier versions do not write it
 /// - `log`, keyed by serial (MDB_INTEGERKEY): the recent changes.
 /// - `rows-<generation>-<table>`, keyed by u64 (MDB_INTEGERKEY): the state. Tables of another generation than that in
 ///   `meta` belong to a replacement that is being built or was never finished.
@@ -36,6 +37,7 @@ inline constexpr std::string_view format_key = "format";
 inline constexpr std::string_view generation_key = "generation";
 inline constexpr std::string_view state_key = "state";
 inline constexpr std::string_view home_key = "home";
+inline constexpr std::string_view instance_key = "instance";
 
 [[nodiscard]] bytes encode_format();
 /// The version in a format record. `corrupt` if Muster did not write the record.

@@ -37,12 +37,8 @@ result<lmdb::environment> open_for_reading(const std::filesystem::path& director
   const bool has_lock = std::filesystem::exists(directory / "lock.mdb", ignored);
   auto env = lmdb::environment::open(
       directory, {.read_only = true, .without_lock_file = !has_lock, .tables_max = database_format::tables_max});
-  if (!env) {
-    return fail(std::move(env).error());
-  }
-  if (auto fit = read_generation(*env, directory); !fit) {
-    return fail(std::move(fit).error());
-  }
+  if (!env) return fail(std::move(env).error());
+  if (auto fit = read_generation(*env, directory); !fit) return fail(std::move(fit).error());
   return env;
 }
 
@@ -77,44 +73,33 @@ std::uint64_t number_at(lmdb::cursor& at, MDB_cursor_op end) noexcept {
   MDB_val key{};
   MDB_val value{};
   std::uint64_t number = 0;
-  if (at.move(key, value, end) == 0 && key.mv_size == sizeof number) {
-    std::memcpy(&number, key.mv_data, sizeof number);
-  }
+  if (at.move(key, value, end) == 0 && key.mv_size == sizeof number) std::memcpy(&number, key.mv_data, sizeof number);
   return number;
 }
 
 /// Counts the pages of all tables and the free pages. Returns LMDB's status.
 int count_pages(MDB_txn* txn, database_report& out) {
   std::vector<std::string> names;
-  if (const int status = lmdb::environment::list_tables(txn, names); status != 0) {
-    return status;
-  }
+  if (const int status = lmdb::environment::list_tables(txn, names); status != 0) return status;
   std::uint64_t used = meta_pages;
   // Tables 0 and 1 are LMDB's own: the free pages and the list of tables.
   for (const MDB_dbi table : {0U, 1U}) {
     MDB_stat stat{};
-    if (const int status = mdb_stat(txn, table, &stat); status != 0) {
-      return status;
-    }
+    if (const int status = mdb_stat(txn, table, &stat); status != 0) return status;
     used += pages_of(stat);
   }
   for (const std::string& name : names) {
     MDB_dbi table = 0;
     MDB_stat stat{};
     int status = mdb_dbi_open(txn, name.c_str(), 0, &table);
-    if (status == 0) {
-      status = mdb_stat(txn, table, &stat);
-    }
-    if (status != 0) {
-      return status;
-    }
+    if (status == MDB_INCOMPATIBLE) continue;  // Another program has put a plain record among the tables.
+    if (status == 0) status = mdb_stat(txn, table, &stat);
+    if (status != 0) return status;
     used += pages_of(stat);
     out.tables.push_back({name, stat.ms_entries, pages_of(stat)});
     if (name == database_format::log_table) {
       lmdb::cursor at;
-      if (status = at.open(txn, table); status != 0) {
-        return status;
-      }
+      if (status = at.open(txn, table); status != 0) return status;
       out.log_first = number_at(at, MDB_FIRST);
       out.log_last = number_at(at, MDB_LAST);
     }
@@ -123,36 +108,21 @@ int count_pages(MDB_txn* txn, database_report& out) {
   return lmdb::environment::count_free_pages(txn, out.pages_free);
 }
 
-/// Reads the meta record, and then stops the load with an error that the caller ignores.
-class state_reader final : public replication::load_visitor {
- public:
-  result<void> meta(byte_view content) override {
-    state.assign(content.begin(), content.end());
-    return fail(errc::already_exists, "read");
-  }
-  result<void> row(std::uint8_t, std::uint64_t, byte_view) override { return fail(errc::already_exists, "read"); }
-  result<void> log(replication::serial, byte_view) override { return fail(errc::already_exists, "read"); }
-
-  bytes state;
-};
-
 /// Lock files that former owners left. A directory with nothing else counts as empty.
-bool is_lock_file(const std::filesystem::path& name) { return name == "muster.lock" || name == "lock.mdb"; }
+bool is_lock_file(const std::filesystem::path& name) {
+  return name == "muster.lock" || name == "icedb.lock" || name == "lock.mdb";
+}
 
 result<void> expect_empty(const std::filesystem::path& directory, std::string_view purpose) {
   std::error_code problem;
-  if (!std::filesystem::exists(directory, problem)) {
-    return {};
-  }
+  if (!std::filesystem::exists(directory, problem)) return {};
   for (const auto& entry : std::filesystem::directory_iterator{directory, problem}) {
     if (!is_lock_file(entry.path().filename())) {
       return fail(errc::already_exists, "'{}' is not empty: {} needs a new or empty directory", directory.string(),
                   purpose);
     }
   }
-  if (problem) {
-    return fail(errc::invalid_argument, "cannot look into '{}': {}", directory.string(), problem.message());
-  }
+  if (problem) return fail(errc::invalid_argument, "cannot look into '{}': {}", directory.string(), problem.message());
   return {};
 }
 
@@ -160,9 +130,7 @@ result<void> make_target_directory(const std::filesystem::path& directory) {
   if (::mkdir(directory.c_str(), directory_mode) == 0) {
     return sync_directory(directory.has_parent_path() ? directory.parent_path() : std::filesystem::path{"."});
   }
-  if (errno == EEXIST) {
-    return {};
-  }
+  if (errno == EEXIST) return {};
   return fail(errc::invalid_argument, "cannot make the directory '{}': {}", directory.string(), system_message(errno));
 }
 
@@ -170,16 +138,10 @@ result<void> make_target_directory(const std::filesystem::path& directory) {
 int copy_to(lmdb::environment& env, int fd, unsigned flags) {
   int status = 0;
   for (int attempt = 0; attempt < copy_attempts; ++attempt) {
-    if (::ftruncate(fd, 0) != 0 || ::lseek(fd, 0, SEEK_SET) != 0) {
-      return errno;
-    }
+    if (::ftruncate(fd, 0) != 0 || ::lseek(fd, 0, SEEK_SET) != 0) return errno;
     status = mdb_env_copyfd2(env.get(), fd, flags);
-    if (status != MDB_MAP_RESIZED) {
-      break;
-    }
-    if (status = env.set_map_bytes(0); status != 0) {
-      break;
-    }
+    if (status != MDB_MAP_RESIZED) break;
+    if (status = env.set_map_bytes(0); status != 0) break;
   }
   return status;
 }
@@ -191,9 +153,7 @@ result<std::uint64_t> copy_database(lmdb::environment& env, const std::filesyste
   const std::filesystem::path name = to / "data.mdb.new";
   const auto describe = [&name] { return fmt::format("cannot write the copy '{}'", name.string()); };
   const file_descriptor out{::open(name.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, file_mode)};
-  if (!out) {
-    return storage_failure(errno, describe());
-  }
+  if (!out) return storage_failure(errno, describe());
   int status = copy_to(env, out.get(), MDB_CP_COMPACT);
   if (status == MDB_INCOMPATIBLE) {
     // LMDB cannot compact a database with lost pages, so this copies page by page.
@@ -208,9 +168,7 @@ result<std::uint64_t> copy_database(lmdb::environment& env, const std::filesyste
     ::unlink(name.c_str());
     return lmdb::failure(status, describe());
   }
-  if (auto synced = sync_directory(to); !synced) {
-    return fail(std::move(synced).error());
-  }
+  if (auto synced = sync_directory(to); !synced) return fail(std::move(synced).error());
   return static_cast<std::uint64_t>(found.st_size);
 }
 
@@ -218,20 +176,14 @@ result<std::uint64_t> copy_database(lmdb::environment& env, const std::filesyste
 
 result<database_report> measure_database(const std::filesystem::path& directory) {
   auto env = open_for_reading(directory);
-  if (!env) {
-    return fail(std::move(env).error());
-  }
+  if (!env) return fail(std::move(env).error());
   database_report out;
   lmdb::transaction txn;
   int status = env->begin_read(txn);
   const std::uint64_t reached = env->pages_reached();
-  if (status == 0) {
-    status = count_pages(txn.get(), out);
-  }
+  if (status == 0) status = count_pages(txn.get(), out);
   txn.abort();
-  if (status != 0) {
-    return lmdb::failure(status, fmt::format("cannot read the database in '{}'", directory.string()));
-  }
+  if (status != 0) return lmdb::failure(status, fmt::format("cannot read the database in '{}'", directory.string()));
   struct stat found {};
   out.file_bytes = ::fstat(env->file(), &found) == 0 ? static_cast<std::uint64_t>(found.st_size) : 0;
   out.format = database_format::version;
@@ -239,49 +191,41 @@ result<database_report> measure_database(const std::filesystem::path& directory)
   out.page_bytes = env->page_bytes();
   out.map_bytes = env->map_bytes();
   out.pages_lost = reached - std::min(reached, out.pages_used + out.pages_free);
-  state_reader state;
-  if (auto read = read_database(*env, directory, state); !read && read.error().code != errc::already_exists) {
-    return fail(std::move(read).error());
-  }
-  out.state = std::move(state.state);
+  const auto state = read_record(*env, directory, database_format::state_key);
+  if (!state) return fail(state.error());
+  out.state = state->value_or(bytes{});
+  const auto instance = read_record(*env, directory, database_format::instance_key);
+  if (!instance) return fail(instance.error());
+  if (*instance) out.instance_name.assign((*instance)->begin(), (*instance)->end());
   return out;
+}
+
+result<void> visit_database(const std::filesystem::path& directory, replication::load_visitor& visitor) {
+  auto env = open_for_reading(directory);
+  return env ? read_database(*env, directory, visitor) : fail(std::move(env).error());
 }
 
 result<database_report> check_database(const std::filesystem::path& directory, replication::load_visitor& visitor) {
   auto checked = run_apart(fmt::format("reading the database in '{}'", directory.string()), [&]() -> result<void> {
-    auto env = open_for_reading(directory);
-    if (!env) {
-      return fail(std::move(env).error());
-    }
     checking_visitor all{visitor};
-    return read_database(*env, directory, all);
+    return visit_database(directory, all);
   });
-  if (!checked) {
-    return fail(std::move(checked).error());
-  }
+  if (!checked) return fail(std::move(checked).error());
   return measure_database(directory);
 }
 
 result<std::uint64_t> backup_database(const std::filesystem::path& database, const std::filesystem::path& folder) {
   auto env = open_for_reading(database);
-  if (!env) {
-    return fail(std::move(env).error());
-  }
+  if (!env) return fail(std::move(env).error());
   auto ready = expect_empty(folder, "a backup");
-  if (ready) {
-    ready = make_target_directory(folder);
-  }
+  if (ready) ready = make_target_directory(folder);
   return ready ? copy_database(*env, folder) : fail(std::move(ready).error());
 }
 
 result<std::uint64_t> restore_database(const std::filesystem::path& folder, const std::filesystem::path& database) {
   auto env = open_for_reading(folder);
-  if (!env) {
-    return fail(std::move(env).error());
-  }
-  if (auto ready = expect_empty(database, "a restored database"); !ready) {
-    return fail(std::move(ready).error());
-  }
+  if (!env) return fail(std::move(env).error());
+  if (auto ready = expect_empty(database, "a restored database"); !ready) return fail(std::move(ready).error());
   auto owned = data_directory::take(database);
   return owned ? copy_database(*env, owned->path()) : fail(std::move(owned).error());
 }
@@ -299,13 +243,15 @@ file_owner owner_for(const std::filesystem::path& directory) {
 }
 
 void set_owner(const file_owner& owner, const std::filesystem::path& directory) {
-  if (::geteuid() != 0) {
-    return;
-  }
+  if (::geteuid() != 0) return;
   (void)!::chown(directory.c_str(), owner.user, owner.group);
-  std::error_code problem;
-  for (const auto& entry : std::filesystem::directory_iterator{directory, problem}) {
-    (void)!::lchown(entry.path().c_str(), owner.user, owner.group);
+  set_owner_of_files(owner, directory);
+}
+
+void set_owner_of_files(const file_owner& owner, const std::filesystem::path& directory) {
+  if (::geteuid() != 0) return;
+  for (const char* name : {"data.mdb", "lock.mdb", "muster.lock", "icedb.lock"}) {
+    (void)!::lchown((directory / name).c_str(), owner.user, owner.group);
   }
 }
 

@@ -33,7 +33,8 @@ struct database_report {
   std::uint64_t log_first = 0;   ///< first and last serial in the log; 0 if it is empty
   std::uint64_t log_last = 0;
   std::vector<table_statistics> tables;
-  bytes state;  ///< the replication core's record; empty before the first commit
+  bytes state;                ///< the replication core's record; empty before the first commit
+  std::string instance_name;  ///< of the last start; empty if it was not recorded
 };
 
 /// Statistics of the database in a directory. `not_found`, `incompatible`, `corrupt`, `permission_denied`, `io_error`.
@@ -44,6 +45,9 @@ struct database_report {
 /// and this process sees no changes to `visitor`.
 [[nodiscard]] result<database_report> check_database(const std::filesystem::path& directory,
                                                      replication::load_visitor& visitor);
+
+/// Passes one consistent state of the database to `visitor`.
+[[nodiscard]] result<void> visit_database(const std::filesystem::path& directory, replication::load_visitor& visitor);
 
 /// Copies a consistent snapshot of the database, without its free space. The target directory must be empty, or new
 /// with an existing parent. On return the copy is durable. Returns its size in bytes. `already_exists` if the directory
@@ -66,8 +70,10 @@ struct file_owner {
 /// service, this is the service's user.
 [[nodiscard]] file_owner owner_for(const std::filesystem::path& directory);
 
-/// Changes the owner of the directory and of the files in it. Does nothing unless the caller is root, and ignores
+/// Changes the owner of the directory and of its database. Does nothing unless the caller is root, and ignores
 /// failures.
 void set_owner(const file_owner& owner, const std::filesystem::path& directory);
+/// Likewise, without the directory.
+void set_owner_of_files(const file_owner& owner, const std::filesystem::path& directory);
 
 }  // namespace muster::os

@@ -67,21 +67,13 @@ class faulty_disk {
 /// The content of the store in the directory. Also commits one more step, to check that the store still works.
 result<store_content> content_of(const std::filesystem::path& directory) {
   auto taken = data_directory::take(directory);
-  if (!taken) {
-    return fail(std::move(taken).error());
-  }
+  if (!taken) return fail(std::move(taken).error());
   auto store = lmdb_store::open(*taken, {});
-  if (!store) {
-    return fail(std::move(store).error());
-  }
+  if (!store) return fail(std::move(store).error());
   tests::content_reader reader;
-  if (auto loaded = (*store)->load(reader); !loaded) {
-    return fail(std::move(loaded).error());
-  }
+  if (auto loaded = (*store)->load(reader); !loaded) return fail(std::move(loaded).error());
   for (auto& step : tests::numbered_step(tests::last_step_in(reader.content()) + 1)) {
-    if (auto done = (*store)->commit(std::move(step)); !done) {
-      return fail(std::move(done).error());
-    }
+    if (auto done = (*store)->commit(std::move(step)); !done) return fail(std::move(done).error());
   }
   return reader.content();
 }
@@ -90,9 +82,7 @@ result<store_content> content_of(const std::filesystem::path& directory) {
 std::uint64_t last_acknowledged(const std::vector<std::string>& lines) {
   std::uint64_t last = 0;
   for (const std::string& line : lines) {
-    if (line.starts_with("ack ")) {
-      last = std::stoull(line.substr(4));
-    }
+    if (line.starts_with("ack ")) last = std::stoull(line.substr(4));
   }
   return last;
 }
@@ -129,9 +119,7 @@ void cut_everywhere(std::uint64_t seed_factor) {
     const std::uint64_t acknowledged = last_acknowledged(writer.read_all_lines());
     const int ended = writer.wait();
     expect_intact(place.survivors(), acknowledged, "cut before event " + std::to_string(events));
-    if (testing::Test::HasFatalFailure()) {
-      return;
-    }
+    if (testing::Test::HasFatalFailure()) return;
     if (WIFEXITED(ended)) {
       ASSERT_EQ(WEXITSTATUS(ended), 0);
       break;
@@ -191,9 +179,7 @@ TEST(a_kill_at_any_instant, loses_no_acknowledged_step) {
     }
     const std::uint64_t acknowledged = std::max(last, last_acknowledged(lines));
     expect_intact(place.data(), acknowledged, "kill number " + std::to_string(round), &last);
-    if (HasFatalFailure()) {
-      return;
-    }
+    if (HasFatalFailure()) return;
   }
   EXPECT_GT(last, 50U);
 }

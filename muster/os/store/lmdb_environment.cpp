@@ -37,6 +37,11 @@ errc code_of(int status) noexcept {
 }
 
 tl::unexpected<error> failure(int status, std::string_view action) {
+  if (status == EAGAIN) {
+    return fail(errc::io_error,
+                "{}: a program in another container reads it under the same process id; try again when that has ended",
+                action);
+  }
   return fail(code_of(status), "{}: {}", action, mdb_strerror(status));
 }
 
@@ -60,13 +65,9 @@ std::string_view text_of(const MDB_val& value) noexcept {
 result<environment> environment::open(const std::filesystem::path& path, const options& settings) {
   const auto describe = [&path] { return fmt::format("cannot open the database in '{}'", path.string()); };
   MDB_env* made = nullptr;
-  if (const int status = mdb_env_create(&made); status != 0) {
-    return failure(status, describe());
-  }
+  if (const int status = mdb_env_create(&made); status != 0) return failure(status, describe());
   environment out{made};
-  if (const int status = mdb_env_set_maxdbs(made, settings.tables_max); status != 0) {
-    return failure(status, describe());
-  }
+  if (const int status = mdb_env_set_maxdbs(made, settings.tables_max); status != 0) return failure(status, describe());
   if (settings.map_bytes != 0) {
     if (const int status = mdb_env_set_mapsize(made, settings.map_bytes); status != 0) {
       return failure(status, describe());
@@ -81,9 +82,7 @@ result<environment> environment::open(const std::filesystem::path& path, const o
   if (const int status = mdb_env_open(made, path.c_str(), flags, file_mode); status != 0) {
     return failure(status, describe());
   }
-  if (!settings.without_lock_file) {
-    out.forget_dead_readers();
-  }
+  if (!settings.without_lock_file) out.forget_dead_readers();
   return out;
 }
 
@@ -93,9 +92,7 @@ int environment::begin_read(transaction& out) noexcept {
   if (status == MDB_MAP_RESIZED) {
     // A commit of another process has outgrown this map. Size 0 adopts the new size.
     status = mdb_env_set_mapsize(env_.get(), 0);
-    if (status == 0) {
-      status = mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &out.txn_);
-    }
+    if (status == 0) status = mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &out.txn_);
   }
   return status;
 }
@@ -134,13 +131,9 @@ int environment::forget_dead_readers() noexcept {
 int environment::list_tables(MDB_txn* txn, std::vector<std::string>& out) {
   out.clear();
   MDB_dbi main = 0;
-  if (const int status = mdb_dbi_open(txn, nullptr, 0, &main); status != 0) {
-    return status;
-  }
+  if (const int status = mdb_dbi_open(txn, nullptr, 0, &main); status != 0) return status;
   cursor at;
-  if (const int status = at.open(txn, main); status != 0) {
-    return status;
-  }
+  if (const int status = at.open(txn, main); status != 0) return status;
   MDB_val key{};
   MDB_val value{};
   int status = at.move(key, value, MDB_FIRST);
@@ -156,16 +149,12 @@ int environment::count_free_pages(MDB_txn* reading, std::uint64_t& out) {
   // Table 0 is the list of free pages. It has a record for each transaction that freed pages, which starts with their
   // number.
   cursor at;
-  if (const int status = at.open(reading, 0); status != 0) {
-    return status;
-  }
+  if (const int status = at.open(reading, 0); status != 0) return status;
   MDB_val key{};
   MDB_val value{};
   int status = at.move(key, value, MDB_FIRST);
   while (status == 0) {
-    if (value.mv_size < sizeof(std::size_t)) {
-      return MDB_CORRUPTED;
-    }
+    if (value.mv_size < sizeof(std::size_t)) return MDB_CORRUPTED;
     std::size_t count = 0;
     std::memcpy(&count, value.mv_data, sizeof count);
     out += count;

@@ -44,9 +44,7 @@ class transaction {
 
   [[nodiscard]] int commit() noexcept { return mdb_txn_commit(std::exchange(txn_, nullptr)); }
   void abort() noexcept {
-    if (txn_ != nullptr) {
-      mdb_txn_abort(std::exchange(txn_, nullptr));
-    }
+    if (txn_ != nullptr) mdb_txn_abort(std::exchange(txn_, nullptr));
   }
 
  private:
@@ -61,9 +59,7 @@ class cursor {
   cursor(cursor&& other) noexcept : cursor_{std::exchange(other.cursor_, nullptr)} {}
   cursor& operator=(cursor&&) = delete;
   ~cursor() {
-    if (cursor_ != nullptr) {
-      mdb_cursor_close(cursor_);
-    }
+    if (cursor_ != nullptr) mdb_cursor_close(cursor_);
   }
   [[nodiscard]] int open(MDB_txn* txn, MDB_dbi table) noexcept { return mdb_cursor_open(txn, table, &cursor_); }
   [[nodiscard]] int move(MDB_val& key, MDB_val& value, MDB_cursor_op where) noexcept {

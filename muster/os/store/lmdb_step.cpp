@@ -40,15 +40,11 @@ class table_writer {
     if (const int status = mdb_dbi_open(txn, name.c_str(), MDB_CREATE | MDB_INTEGERKEY, &table_); status != 0) {
       return status;
     }
-    if (const int status = at_.open(txn, table_); status != 0) {
-      return status;
-    }
+    if (const int status = at_.open(txn, table_); status != 0) return status;
     MDB_val key{};
     MDB_val value{};
     const int status = at_.move(key, value, MDB_LAST);
-    if (status == 0) {
-      last_ = number_of(key);
-    }
+    if (status == 0) last_ = number_of(key);
     return status == MDB_NOTFOUND ? 0 : status;
   }
 
@@ -57,9 +53,7 @@ class table_writer {
     MDB_val key = key_of(number);
     MDB_val value = value_of(content);
     const bool is_last = !last_ || number > *last_;
-    if (is_last) {
-      last_ = number;
-    }
+    if (is_last) last_ = number;
     return mdb_cursor_put(at_.get(), &key, &value, is_last ? MDB_APPEND : 0U);
   }
 
@@ -91,16 +85,12 @@ int erase_oldest(MDB_txn* txn, More more) {
     return status;
   }
   cursor at;
-  if (const int status = at.open(txn, table); status != 0) {
-    return status;
-  }
+  if (const int status = at.open(txn, table); status != 0) return status;
   MDB_val key{};
   MDB_val value{};
   int status = at.move(key, value, MDB_FIRST);
   while (status == 0 && more(number_of(key), stored_bytes(value.mv_size))) {
-    if (const int erased = mdb_cursor_del(at.get(), 0); erased != 0) {
-      return erased;
-    }
+    if (const int erased = mdb_cursor_del(at.get(), 0); erased != 0) return erased;
     status = at.move(key, value, MDB_FIRST);
   }
   return status == MDB_NOTFOUND ? 0 : status;
@@ -119,15 +109,11 @@ int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replica
       }
     }
     const int status = row.value ? place->second.put(row.key, *row.value) : place->second.erase(row.key);
-    if (status != 0) {
-      return status;
-    }
+    if (status != 0) return status;
   }
   if (tree_pages != nullptr) {
     for (const auto& [number, table] : tables) {
-      if (const int status = table.measure((*tree_pages)[number]); status != 0) {
-        return status;
-      }
+      if (const int status = table.measure((*tree_pages)[number]); status != 0) return status;
     }
   }
   return 0;
@@ -135,54 +121,36 @@ int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replica
 
 int drop_rows(MDB_txn* txn, generations selection, std::uint64_t generation) {
   std::vector<std::string> names;
-  if (const int status = environment::list_tables(txn, names); status != 0) {
-    return status;
-  }
+  if (const int status = environment::list_tables(txn, names); status != 0) return status;
   for (const std::string& name : names) {
     const auto rows = format::parse_rows_table(name);
-    if (!rows || (rows->generation == generation) != (selection == generations::only)) {
-      continue;
-    }
+    if (!rows || (rows->generation == generation) != (selection == generations::only)) continue;
     MDB_dbi table = 0;
-    if (const int status = mdb_dbi_open(txn, name.c_str(), MDB_INTEGERKEY, &table); status != 0) {
-      return status;
-    }
-    if (const int status = mdb_drop(txn, table, 1); status != 0) {
-      return status;
-    }
+    if (const int status = mdb_dbi_open(txn, name.c_str(), MDB_INTEGERKEY, &table); status != 0) return status;
+    if (const int status = mdb_drop(txn, table, 1); status != 0) return status;
   }
   return 0;
 }
 
 int append_log(MDB_txn* txn, const std::vector<replication::log_entry>& entries) {
-  if (entries.empty()) {
-    return 0;
-  }
+  if (entries.empty()) return 0;
   table_writer log;
-  if (const int status = log.open(txn, format::log_table); status != 0) {
-    return status;
-  }
+  if (const int status = log.open(txn, format::log_table); status != 0) return status;
   for (const auto& entry : entries) {
-    if (const int status = log.put(entry.number.value(), entry.change.view()); status != 0) {
-      return status;
-    }
+    if (const int status = log.put(entry.number.value(), entry.change.view()); status != 0) return status;
   }
   return 0;
 }
 
 int trim_log(MDB_txn* txn, replication::serial below) {
-  if (below.value() == 0) {
-    return 0;
-  }
+  if (below.value() == 0) return 0;
   return erase_oldest(txn, [below](std::uint64_t number, std::uint64_t) { return number < below.value(); });
 }
 
 int shorten_log(MDB_txn* txn, std::uint64_t bytes_wanted, replication::serial keep_from) {
   std::uint64_t erased = 0;
   return erase_oldest(txn, [&](std::uint64_t number, std::uint64_t size) {
-    if (erased >= bytes_wanted || number >= keep_from.value()) {
-      return false;
-    }
+    if (erased >= bytes_wanted || number >= keep_from.value()) return false;
     erased += size;
     return true;
   });
@@ -196,9 +164,7 @@ int clear_log(MDB_txn* txn) {
 
 int put_meta(MDB_txn* txn, std::string_view key, byte_view value) {
   MDB_dbi table = 0;
-  if (const int status = mdb_dbi_open(txn, format::meta_table, MDB_CREATE, &table); status != 0) {
-    return status;
-  }
+  if (const int status = mdb_dbi_open(txn, format::meta_table, MDB_CREATE, &table); status != 0) return status;
   MDB_val name = value_of(key);
   MDB_val content = value_of(value);
   return mdb_put(txn, table, &name, &content, 0);
@@ -237,12 +203,8 @@ int measure_size_change(MDB_txn* txn, std::uint64_t generation, const std::vecto
   out = {};
   std::set<std::pair<std::uint8_t, std::uint64_t>> seen;
   for (const auto& row : rows) {
-    if (row.value) {
-      out.added += stored_bytes(row.value->size());
-    }
-    if (!seen.emplace(row.table, row.key).second) {
-      continue;
-    }
+    if (row.value) out.added += stored_bytes(row.value->size());
+    if (!seen.emplace(row.table, row.key).second) continue;
     MDB_dbi table = 0;
     int status = mdb_dbi_open(txn, format::rows_table(generation, row.table).c_str(), MDB_INTEGERKEY, &table);
     if (status == 0) {
@@ -250,13 +212,9 @@ int measure_size_change(MDB_txn* txn, std::uint64_t generation, const std::vecto
       MDB_val key = key_of(number);
       MDB_val value{};
       status = mdb_get(txn, table, &key, &value);
-      if (status == 0) {
-        out.removed += stored_bytes(value.mv_size);
-      }
+      if (status == 0) out.removed += stored_bytes(value.mv_size);
     }
-    if (status != 0 && status != MDB_NOTFOUND) {
-      return status;
-    }
+    if (status != 0 && status != MDB_NOTFOUND) return status;
   }
   return 0;
 }

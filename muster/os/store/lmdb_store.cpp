@@ -13,10 +13,13 @@
 #include <string>
 #include <utility>
 
+#include <fmt/ranges.h>
+
 #include "muster/os/base/clock.hpp"
 #include "muster/os/store/database_file.hpp"
 #include "muster/os/store/database_format.hpp"
 #include "muster/os/store/lmdb_step.hpp"
+#include "muster/os/store/network_file_system.hpp"
 
 namespace muster::os {
 namespace {
@@ -53,9 +56,7 @@ int write_zeros(int fd, std::uint64_t from, std::uint64_t to) noexcept {
   while (from < to) {
     const ssize_t written =
         ::pwrite(fd, zeros.data(), std::min<std::uint64_t>(zeros.size(), to - from), static_cast<off_t>(from));
-    if (written < 0 && errno != EINTR) {
-      return errno;
-    }
+    if (written < 0 && errno != EINTR) return errno;
     from += written > 0 ? static_cast<std::uint64_t>(written) : 0;
   }
   return 0;
@@ -67,9 +68,7 @@ int lengthen_file(int fd, std::uint64_t from, std::uint64_t to) noexcept {
   do {
     status = ::fallocate(fd, 0, static_cast<off_t>(from), static_cast<off_t>(to - from)) == 0 ? 0 : errno;
   } while (status == EINTR);
-  if (status != EOPNOTSUPP && status != ENOSYS) {
-    return status;
-  }
+  if (status != EOPNOTSUPP && status != ENOSYS) return status;
   // This file system cannot reserve space, so zeros are written instead.
   return write_zeros(fd, from, to);
 }
@@ -92,53 +91,68 @@ std::uint64_t lmdb_store::replacement::pages() const noexcept {
 }
 
 result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& directory, options settings) {
-  if (auto made = create_database_if_missing(directory.path()); !made) {
-    return fail(std::move(made).error());
-  }
+  if (auto made = create_database_if_missing(directory.path()); !made) return fail(std::move(made).error());
   settings.map_bytes = std::min(settings.map_bytes, settings.map_limit_bytes);
   auto env = lmdb::environment::open(directory.path(),
                                      {.map_bytes = settings.map_bytes, .tables_max = database_format::tables_max});
-  if (!env) {
-    return fail(std::move(env).error());
-  }
+  if (!env) return fail(std::move(env).error());
   auto generation = read_generation(*env, directory.path());
-  if (!generation) {
-    return fail(std::move(generation).error());
-  }
+  if (!generation) return fail(std::move(generation).error());
   std::unique_ptr<lmdb_store> out{new lmdb_store{directory.path(), std::move(settings), std::move(*env), *generation}};
 
   // Drops the rows of an unfinished replacement. On a full disk they stay until the next replacement begins.
   if (const int status = out->drop_other_generations(); status != 0 && lmdb::code_of(status) != errc::storage_full) {
     return lmdb::failure(status, fmt::format("cannot write the database in '{}'", directory.path().string()));
   }
-  if (auto compared = out->compare_home(); !compared) {
-    return fail(std::move(compared).error());
-  }
+  if (auto compared = out->compare_home(); !compared) return fail(std::move(compared).error());
+  if (auto recorded = out->record_instance_name(); !recorded) return fail(std::move(recorded).error());
+  out->own_last_transaction_ = out->env_.last_transaction();
+  out->warn_of_surroundings();
   out->refresh_usage(0);
   return out;
 }
 
 result<void> lmdb_store::compare_home() {
-  auto home = read_home(env_, directory_);
-  if (!home) {
-    return fail(std::move(home).error());
-  }
+  auto home = read_record(env_, directory_, format::home_key);
+  if (!home) return fail(std::move(home).error());
   const bytes here = file_identity(env_.file());
   if (*home) {
     is_copy_ = **home != here;
     return {};
   }
+  return write_record(format::home_key, here);
+}
+
+result<void> lmdb_store::record_instance_name() {
+  const bytes name{options_.instance_name.begin(), options_.instance_name.end()};
+  const auto recorded = read_record(env_, directory_, format::instance_key);
+  if (!recorded) return fail(recorded.error());
+  return name.empty() || *recorded == name ? result<void>{} : write_record(format::instance_key, name);
+}
+
+void lmdb_store::warn(event warning, std::string_view message) const {
+  if (options_.report) {
+    options_.report(std::move(warning).with("database", directory_.string()).with("message", message));
+  }
+}
+
+void lmdb_store::warn_of_surroundings() {
+  if (const auto names = foreign_tables(env_); !names.empty()) {
+    warn(event{severity::warning, "database_shared"}.with("tables", fmt::format("{}", fmt::join(names, ","))),
+         "another program, such as a stock icegridregistry, has put its tables into this database; muster ignores "
+         "them, so it does not have the changes that were made there");
+  }
+  if (const auto message = network_warning(file_system_type(env_.file()))) {
+    warn(event{severity::warning, "database_on_network"}, *message);
+  }
+}
+
+result<void> lmdb_store::write_record(std::string_view name, byte_view value) {
   lmdb::transaction txn;
   int status = env_.begin_write(txn);
-  if (status == 0) {
-    status = lmdb::put_meta(txn.get(), format::home_key, here);
-  }
-  if (status == 0) {
-    status = txn.commit();
-  }
-  if (status != 0) {
-    status = diagnose_write(status, lmdb::pages_of_any_step);
-  }
+  if (status == 0) status = lmdb::put_meta(txn.get(), name, value);
+  if (status == 0) status = txn.commit();
+  if (status != 0) status = diagnose_write(status, lmdb::pages_of_any_step);
   // If there is no space for the record, the next start writes it.
   return status == 0 || lmdb::code_of(status) == errc::storage_full
              ? result<void>{}
@@ -188,7 +202,12 @@ result<void> lmdb_store::commit(replication::commit&& step) {
     return fail(errc::io_error, "the database in '{}' takes no changes after a failure", directory_.string());
   }
   const std::uint64_t pages_wanted = lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached());
+  if (env_.last_transaction() != own_last_transaction_) {
+    warn(event{severity::error, "database_shared"},
+         "another program writes to this database and may damage it; stop that program");
+  }
   auto done = step.operation == step_kind::changes ? commit_changes(step) : commit_replacement(step);
+  if (!failed_) own_last_transaction_ = env_.last_transaction();
   if (done) {
     {
       const std::lock_guard lock{usage_mutex_};
@@ -211,35 +230,21 @@ result<void> lmdb_store::commit_changes(const replication::commit& step) {
   }
   const std::uint64_t pages_wanted = lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached());
   bool on_reserve = false;
-  if (const int status = admit(step, pages_wanted, on_reserve); status != 0) {
-    return refuse(status);
-  }
-  if (const int status = make_room_on_disk(step, pages_wanted); status != 0) {
-    return refuse(status);
-  }
+  if (const int status = admit(step, pages_wanted, on_reserve); status != 0) return refuse(status);
+  if (const int status = make_room_on_disk(step, pages_wanted); status != 0) return refuse(status);
   while (true) {
     const int status = try_changes(step, on_reserve);
-    if (status == 0) {
-      return {};
-    }
-    if (status != MDB_MAP_FULL || !grow_map(0)) {
-      return refuse(diagnose_write(status, pages_wanted));
-    }
+    if (status == 0) return {};
+    if (status != MDB_MAP_FULL || !grow_map(0)) return refuse(diagnose_write(status, pages_wanted));
   }
 }
 
 int lmdb_store::try_changes(const replication::commit& step, bool on_reserve) {
   lmdb::transaction txn;
   int status = env_.begin_write(txn);
-  if (status == 0) {
-    status = lmdb::write_rows(txn.get(), generation_, step.rows, nullptr);
-  }
-  if (status == 0) {
-    status = lmdb::append_log(txn.get(), step.log_append);
-  }
-  if (status == 0) {
-    status = lmdb::trim_log(txn.get(), step.log_trim_below);
-  }
+  if (status == 0) status = lmdb::write_rows(txn.get(), generation_, step.rows, nullptr);
+  if (status == 0) status = lmdb::append_log(txn.get(), step.log_append);
+  if (status == 0) status = lmdb::trim_log(txn.get(), step.log_trim_below);
   if (status == 0 && on_reserve && !step.log_append.empty()) {
     std::uint64_t appended = 0;
     for (const auto& entry : step.log_append) {
@@ -247,12 +252,8 @@ int lmdb_store::try_changes(const replication::commit& step, bool on_reserve) {
     }
     status = lmdb::shorten_log(txn.get(), 2 * appended, std::min(step.log_needed_from, step.log_append.front().number));
   }
-  if (status == 0) {
-    status = lmdb::put_meta(txn.get(), format::state_key, step.meta);
-  }
-  if (status == 0 && adopts_copy_) {
-    status = lmdb::put_meta(txn.get(), format::home_key, file_identity(env_.file()));
-  }
+  if (status == 0) status = lmdb::put_meta(txn.get(), format::state_key, step.meta);
+  if (status == 0 && adopts_copy_) status = lmdb::put_meta(txn.get(), format::home_key, file_identity(env_.file()));
   return status == 0 ? txn.commit() : status;
 }
 
@@ -263,9 +264,7 @@ result<void> lmdb_store::commit_replacement(const replication::commit& step) {
     return fail(errc::conflict, "the rows belong to a replacement that is no longer being built; start a new one");
   }
   int status = add_to_replacement(step);
-  if (status == 0 && step.operation == step_kind::replacement_swap) {
-    status = swap_replacement(step);
-  }
+  if (status == 0 && step.operation == step_kind::replacement_swap) status = swap_replacement(step);
   if (status != 0) {
     next_ = {};
     replacement_lost_ = true;
@@ -284,9 +283,7 @@ result<void> lmdb_store::commit_replacement(const replication::commit& step) {
 int lmdb_store::drop_other_generations() {
   lmdb::transaction txn;
   int status = env_.begin_write(txn);
-  if (status == 0) {
-    status = lmdb::drop_rows(txn.get(), lmdb::generations::all_but, generation_);
-  }
+  if (status == 0) status = lmdb::drop_rows(txn.get(), lmdb::generations::all_but, generation_);
   return status == 0 ? txn.commit() : status;
 }
 
@@ -297,9 +294,7 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
     replacement_lost_ = false;
     // Grows the map for the first transaction, which is the only one for most replacements.
     static_cast<void>(grow_map(env_.pages_reached() + 2 * replacement_transaction_bytes / page_bytes_));
-    if (const int status = env_.begin_write(next_.txn); status != 0) {
-      return status;
-    }
+    if (const int status = env_.begin_write(next_.txn); status != 0) return status;
     if (const int status = lmdb::drop_rows(next_.txn.get(), lmdb::generations::all_but, generation_); status != 0) {
       return status;
     }
@@ -308,16 +303,12 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
   const std::uint64_t pages_wanted =
       next_.pages() + lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached()) + lmdb::pages_of_any_step;
   if (env_.pages_reached() + pages_wanted > env_.map_bytes() / page_bytes_) {
-    if (const int status = commit_open_replacement(); status != 0) {
-      return status;
-    }
+    if (const int status = commit_open_replacement(); status != 0) return status;
     // The new transaction may rewrite all pages of the previous one, and those stay in use until it ends.
     static_cast<void>(grow_map(env_.pages_reached() + pages_wanted));
   }
   if (!next_.txn) {
-    if (const int status = env_.begin_write(next_.txn); status != 0) {
-      return status;
-    }
+    if (const int status = env_.begin_write(next_.txn); status != 0) return status;
   }
   for (const auto& row : step.rows) {
     next_.bytes_in_txn += lmdb::stored_bytes(row.value ? row.value->size() : 0);
@@ -330,18 +321,12 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
 }
 
 int lmdb_store::commit_open_replacement() {
-  if (!next_.txn) {
-    return 0;
-  }
+  if (!next_.txn) return 0;
   int status = reserve_file(env_.pages_reached() + next_.pages() + lmdb::pages_of_any_step);
-  if (status == 0) {
-    status = next_.txn.commit();
-  }
+  if (status == 0) status = next_.txn.commit();
   next_.txn.abort();
   const bool large = std::exchange(next_.bytes_in_txn, 0) >= large_transaction_bytes;
-  if (status == 0 && large && !reopen()) {
-    return EIO;
-  }
+  if (status == 0 && large && !reopen()) return EIO;
   return status;
 }
 
@@ -351,37 +336,19 @@ int lmdb_store::swap_replacement(const replication::commit& step) {
   const std::uint64_t pages_end = env_.pages_reached() + next_.pages() + pages_of_list +
                                   lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached());
   if (!next_.txn || pages_end > env_.map_bytes() / page_bytes_) {
-    if (const int status = commit_open_replacement(); status != 0) {
-      return status;
-    }
+    if (const int status = commit_open_replacement(); status != 0) return status;
     static_cast<void>(grow_map(pages_end + pages_of_list));
-    if (const int status = env_.begin_write(next_.txn); status != 0) {
-      return status;
-    }
+    if (const int status = env_.begin_write(next_.txn); status != 0) return status;
   }
   MDB_txn* const txn = next_.txn.get();
   int status = lmdb::drop_rows(txn, lmdb::generations::all_but, next_.generation);
-  if (status == 0) {
-    status = lmdb::clear_log(txn);
-  }
-  if (status == 0) {
-    status = lmdb::append_log(txn, step.log_append);
-  }
-  if (status == 0) {
-    status = lmdb::put_meta(txn, format::generation_key, format::encode_generation(next_.generation));
-  }
-  if (status == 0) {
-    status = lmdb::put_meta(txn, format::state_key, step.meta);
-  }
-  if (status == 0) {
-    status = reserve_file(pages_end + pages_of_list);
-  }
-  if (status == 0) {
-    status = next_.txn.commit();
-  }
-  if (status != 0) {
-    return status;
-  }
+  if (status == 0) status = lmdb::clear_log(txn);
+  if (status == 0) status = lmdb::append_log(txn, step.log_append);
+  if (status == 0) status = lmdb::put_meta(txn, format::generation_key, format::encode_generation(next_.generation));
+  if (status == 0) status = lmdb::put_meta(txn, format::state_key, step.meta);
+  if (status == 0) status = reserve_file(pages_end + pages_of_list);
+  if (status == 0) status = next_.txn.commit();
+  if (status != 0) return status;
   generation_ = next_.generation;
   const bool large = next_.bytes_in_txn >= large_transaction_bytes || pages_of_list > 64;
   next_ = {};
@@ -392,41 +359,27 @@ int lmdb_store::swap_replacement(const replication::commit& step) {
 
 int lmdb_store::admit(const replication::commit& step, std::uint64_t pages_wanted, bool& on_reserve) {
   const std::uint64_t reached = env_.pages_reached();
-  if (reached + pages_wanted + pages_reserved_ <= pages_limit_) {
-    return 0;
-  }
+  if (reached + pages_wanted + pages_reserved_ <= pages_limit_) return 0;
   env_.forget_dead_readers();
   std::uint64_t available = 0;
-  if (const int status = count_free_pages(available); status != 0) {
-    return status;
-  }
+  if (const int status = count_free_pages(available); status != 0) return status;
   available += pages_limit_ - std::min(pages_limit_, reached);
-  if (available >= pages_wanted + pages_reserved_) {
-    return 0;
-  }
+  if (available >= pages_wanted + pages_reserved_) return 0;
   const int status = check_if_shrinking(step, on_reserve);
   return status == 0 && !on_reserve ? MDB_MAP_FULL : status;
 }
 
 int lmdb_store::make_room_on_disk(const replication::commit& step, std::uint64_t pages_wanted) {
   const int status = reserve_file(env_.pages_reached() + pages_wanted + file_slack_bytes / page_bytes_);
-  if (status == 0) {
-    write_ahead(pages_wanted);
-  }
-  if (!is_disk_full(status)) {
-    return status;
-  }
+  if (status == 0) write_ahead(pages_wanted);
+  if (!is_disk_full(status)) return status;
   env_.forget_dead_readers();
   // The disk is full, so the step must fit into the file as it is. A step that shrinks the database always does. Others
   // need enough free pages in the file.
   bool shrinking = false;
-  if (const int failure = check_if_shrinking(step, shrinking); failure != 0) {
-    return failure;
-  }
+  if (const int failure = check_if_shrinking(step, shrinking); failure != 0) return failure;
   std::uint64_t free_pages = 0;
-  if (const int counted = count_free_pages(free_pages); counted != 0) {
-    return counted;
-  }
+  if (const int counted = count_free_pages(free_pages); counted != 0) return counted;
   return shrinking || free_pages >= pages_wanted + file_slack_bytes / page_bytes_ ? 0 : status;
 }
 
@@ -434,9 +387,7 @@ int lmdb_store::check_if_shrinking(const replication::commit& step, bool& out) {
   lmdb::transaction txn;
   lmdb::size_change change;
   int status = env_.begin_read(txn);
-  if (status == 0) {
-    status = lmdb::measure_size_change(txn.get(), generation_, step.rows, change);
-  }
+  if (status == 0) status = lmdb::measure_size_change(txn.get(), generation_, step.rows, change);
   out = change.added <= change.removed;
   return status;
 }
@@ -448,13 +399,9 @@ int lmdb_store::count_free_pages(std::uint64_t& out) {
 }
 
 bool lmdb_store::grow_map(std::uint64_t pages_end) {
-  if (env_.forget_dead_readers() > 0 && pages_end == 0) {
-    return true;
-  }
+  if (env_.forget_dead_readers() > 0 && pages_end == 0) return true;
   const std::uint64_t now = env_.map_bytes();
-  if (pages_end != 0 && pages_end * page_bytes_ <= now) {
-    return true;
-  }
+  if (pages_end != 0 && pages_end * page_bytes_ <= now) return true;
   const std::uint64_t stepped = now + std::min(now, map_step_max_bytes);
   const std::uint64_t wanted = std::max(stepped, pages_end * page_bytes_);
   const std::uint64_t next = std::min(wanted, pages_limit_ * page_bytes_);
@@ -462,18 +409,12 @@ bool lmdb_store::grow_map(std::uint64_t pages_end) {
 }
 
 int lmdb_store::reserve_file(std::uint64_t pages_end) {
-  if (pages_end <= file_pages_) {
-    return 0;
-  }
+  if (pages_end <= file_pages_) return 0;
   struct stat found {};
-  if (::fstat(env_.file(), &found) != 0) {
-    return errno;
-  }
+  if (::fstat(env_.file(), &found) != 0) return errno;
   const auto length = static_cast<std::uint64_t>(found.st_size);
   file_pages_ = length / page_bytes_;
-  if (pages_end <= file_pages_) {
-    return 0;
-  }
+  if (pages_end <= file_pages_) return 0;
   const std::uint64_t step = std::clamp(length / 8, file_step_min_bytes, file_step_max_bytes) / page_bytes_;
   int status = 0;
   for (const std::uint64_t target : {pages_end + step, pages_end}) {
@@ -491,38 +432,26 @@ int lmdb_store::reserve_file(std::uint64_t pages_end) {
 void lmdb_store::write_ahead(std::uint64_t pages_wanted) {
   const std::uint64_t reached = env_.pages_reached();
   const std::uint64_t ahead = file_written_ahead_bytes / page_bytes_;
-  if (reached + std::min(pages_wanted, ahead / 4) <= pages_written_) {
-    return;
-  }
+  if (reached + std::min(pages_wanted, ahead / 4) <= pages_written_) return;
   const std::uint64_t from = std::max(pages_written_, reached);
   const std::uint64_t to = std::min(reached + ahead, file_pages_);
   // If this fails, the commit fails as well and reports the reason.
-  if (from < to && write_zeros(env_.file(), from * page_bytes_, to * page_bytes_) == 0) {
-    pages_written_ = to;
-  }
+  if (from < to && write_zeros(env_.file(), from * page_bytes_, to * page_bytes_) == 0) pages_written_ = to;
 }
 
 int lmdb_store::diagnose_write(int status, std::uint64_t pages_wanted) {
-  if (status != EIO && !is_disk_full(status)) {
-    return status;
-  }
+  if (status != EIO && !is_disk_full(status)) return status;
   // A failure before LMDB writes the page that makes the commit current changes nothing. If that page itself failed,
   // LMDB accepts no further transaction.
   lmdb::transaction probe;
-  if (failed_ || env_.begin_write(probe) != 0) {
-    return EIO;
-  }
-  if (status == EIO && disk_free_bytes() < pages_wanted * page_bytes_) {
-    return ENOSPC;
-  }
+  if (failed_ || env_.begin_write(probe) != 0) return EIO;
+  if (status == EIO && disk_free_bytes() < pages_wanted * page_bytes_) return ENOSPC;
   return status;
 }
 
 std::uint64_t lmdb_store::disk_free_bytes() const noexcept {
   struct statvfs disk {};
-  if (::fstatvfs(env_.file(), &disk) != 0) {
-    return 0;
-  }
+  if (::fstatvfs(env_.file(), &disk) != 0) return 0;
   return std::uint64_t{disk.f_bavail} * disk.f_frsize;
 }
 
@@ -572,9 +501,7 @@ void lmdb_store::refresh_usage(std::uint64_t pages_taken) {
     }
     current = usage_;
   }
-  if (measures) {
-    watch_.update(current);
-  }
+  if (measures) watch_.update(current);
 }
 
 storage_usage lmdb_store::measure() const {
@@ -590,9 +517,7 @@ result<void> lmdb_store::load(replication::load_visitor& visitor) {
     replacement_lost_ = true;
     return refuse(diagnose_write(status, next_.pages()));
   }
-  if (auto read = read_database(env_, directory_, visitor); !read) {
-    return read;
-  }
+  if (auto read = read_database(env_, directory_, visitor); !read) return read;
   // Reopening unmaps the pages that were read, so that they no longer count as this process's memory.
   return env_.pages_reached() * page_bytes_ < large_transaction_bytes ? result<void>{} : reopen();
 }

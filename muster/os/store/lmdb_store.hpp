@@ -44,6 +44,8 @@ class lmdb_store final : public replication::store {
     unsigned warn_percent = 80;
     /// Receives warnings, on the thread that commits.
     std::function<void(const event&)> report{};
+    /// Recorded in the database, unless it is empty.
+    std::string instance_name{};
   };
 
   /// Opens the directory's database, or creates an empty one. An error changes nothing: `corrupt`, `incompatible` (the
@@ -88,6 +90,10 @@ class lmdb_store final : public replication::store {
   [[nodiscard]] int commit_open_replacement();
   [[nodiscard]] int drop_other_generations();
   [[nodiscard]] result<void> compare_home();
+  [[nodiscard]] result<void> record_instance_name();
+  [[nodiscard]] result<void> write_record(std::string_view name, byte_view value);
+  void warn_of_surroundings();
+  void warn(event warning, std::string_view message) const;
 
   // Space. `pages_end` and `pages_reached` count from the start of the file; `pages_wanted` is the need of one step.
   [[nodiscard]] int admit(const replication::commit& step, std::uint64_t pages_wanted, bool& on_reserve);
@@ -114,6 +120,7 @@ class lmdb_store final : public replication::store {
   std::uint64_t file_pages_ = 0;
   std::uint64_t pages_written_ = 0;  ///< pages from `pages_reached` up to this one contain zeros
   std::uint64_t generation_;
+  std::uint64_t own_last_transaction_ = 0;
   replacement next_;
   bool replacement_lost_ = false;
   bool failed_ = false;

@@ -420,9 +420,7 @@ RC_GTEST_PROP(lmdb_store, behaves_like_a_plain_map, ()) {
       const bool swaps = random.chance(1, 3);
       auto step =
           replacement(swaps ? commit::kind::replacement_swap : commit::kind::replacement_rows, begins, some_rows());
-      if (begins) {
-        building.emplace();
-      }
+      if (begins) building.emplace();
       building->write(step.rows);
       if (swaps) {
         for (std::uint64_t n = random.below(4); n > 0; --n) {

@@ -22,9 +22,7 @@ void storage_watch::update(const storage_usage& usage) {
 }
 
 void storage_watch::update(gauge& watched, std::uint64_t used, std::uint64_t limit) {
-  if (limit == 0) {
-    return;
-  }
+  if (limit == 0) return;
   const auto percent = static_cast<unsigned>(static_cast<double>(used) * 100.0 / static_cast<double>(limit));
   const auto reached = static_cast<std::size_t>(
       std::count_if(thresholds_.begin(), thresholds_.end(), [percent](unsigned at) { return percent >= at; }));

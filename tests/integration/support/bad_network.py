@@ -74,9 +74,9 @@ class BadNetwork:
         node.properties["cluster.published"] = f"tcp -h 127.0.0.1 -p {port}"
         return node.properties["cluster.published"]
 
-    def cut(self, name):
-        """Silently drops all messages between this node and the others from now on."""
-        self._side = frozenset((name,))
+    def cut(self, *names: str) -> None:
+        """Silently drops all messages between these nodes and the others from now on."""
+        self._side = frozenset(names)
 
     def heal(self):
         self._side = frozenset()

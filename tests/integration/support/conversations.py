@@ -1,4 +1,4 @@
-"""What nodes of `muster receptionist` tell whomever their listings show, and what has become of it."""
+"""Sends messages between nodes of `muster receptionist` by their listings, and tracks their delivery."""
 
 import collections
 import threading
@@ -54,7 +54,7 @@ class Talker:
 
 
 def lost(talkers):
-    """What was told and did not arrive: how many each text has missed. A number below 0 has arrived too often."""
+    """The number of lost messages for each text. A negative number means duplicates."""
     missed = collections.Counter()
     for talker in talkers:
         missed.update(talker.told())

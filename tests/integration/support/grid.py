@@ -48,24 +48,94 @@ def suspend(process):
     os.waitid(os.P_PID, process.pid, os.WSTOPPED)
 
 
-class Replica:
-    """One replica: its configuration, its database, and its process while it runs."""
+class Member:
+    """A replica or a node of a grid: its directory, its log, and its process while it runs."""
 
-    def __init__(self, grid, name, properties=None):
+    def __init__(self, grid, name, configuration_file, properties=None):
         self.grid = grid
         self.name = name
         self.directory = os.path.join(grid.directory, name)
         os.makedirs(self.directory, exist_ok=True)
+        self.properties = dict(properties or {})
+        self.configuration_file = os.path.join(self.directory, configuration_file)
+        self.log_file = os.path.join(self.directory, "log")
+        self.process = None
+        self.program = MUSTER
+
+    def write_configuration(self, settings):
+        with open(self.configuration_file, "w", encoding="utf-8") as file:
+            for name, value in settings.items():
+                file.write(f"{name}={value}\n")
+        return self.configuration_file
+
+    def _launch(self, command, settings, options, env):
+        assert self.process is None, f"{self.name} runs already"
+        path = self.write_configuration(settings)
+        with open(self.log_file, "ab") as log:
+            self.process = subprocess.Popen(
+                [*command, f"--Ice.Config={path}", *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                cwd=self.directory, env={**os.environ, **(env or {})})
+
+    def is_running(self):
+        return self.process is not None and self.process.poll() is None
+
+    def _must_run(self):
+        if not self.is_running():
+            code = None if self.process is None else self.process.returncode
+            raise AssertionError(f"{self.name} has ended (exit code {code}):\n{self.log()[-4000:]}")
+
+    def log(self):
+        with open(self.log_file, encoding="utf-8", errors="replace") as file:
+            return file.read()
+
+    def wait_log(self, text, timeout_s=PATIENCE_S):
+        wait_until(lambda: text in self.log(), f"the log of {self.name} has {text!r}:\n{self.log()[-3000:]}", timeout_s)
+
+    def anonymous_kb(self) -> int:
+        """The resident memory of the process, without mapped files."""
+        with open(f"/proc/{self.process.pid}/status", encoding="ascii") as file:
+            return int(file.read().partition("RssAnon:")[2].split()[0])
+
+    def signal(self, number):
+        self.process.send_signal(number)
+
+    def kill(self):
+        """Kills the process with SIGKILL."""
+        self.process.kill()
+        self.process.wait()
+        self.process = None
+
+    def suspend(self):
+        suspend(self.process)
+
+    def resume(self):
+        self.signal(signal.SIGCONT)
+
+    def stop(self):
+        """Ends the process with SIGTERM, and returns its exit code."""
+        self.process.terminate()
+        return self.wait_end()
+
+    def wait_end(self, timeout_s=PATIENCE_S):
+        try:
+            code = self.process.wait(timeout_s)
+        except subprocess.TimeoutExpired as late:
+            raise AssertionError(f"{self.name} does not end:\n{self.log()[-4000:]}") from late
+        self.process = None
+        return code
+
+
+class Replica(Member):
+    """One replica of the registry, with its database."""
+
+    def __init__(self, grid, name, properties=None):
+        super().__init__(grid, name, "registry.conf", properties)
         self.database = os.path.join(self.directory, "db")
         self.client_port = free_port()
         self.server_port = free_port()
         self.internal_port = free_port()
         self.http_port = free_port()
         self.protocol = grid.protocol
-        self.properties = dict(properties or {})
-        self.log_file = os.path.join(self.directory, "log")
-        self.process = None
-        self.program = MUSTER
         self.replica_name = name
 
     def endpoint(self, port):
@@ -96,22 +166,12 @@ class Replica:
         settings.update(more)
         return {name: value for name, value in settings.items() if value is not None}
 
-    def write_configuration(self, settings):
-        path = os.path.join(self.directory, "registry.conf")
-        with open(path, "w", encoding="utf-8") as file:
-            for name, value in settings.items():
-                file.write(f"{name}={value}\n")
-        return path
+    def command(self):
+        return [self.program, "registry"]
 
     def start(self, *options, wait=True, env=None, prefix=(), **more):
         """Starts the process. With `wait` it returns once the replica serves."""
-        assert self.process is None, f"{self.name} runs already"
-        path = self.write_configuration(self.configuration(**more))
-        with open(self.log_file, "ab") as log:
-            self.process = subprocess.Popen(
-                [*prefix, self.program, "registry", f"--Ice.Config={path}", *options],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.directory,
-                env={**os.environ, **(env or {})})
+        self._launch([*prefix, *self.command()], self.configuration(**more), options, env)
         if wait:
             self.wait_serving()
         return self
@@ -134,14 +194,6 @@ class Replica:
             connection.close()
         lines = (line.rsplit(" ", 1) for line in text.splitlines() if line and not line.startswith("#"))
         return {name: float(value) for name, value in lines}
-
-    def is_running(self):
-        return self.process is not None and self.process.poll() is None
-
-    def _must_run(self):
-        if not self.is_running():
-            code = None if self.process is None else self.process.returncode
-            raise AssertionError(f"{self.name} has ended (exit code {code}):\n{self.log()[-4000:]}")
 
     def wait_phase(self, *phases, timeout_s=PATIENCE_S):
         """Waits until the replica reports one of these phases."""
@@ -175,41 +227,6 @@ class Replica:
         except OSError:
             return False
 
-    def log(self):
-        with open(self.log_file, encoding="utf-8", errors="replace") as file:
-            return file.read()
-
-    def wait_log(self, text, timeout_s=PATIENCE_S):
-        wait_until(lambda: text in self.log(), f"the log of {self.name} has {text!r}:\n{self.log()[-3000:]}", timeout_s)
-
-    def signal(self, number):
-        self.process.send_signal(number)
-
-    def kill(self):
-        """Kills the process with SIGKILL."""
-        self.process.kill()
-        self.process.wait()
-        self.process = None
-
-    def suspend(self):
-        suspend(self.process)
-
-    def resume(self):
-        self.signal(signal.SIGCONT)
-
-    def stop(self):
-        """Ends the process with SIGTERM, and returns its exit code."""
-        self.process.terminate()
-        return self.wait_end()
-
-    def wait_end(self, timeout_s=PATIENCE_S):
-        try:
-            code = self.process.wait(timeout_s)
-        except subprocess.TimeoutExpired as late:
-            raise AssertionError(f"{self.name} does not end:\n{self.log()[-4000:]}") from late
-        self.process = None
-        return code
-
 
 class Grid:
     """The replicas of one instance, in a temporary directory."""
@@ -235,17 +252,20 @@ class Grid:
     def locator_of(self, *replicas):
         return f"{self.instance}/Locator:" + ":".join(replica.client_endpoint for replica in replicas)
 
+    def members(self):
+        return self.replicas
+
     def last_logs(self):
-        """The last log lines of each replica."""
-        return "\n".join(f"--- {replica.name} {'runs' if replica.is_running() else 'does not run'}:\n"
-                         f"{replica.log()[-3000:]}" for replica in self.replicas if os.path.exists(replica.log_file))
+        """The last log lines of each member."""
+        return "\n".join(f"--- {member.name} {'runs' if member.is_running() else 'does not run'}:\n"
+                         f"{member.log()[-3000:]}" for member in self.members() if os.path.exists(member.log_file))
 
     def close(self):
-        for replica in self.replicas:
-            if replica.process is not None:
-                replica.process.kill()
-                replica.process.wait()
-                replica.process = None
+        for member in self.members():
+            if member.process is not None:
+                member.process.kill()
+                member.process.wait()
+                member.process = None
         last_logs = self.last_logs()
         shutil.rmtree(self.directory, ignore_errors=True)
         # A test that restarts a replica might not notice its crash, so the logs are checked here.

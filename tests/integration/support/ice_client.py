@@ -37,7 +37,7 @@ def admin_session(made, instance, replica="Master", user="test", password="any")
     registry = IceGrid.RegistryPrx.uncheckedCast(
         made.stringToProxy(f"{instance}/Registry{suffix}").ice_locatorCacheTimeout(0))
     session = registry.createAdminSession(user, password)
-    # Heartbeats keep the session alive; other calls do not. There are two heartbeats in each timeout.
+    # Heartbeats keep an idle session alive. There are two heartbeats in each timeout.
     session.ice_getConnection().setACM(registry.getSessionTimeout(), Ice.ACMClose.CloseOff,
                                        Ice.ACMHeartbeat.HeartbeatAlways)
     try:

@@ -15,8 +15,8 @@ import time
 
 from support.grid import MUSTER, PATIENCE_S, free_port, suspend
 
-# Silence is found and forgotten quickly, so that tests of it are short. What a test waits for comes anyway, only later,
-# where a busy machine makes such times too short.
+# Short times for detecting and removing silent nodes keep the tests short. If a busy machine exceeds them, the awaited
+# state still comes, only later.
 QUICK = {
     "cluster.probe-interval": "100ms",
     "cluster.probe-timeout": "100ms",
@@ -37,6 +37,7 @@ class Node:
         self.port = port or free_port()
         self.host = "127.0.0.1"
         self.program = MUSTER
+        self.verb = ["receptionist"]
         self.prefix = []  # what runs the program
         self.properties = dict(properties or {})
         self.errors_file = os.path.join(cluster.directory, f"{name}-{self.port}.err")
@@ -71,7 +72,7 @@ class Node:
             self._events = []
         self.lines_told = 0
         with open(self.errors_file, "ab") as errors:
-            self.process = subprocess.Popen([*self.prefix, self.program, "receptionist", *arguments],
+            self.process = subprocess.Popen([*self.prefix, self.program, *self.verb, *arguments],
                                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors,
                                             cwd=self.cluster.directory)
         self._reader = threading.Thread(target=self._read, args=(self.process.stdout,), daemon=True)
@@ -227,7 +228,7 @@ def members_of(node):
 
 
 def wait_met(*nodes, timeout_s=PATIENCE_S):
-    """Waits until each of these has all of them, and nobody else, as members that can be reached."""
+    """Waits until each of these nodes has exactly these nodes as reachable members."""
     names = sorted(node.name for node in nodes)
     deadline = time.monotonic() + timeout_s
     while any(members_of(node) != names for node in nodes):

@@ -1,0 +1,142 @@
+// The verbs that only read.
+
+#include <algorithm>
+#include <ctime>
+#include <map>
+
+#include <fmt/chrono.h>
+
+#include "apps/app/application_json.hpp"
+#include "apps/app/commands.hpp"
+#include "apps/app/outline.hpp"
+#include "apps/app/registry_access.hpp"
+#include "apps/app/valid_files.hpp"
+#include "apps/json_text.hpp"
+#include "muster/catalog/conflicts.hpp"
+
+namespace muster::apps::app {
+namespace {
+
+namespace json = boost::json;
+
+std::string count_text(std::size_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+std::string counts_text(const descriptor::contents& expanded) {
+  return fmt::format("{} on {}, {}, {}", count_text(expanded.servers.size(), "server"),
+                     count_text(expanded.nodes.size(), "node"), count_text(expanded.adapters.size(), "adapter"),
+                     count_text(expanded.replica_groups.size(), "replica group"));
+}
+
+json::object counts_json(const descriptor::contents& expanded) {
+  return {{"servers", expanded.servers.size()},
+          {"nodes", expanded.nodes.size()},
+          {"adapters", expanded.adapters.size()},
+          {"replica_groups", expanded.replica_groups.size()}};
+}
+
+std::string utc_text(std::int64_t time_ms) {
+  return fmt::format("{:%Y-%m-%dT%H:%M:%S}Z", fmt::gmtime(std::time_t{time_ms / 1000}));
+}
+
+json::object file_json(const valid_file& file) {
+  return {{"name", to_json_text(file.application->name)}, {"file", to_json_text(file.path)}};
+}
+
+json::object stored_json(const catalog::application& stored) {
+  const IceGrid::ApplicationInfo& info = *stored.info;
+  return {{"name", to_json_text(stored.id())},
+          {"uuid", to_json_text(info.uuid)},
+          {"revision", info.revision},
+          {"created", utc_text(info.createTime)},
+          {"created_by", to_json_text(info.createUser)},
+          {"updated", utc_text(info.updateTime)},
+          {"updated_by", to_json_text(info.updateUser)},
+          {"problems", texts_json(stored.contents->problems)}};
+}
+
+std::string problems_text(const descriptor::contents& expanded) {
+  std::string text;
+  for (const std::string& problem : expanded.problems) text += fmt::format("  problem: {}\n", problem);
+  return text;
+}
+
+void report_whole(json::object tree, const IceGrid::ApplicationDescriptor& application,
+                  const descriptor::contents& expanded, report& out) {
+  for (auto& member : application_json(application, expanded)) tree[member.key()] = std::move(member.value());
+  // The text only names the templates, because the servers show their effect.
+  json::object shortened;
+  for (const auto& member : tree) {
+    if (member.key().ends_with("_templates")) {
+      auto& ids = shortened[member.key()].emplace_array();
+      for (const auto& written : member.value().as_object()) ids.emplace_back(written.key());
+    } else if (member.key() != "name" && member.key() != "problems") {
+      shortened.insert(member);
+    }
+  }
+  out.add(std::move(tree),
+          fmt::format("application '{}'\n{}{}", application.name, problems_text(expanded), outline(shortened)));
+}
+
+std::vector<valid_file> read_files_alone(const config::app_command_line& line, report& out) {
+  registry_access grid{line, ice::admin_client::purpose::reading};
+  auto files = read_valid_files(line.files, grid.reader_options(), out);
+  for (const valid_file& file : files) {
+    if (const auto found = catalog::check_groups_exist({}, file.expanded, file.application->name); !found) {
+      out.warn(fmt::format("{}: {}; another application must define it", file.path, found.error().message));
+    }
+  }
+  return files;
+}
+
+}  // namespace
+
+void validate_files(const config::app_command_line& line, report& out) {
+  for (const valid_file& file : read_files_alone(line, out)) {
+    json::object summary = file_json(file);
+    summary["counts"] = counts_json(file.expanded);
+    out.add(std::move(summary), fmt::format("{}: application '{}' is valid: {}\n", file.path, file.application->name,
+                                            counts_text(file.expanded)));
+  }
+}
+
+void show_files(const config::app_command_line& line, report& out) {
+  for (const valid_file& file : read_files_alone(line, out))
+    report_whole(file_json(file), *file.application, file.expanded, out);
+}
+
+void list_applications(const config::app_command_line& line, report& out) {
+  const auto copy = registry_access{line, ice::admin_client::purpose::reading}.copy_applications();
+  if (!copy) return out.refuse(copy.error());
+  std::map<std::string_view, const catalog::application*> by_name;
+  std::size_t width = 0;
+  for (const catalog::application& stored : copy->applications()) {
+    by_name[stored.id()] = &stored;
+    width = std::max(width, stored.id().size());
+  }
+  for (const auto& [name, stored] : by_name) {
+    json::object summary = stored_json(*stored);
+    summary["counts"] = counts_json(*stored->contents);
+    out.add(std::move(summary),
+            fmt::format("{:<{}}  revision {} of {} by {}: {}\n{}", name, width, stored->info->revision,
+                        utc_text(stored->info->updateTime), stored->info->updateUser, counts_text(*stored->contents),
+                        problems_text(*stored->contents)));
+  }
+}
+
+void describe_applications(const config::app_command_line& line, report& out) {
+  const auto copy = registry_access{line, ice::admin_client::purpose::reading}.copy_applications();
+  if (!copy) return out.refuse(copy.error());
+  for (const std::string& name : line.names) {
+    if (const auto* stored = copy->find_application(name)) {
+      for (const std::string& warning : stored->contents->warnings) out.warn(warning);
+      report_whole(stored_json(*stored), stored->info->descriptor, *stored->contents, out);
+    } else {
+      out.refuse(
+          {errc::not_found, fmt::format("application '{}' does not exist; muster app list shows the names", name)});
+    }
+  }
+}
+
+}  // namespace muster::apps::app

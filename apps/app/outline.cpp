@@ -1,0 +1,97 @@
+#include "apps/app/outline.hpp"
+
+#include <algorithm>
+#include <string_view>
+
+#include <boost/json/serialize.hpp>
+
+#include "muster/base/format.hpp"
+
+namespace muster::apps::app {
+namespace {
+
+namespace json = boost::json;
+
+/// Text gets quotes only if a part of it would be invisible.
+std::string one_line(const json::value& value) {
+  if (!value.is_string()) return json::serialize(value);
+  const std::string_view text = value.get_string();
+  const bool is_plain = !text.empty() && !text.starts_with(' ') && !text.ends_with(' ') &&
+                        std::ranges::none_of(text, [](char byte) { return static_cast<unsigned char>(byte) < ' '; });
+  return is_plain ? std::string{text} : json::serialize(value);
+}
+
+bool is_empty(const json::value& value) {
+  if (value.is_object()) return value.get_object().empty();
+  if (value.is_array()) return value.get_array().empty();
+  return value.is_string() && value.get_string().empty();
+}
+
+void append_outline(std::string& out, const json::object& tree, std::size_t depth) {
+  // Levels alternate between attributes and names that the user chose. An empty property or variable has a meaning.
+  const bool lists_attributes = depth % 2 == 1;
+  for (const auto& member : tree) {
+    if (lists_attributes && is_empty(member.value())) continue;
+    out += fmt::format("{:{}}{}:", "", 2 * depth, one_line(member.key()));
+    if (const auto* branch = member.value().if_object()) {
+      out += '\n';
+      append_outline(out, *branch, depth + 1);
+    } else {
+      out += fmt::format(" {}\n", one_line(member.value()));
+    }
+  }
+}
+
+void append_changes(json::array& out, json::array& path, const json::object& before, const json::object& after) {
+  const auto compare = [&](json::string_view name, const json::value& old_value, const json::value& new_value) {
+    path.emplace_back(name);
+    if (old_value.is_object() && new_value.is_object()) {
+      append_changes(out, path, old_value.get_object(), new_value.get_object());
+    } else if (old_value != new_value) {
+      out.emplace_back(json::object{{"path", path}, {"before", old_value}, {"after", new_value}});
+    }
+    path.pop_back();
+  };
+  const json::value missing;
+  for (const auto& member : before)
+    compare(member.key(), member.value(), after.contains(member.key()) ? after.at(member.key()) : missing);
+  for (const auto& member : after) {
+    if (!before.contains(member.key())) compare(member.key(), missing, member.value());
+  }
+}
+
+std::string change_line(const json::value& change) {
+  std::string path;
+  for (const auto& name : change.at("path").as_array()) path += (path.empty() ? "" : " / ") + one_line(name);
+  const json::value& before = change.at("before");
+  const json::value& after = change.at("after");
+  if (!before.is_null() && !after.is_null()) {
+    return fmt::format("  ~ {}: {} -> {}\n", path, one_line(before), one_line(after));
+  }
+  const json::value& present = before.is_null() ? after : before;
+  return fmt::format("  {} {}{}\n", before.is_null() ? '+' : '-', path,
+                     present.is_object() ? "" : ": " + one_line(present));
+}
+
+}  // namespace
+
+std::string outline(const json::object& tree) {
+  std::string out;
+  append_outline(out, tree, 1);
+  return out;
+}
+
+json::array changes_between(const json::object& before, const json::object& after) {
+  json::array changes;
+  json::array path;
+  append_changes(changes, path, before, after);
+  return changes;
+}
+
+std::string changes_text(const json::array& changes) {
+  std::string out;
+  for (const auto& change : changes) out += change_line(change);
+  return out;
+}
+
+}  // namespace muster::apps::app

@@ -1,0 +1,49 @@
+#include "apps/app/registry_access.hpp"
+
+#include "apps/application_file.hpp"
+#include "apps/configuration.hpp"
+#include "muster/ice/base/client_communicator.hpp"
+#include "muster/os/daemon/encrypted_key.hpp"
+#include "muster/transfer/registry_data.hpp"
+
+namespace muster::apps::app {
+
+result<ice::admin_client> registry_access::log_in() {
+  auto properties = load_tool_properties("muster", line_.properties);
+  if (!properties) return fail(properties.error());
+  if (const auto usable = os::check_encrypted_key(*properties); !usable) return fail(usable.error());
+  // Ice's default of 1 MiB would hide a large application.
+  properties->try_emplace("Ice.MessageSizeMax", "262144");
+  // A replica that hangs must leave time to try the next endpoint of the locator.
+  properties->try_emplace("Ice.Override.ConnectTimeout", "4000");
+  auto made = ice::make_client_communicator(*properties, config::value_of(*properties, "Ice.Default.Locator"));
+  if (!made) return fail(made.error());
+  communicator_ = *std::move(made);
+  if (!communicator_->getDefaultLocator()) {
+    return fail(errc::invalid_argument, "no registry is named; give --locator or the property Ice.Default.Locator");
+  }
+  return ice::admin_client::log_in(communicator_.communicator(), purpose_);
+}
+
+const result<ice::admin_client>& registry_access::client() {
+  if (!client_) client_.emplace(log_in());
+  return *client_;
+}
+
+result<catalog::state> registry_access::copy_applications() {
+  if (!client()) return fail(client().error());
+  return client()->applications().and_then(transfer::catalog_of);
+}
+
+descriptor::xml::options registry_access::reader_options() {
+  auto chosen = descriptor::xml::options_from(line_.targets_and_variables);
+  chosen.default_templates = [this]() -> result<IceGrid::ApplicationDescriptor> {
+    if (!line_.default_templates.empty()) return read_default_templates(line_.default_templates);
+    auto defaults = client() ? client()->default_templates() : fail(client().error());
+    if (!defaults) defaults.error().message += " (--default-templates FILE reads them from a file)";
+    return defaults;
+  };
+  return chosen;
+}
+
+}  // namespace muster::apps::app

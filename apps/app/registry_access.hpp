@@ -1,0 +1,40 @@
+#pragma once
+
+#include <optional>
+
+#include <Ice/Initialize.h>
+
+#include "muster/catalog/state.hpp"
+#include "muster/config/programs/app_command_line.hpp"
+#include "muster/descriptor/xml/reader.hpp"
+#include "muster/ice/admin/admin_client.hpp"
+
+namespace muster::apps::app {
+
+/// The registry that a command line names. It is contacted at the first call that needs it, so commands on files work
+/// without a registry.
+class registry_access {
+ public:
+  /// `line` must outlive this object.
+  registry_access(const config::app_command_line& line, ice::admin_client::purpose wanted)
+      : line_{line}, purpose_{wanted} {}
+
+  /// A failed login is not repeated.
+  [[nodiscard]] const result<ice::admin_client>& client();
+
+  /// A catalog with the registry's applications, valid or not. It has no dynamically registered objects and adapters.
+  [[nodiscard]] result<catalog::state> copy_applications();
+
+  /// The targets and variables of the command line, and its default templates or else the registry's.
+  [[nodiscard]] descriptor::xml::options reader_options();
+
+ private:
+  [[nodiscard]] result<ice::admin_client> log_in();
+
+  const config::app_command_line& line_;
+  ice::admin_client::purpose purpose_;
+  Ice::CommunicatorHolder communicator_;
+  std::optional<result<ice::admin_client>> client_;
+};
+
+}  // namespace muster::apps::app

@@ -1,0 +1,37 @@
+#include "apps/app/report.hpp"
+
+#include <boost/json/serialize.hpp>
+
+#include "apps/json_text.hpp"
+#include "apps/verbs.hpp"
+
+namespace muster::apps::app {
+
+void report::add(boost::json::object result, std::string_view text) {
+  if (writes_json_) {
+    applications_.emplace_back(std::move(result));
+  } else {
+    fmt::print("{}", text);
+  }
+}
+
+void report::warn(std::string_view sentence) {
+  print_warning(program_, sentence);
+  warnings_.emplace_back(to_json_text(sentence));
+}
+
+void report::refuse(const error& cause) {
+  print_error(program_, cause.message);
+  errors_.emplace_back(boost::json::object{{"code", to_string(cause.code)}, {"message", to_json_text(cause.message)}});
+}
+
+int report::finish() {
+  if (writes_json_) {
+    const boost::json::object whole{
+        {"applications", std::move(applications_)}, {"warnings", warnings_}, {"errors", errors_}};
+    fmt::print("{}\n", boost::json::serialize(whole));
+  }
+  return has_errors() ? 1 : 0;
+}
+
+}  // namespace muster::apps::app

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+
+#include "muster/base/error.hpp"
+#include "muster/config/programs/app_command_line.hpp"
+
+namespace muster::apps::app {
+
+/// The output of one command. Errors and warnings go to standard error at once. Results go to standard output: as text
+/// at once, or with `--json` as one object at the end, which repeats the errors and warnings.
+class report {
+ public:
+  explicit report(const config::app_command_line& line) : program_{line.program}, writes_json_{line.writes_json} {}
+
+  /// The result for one application, in both forms.
+  void add(boost::json::object result, std::string_view text);
+  void warn(std::string_view sentence);
+  void refuse(const error& cause);
+
+  [[nodiscard]] bool has_errors() const { return !errors_.empty(); }
+  /// Returns the exit status.
+  [[nodiscard]] int finish();
+
+ private:
+  std::string program_;
+  bool writes_json_;
+  boost::json::array applications_;
+  boost::json::array warnings_;
+  boost::json::array errors_;
+};
+
+}  // namespace muster::apps::app

@@ -1,0 +1,31 @@
+#include "apps/app/valid_files.hpp"
+
+#include "apps/application_file.hpp"
+
+namespace muster::apps::app {
+
+std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, const descriptor::xml::options& chosen,
+                                         report& out) {
+  std::vector<valid_file> files;
+  for (const std::string& path : paths) {
+    auto loaded = read_application_file(path, chosen);
+    if (!loaded) {
+      out.refuse(loaded.error());
+      continue;
+    }
+    auto expanded = descriptor::contents_of(loaded->descriptor);
+    for (const std::string& warning : loaded->warnings) out.warn(warning);
+    for (const std::string& warning : expanded.warnings) out.warn(fmt::format("{}: {}", path, warning));
+    if (!expanded.problems.empty()) {
+      for (std::size_t index = 0; const auto& part : descriptor::parts_with_problems(loaded->descriptor)) {
+        out.refuse({errc::invalid_argument, loaded->sources.locate(part, expanded.problems.at(index++))});
+      }
+      continue;
+    }
+    files.push_back(
+        {path, std::make_shared<IceGrid::ApplicationDescriptor>(std::move(loaded->descriptor)), std::move(expanded)});
+  }
+  return files;
+}
+
+}  // namespace muster::apps::app

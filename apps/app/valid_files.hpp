@@ -1,0 +1,23 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "apps/app/report.hpp"
+#include "muster/descriptor/contents.hpp"
+#include "muster/descriptor/xml/reader.hpp"
+
+namespace muster::apps::app {
+
+struct valid_file {
+  std::string path;
+  std::shared_ptr<const IceGrid::ApplicationDescriptor> application;
+  descriptor::contents expanded;
+};
+
+/// Reads and validates each file by itself. Reports all warnings and errors, and returns the files without errors.
+[[nodiscard]] std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths,
+                                                       const descriptor::xml::options& chosen, report& out);
+
+}  // namespace muster::apps::app

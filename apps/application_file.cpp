@@ -1,0 +1,51 @@
+#include "apps/application_file.hpp"
+
+#include <filesystem>
+#include <system_error>
+
+#include "muster/ice/admin/admin_client.hpp"
+#include "muster/os/base/file.hpp"
+
+namespace muster::apps {
+namespace {
+
+result<descriptor::xml::source_file> read_source_file(const std::string& path, std::size_t bytes_max) {
+  const auto content = os::read_file(path, bytes_max);
+  if (!content) return fail(content.error());
+  std::error_code failed;  // a pipe has no canonical path
+  const auto canonical = std::filesystem::canonical(path, failed);
+  return descriptor::xml::source_file{failed ? path : canonical.string(), {content->begin(), content->end()}};
+}
+
+}  // namespace
+
+result<descriptor::xml::loaded_application> read_application_file(const std::string& path,
+                                                                  const descriptor::xml::options& chosen) {
+  return descriptor::xml::read_application(path, read_source_file, chosen);
+}
+
+result<IceGrid::ApplicationDescriptor> read_default_templates(const std::string& path) {
+  auto loaded = read_application_file(path);
+  if (!loaded) return fail(loaded.error());
+  IceGrid::ApplicationDescriptor defaults;
+  defaults.serverTemplates = std::move(loaded->descriptor.serverTemplates);
+  defaults.serviceTemplates = std::move(loaded->descriptor.serviceTemplates);
+  defaults.propertySets = std::move(loaded->descriptor.propertySets);
+  return defaults;
+}
+
+result<std::vector<std::string>> deploy_application_file(const Ice::CommunicatorPtr& communicator,
+                                                         const std::string& path, std::span<const std::string> words) {
+  const auto client = ice::admin_client::log_in(communicator, ice::admin_client::purpose::changing);
+  if (!client) return fail(client.error());
+  auto chosen = descriptor::xml::options_from(words);
+  chosen.default_templates = [&] { return client->default_templates(); };
+  auto loaded = read_application_file(path, chosen);
+  if (!loaded) return fail(loaded.error());
+  auto stored = client->sync(loaded->descriptor, ice::admin_client::restarts::allowed);
+  if (!stored && stored.error().code == errc::not_found) stored = client->add(loaded->descriptor);
+  if (!stored) return fail(stored.error().code, "{}: {}", path, stored.error().message);
+  return std::move(loaded->warnings);
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "muster/base/event.hpp"
+#include "muster/metrics/registry_metrics.hpp"
+#include "muster/os/store/event_files.hpp"
+#include "muster/registry/audit_trail.hpp"
+
+namespace muster::apps {
+
+/// Milliseconds since 1970 as `2026-01-31T14:30:00.000Z`.
+[[nodiscard]] std::string to_event_time(std::int64_t time_ms);
+
+/// Writes a replica's event log, one JSON object a line (docs/events.md). Records that cannot be written are counted
+/// and lost: the replica continues. Owned by the strand.
+class audit_log {
+ public:
+  audit_log(os::event_file_writer files, event_log& log, metrics::registry_metrics& metrics)
+      : files_{std::move(files)}, log_{log}, metrics_{metrics} {}
+
+  void append(std::span<const registry::audit_record> records);
+
+ private:
+  os::event_file_writer files_;
+  event_log& log_;
+  metrics::registry_metrics& metrics_;
+  bool is_failing_{false};
+};
+
+}  // namespace muster::apps

@@ -1,0 +1,96 @@
+#include "apps/configuration.hpp"
+
+#include <filesystem>
+
+#include "apps/verbs.hpp"
+#include "muster/config/programs/process_properties.hpp"
+#include "muster/config/programs/stock_properties.hpp"
+#include "muster/config/programs/value_reader.hpp"
+#include "muster/ice/base/properties.hpp"
+#include "muster/os/daemon/text_file.hpp"
+#include "muster/os/store/database_tools.hpp"
+
+namespace muster::apps {
+namespace {
+
+constexpr std::size_t configuration_bytes_max = std::size_t{16} << 20U;
+
+result<configuration> load_configuration(const property_arguments& arguments) {
+  auto properties = ice::load_properties(arguments);
+  if (!properties) return fail(properties.error());
+  configuration out{*std::move(properties)};
+  for (const std::string& file : ice::configuration_files(out.properties)) {
+    std::error_code ignored;
+    if (std::filesystem::is_directory(file, ignored)) {
+      return fail(errc::invalid_argument, "Ice.Config: '{}' is a directory; allowed are files, separated by commas",
+                  file);
+    }
+    // A pipe cannot be read a second time.
+    if (!std::filesystem::is_regular_file(file, ignored)) continue;
+    const auto text = os::read_text_file(file, configuration_bytes_max);
+    if (!text) return fail(text.error().code, "Ice.Config: {}", text.error().message);
+    out.sources.add_file(file, *text);
+  }
+  for (const auto& [name, value] : arguments) out.sources.add_argument(name);
+  out.warnings = out.sources.warnings();
+  config::replace_crypt_plugin(out.properties, out.warnings);
+  return out;
+}
+
+/// A stock master ignores its locator. But a promoted slave, a copy of another replica, and a database of an earlier
+/// version have served under the locator's name, and their clients use it.
+result<bool> takes_name_of_locator(const config::property_map& properties, const config::start_options& start) {
+  if (start.initialise_from_replica) return true;
+  const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");
+  const auto database = os::measure_database(start.leaves_directory ? "/" / path : path);
+  if (!database && database.error().code == errc::not_found) return false;
+  if (!database) return fail(database.error());
+  if (database->instance_name.empty()) return !database->state.empty();
+  return database->instance_name != config::default_instance_name;
+}
+
+result<void> name_master(configuration& loaded, const config::start_options& start) {
+  const auto suggested = config::name_suggested_by_locator(loaded.properties);
+  if (!suggested) return {};
+  const auto takes = takes_name_of_locator(loaded.properties, start);
+  if (!takes) return fail(takes.error());
+  config::set_instance_name(loaded.properties, *takes ? *suggested : std::string{config::default_instance_name});
+  if (*takes) return {};
+  loaded.warnings.push_back(fmt::format(
+      "Ice.Default.Locator names the instance {}, but this master serves {}, because IceGrid.InstanceName is not set",
+      *suggested, config::default_instance_name));
+  return {};
+}
+
+/// The settings check the names below `IceGrid.`.
+void warn_of_unknown_ice_properties(configuration& loaded) {
+  for (const auto& [name, value] : loaded.properties) {
+    if (name.starts_with("IceGrid.") || !ice::is_unknown_to_ice(name)) continue;
+    loaded.warnings.push_back(name + " is not a property of Ice; check its spelling");
+  }
+}
+
+}  // namespace
+
+result<configuration> load_daemon_configuration(const property_arguments& arguments, config::daemon_kind kind,
+                                                const config::start_options& start) {
+  auto loaded = load_configuration(arguments);
+  if (!loaded) return loaded;
+  warn_of_unknown_ice_properties(*loaded);
+  config::warn_of_stray_properties(loaded->properties, loaded->warnings);
+  auto checked = config::check_process_properties(loaded->properties, start, loaded->warnings);
+  const bool has_registry = kind == config::daemon_kind::registry ||
+                            config::value_reader{loaded->properties}.boolean("IceGrid.Node.CollocateRegistry");
+  if (checked && has_registry) checked = name_master(*loaded, start);
+  if (!checked) return fail(checked.error().code, "{}", loaded->explain(checked.error().message));
+  return loaded;
+}
+
+result<config::property_map> load_tool_properties(std::string_view program, const property_arguments& arguments) {
+  auto loaded = load_configuration(arguments);
+  if (!loaded) return fail(loaded.error());
+  for (const auto& warning : loaded->sources.warnings()) print_warning(program, warning);
+  return std::move(loaded->properties);
+}
+
+}  // namespace muster::apps

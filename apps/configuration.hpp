@@ -1,0 +1,35 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/config/programs/common_settings.hpp"
+#include "muster/config/programs/property_sources.hpp"
+
+namespace muster::apps {
+
+using property_arguments = std::vector<std::pair<std::string, std::string>>;
+
+/// The properties of a program's command line and configuration files.
+struct configuration {
+  config::property_map properties;
+  config::property_sources sources{};
+  std::vector<std::string> warnings{};
+
+  /// See `property_sources::explain`.
+  [[nodiscard]] std::string explain(const std::string& sentence) const { return sources.explain(sentence, properties); }
+};
+
+/// Also decides the instance name of a master that has none, for which it may read the database.
+[[nodiscard]] result<configuration> load_daemon_configuration(const property_arguments& arguments,
+                                                              config::daemon_kind kind,
+                                                              const config::start_options& start);
+
+/// Prints a warning for each line that sets nothing. Tools share files with other programs, so any name is allowed.
+[[nodiscard]] result<config::property_map> load_tool_properties(std::string_view program,
+                                                                const property_arguments& arguments);
+
+}  // namespace muster::apps

@@ -1,0 +1,127 @@
+#include "apps/daemon.hpp"
+
+#include <csignal>
+#include <utility>
+
+#include "apps/verbs.hpp"
+#include "muster/config/programs/value_reader.hpp"
+#include "muster/os/base/signals.hpp"
+#include "muster/os/daemon/daemon.hpp"
+#include "muster/os/daemon/log.hpp"
+#include "muster/os/daemon/service_notify.hpp"
+
+namespace muster::apps {
+namespace {
+
+// Runs the daemon once the log is open. Failures go to the log, or to standard error, and not only into the exit
+// status.
+int serve(const daemon_description& described, event_log& log, os::daemon_link* link) {
+  lifetime life;
+  const configuration& configured = described.configured;
+  const bool ignores_hangup = config::value_reader{configured.properties}.boolean("Ice.Nohup");
+  const auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP}, [&](int signal) {
+    if (signal != SIGHUP || !ignores_hangup) life.end({});
+  });
+  if (!listener) return refuse_start(described.program, listener.error());
+
+  auto process = described.make(log, life);
+  auto& shown_log = process->log();
+  auto opened = process->open([&] {
+    shown_log.write(event{severity::info, "serving"}.with(described.kind, described.name));
+    os::notify_ready(fmt::format("{} {} serves", described.kind, described.name));
+    if (link != nullptr) link->ready();
+  });
+  if (opened && link != nullptr) opened = link->write_pid();
+  if (opened) {
+    // A failed start prints a single line, so the warnings come only after everything was opened.
+    for (const auto* warnings : {&configured.warnings, &described.warnings}) {
+      for (const auto& warning : *warnings) {
+        shown_log.write(event{severity::warning, "configuration_warning"}.with("message", configured.explain(warning)));
+      }
+    }
+    process->begin();
+  }
+  const auto why = configured.explain(opened ? life.wait() : opened.error().message);
+  os::notify_stopping();
+  if (!why.empty()) {
+    // Standard error gets the reason once, even if it is also the log: for a failed start as an error message like that
+    // of a refused configuration, otherwise as the last line of the log.
+    const bool logs_to_standard_error = described.log.target == config::log_target::standard_error;
+    const bool writes_to_log = opened || !logs_to_standard_error;
+    if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", why));
+    if (!writes_to_log || !logs_to_standard_error) print_error(described.program, why);
+  }
+  process.reset();
+  if (why.empty()) log.write(event{severity::info, "stopped"}.with(described.kind, described.name));
+  return why.empty() ? 0 : 1;
+}
+
+}  // namespace
+
+void lifetime::end(std::string reason) {
+  const std::lock_guard lock{mutex_};
+  if (!end_reason_) end_reason_ = std::move(reason);
+  changed_.notify_all();
+}
+
+void lifetime::reach(milestone& awaited) {
+  const std::lock_guard lock{mutex_};
+  if (!std::exchange(awaited.is_reached, true)) changed_.notify_all();
+}
+
+std::string lifetime::wait() {
+  std::unique_lock lock{mutex_};
+  changed_.wait(lock, [this] { return end_reason_.has_value(); });
+  return *end_reason_;
+}
+
+bool lifetime::wait(const milestone& awaited, std::optional<std::chrono::milliseconds> limit) {
+  std::unique_lock lock{mutex_};
+  const auto is_over = [&] { return awaited.is_reached || end_reason_; };
+  if (limit) {
+    changed_.wait_for(lock, *limit, is_over);
+  } else {
+    changed_.wait(lock, is_over);
+  }
+  return awaited.is_reached && !end_reason_;
+}
+
+bool lifetime::ends_within(std::chrono::milliseconds limit) {
+  std::unique_lock lock{mutex_};
+  return changed_.wait_for(lock, limit, [this] { return end_reason_.has_value(); });
+}
+
+int run_daemon(const daemon_description& described) {
+  // Threads inherit the blocked signals, and a daemon in the background is a fork of this process.
+  os::let_writes_fail();
+  os::block_signals({SIGINT, SIGTERM, SIGHUP});
+  std::optional<os::daemon_link> link;
+  if (const auto& background = described.background; background.wanted) {
+    auto forked = os::daemonise({.program = std::string{described.program},
+                                 .pid_file = background.pid_file,
+                                 .keeps_descriptors = background.keeps_descriptors,
+                                 .keeps_directory = background.keeps_directory,
+                                 .redirects_output = !described.log.output_file.empty(),
+                                 .redirects_error = !described.log.error_file.empty()});
+    if (!forked) return refuse_start(described.program, forked.error());
+    link.emplace(std::move(*forked));
+  }
+  const std::string& error_file = described.log.error_file;
+  const auto redirected = os::redirect_standard_streams(described.log.output_file, error_file);
+  const auto log = redirected.and_then([&] { return os::log::open(described.log); });
+  if (!log) print_error(described.program, described.configured.explain(log.error().message));
+  const int status = log ? serve(described, **log, link ? &*link : nullptr) : 1;
+  // The reason of a failure is on standard error by now.
+  if (status != 0 && link) {
+    const bool is_in_file = redirected && !error_file.empty();
+    link->has_reported_failure(is_in_file ? "the start has failed; the reason is in Ice.StdErr=" + error_file : "");
+  }
+  return status;
+}
+
+int refuse_start(std::string_view program, const error& cause) {
+  print_error(program, cause.message);
+  return 1;
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "muster/catalog/change.hpp"
+#include "muster/catalog/loader.hpp"
+#include "muster/replication/durable_meta.hpp"
+#include "muster/replication/store.hpp"
+
+namespace muster::apps {
+
+/// Decodes the records of a database. The changes in its log are only checked.
+class database_content final : public replication::load_visitor {
+ public:
+  result<void> meta(byte_view content) override {
+    const auto read = replication::decode_meta(content);
+    if (!read) return fail(read.error());
+    position_ = *read;
+    return {};
+  }
+  result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) override {
+    return loader_.add(table, key, value);
+  }
+  result<void> log(replication::serial, byte_view change) override {
+    const auto read = catalog::decode(change);
+    return read ? result<void>{} : fail(read.error());
+  }
+
+  [[nodiscard]] const replication::durable_meta& position() const noexcept { return position_; }
+  [[nodiscard]] result<catalog::state> take_state() { return loader_.finish(); }
+
+ private:
+  replication::durable_meta position_;
+  catalog::loader loader_;
+};
+
+}  // namespace muster::apps

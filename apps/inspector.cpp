@@ -1,0 +1,51 @@
+#include "apps/inspector.hpp"
+
+#include <utility>
+
+#include "muster/ice/admin/facet_calls.hpp"
+#include "muster/ice/admin/process_facet.hpp"
+#include "muster/ice/base/proxies.hpp"
+
+namespace muster::apps {
+
+void inspector::open(Ice::CommunicatorPtr communicator, std::function<void()> on_shutdown) {
+  communicator_ = std::move(communicator);
+  on_shutdown_ = std::move(on_shutdown);
+  const auto properties = communicator_->getProperties();
+  own_streams_ = {properties->getProperty("Ice.StdOut"), properties->getProperty("Ice.StdErr")};
+  own_facets_ = ice::serve_facets_locally(communicator_);
+  log_.show_in(communicator_->getLogger());
+}
+
+void inspector::close() {
+  log_.show_in(nullptr);
+  if (communicator_) communicator_->destroy();
+  files_.stop();
+}
+
+void inspector::inspect_own(const node_protocol::inspection& wanted, const node_protocol::inspection_done& done) {
+  const auto* call = std::get_if<node_protocol::facet_call>(&wanted);
+  if (call == nullptr) return files_.read_own(own_streams_, std::get<node_protocol::file_read>(wanted), done);
+  const bool is_shutdown = call->facet == "Process" && call->operation == "shutdown";
+  ice::call_facet(own_facets_, *call, [this, is_shutdown, done](const result<node_protocol::finding>& outcome) {
+    // The answer goes first, because the end of the process closes the link that carries it.
+    done(outcome);
+    if (outcome && is_shutdown) on_shutdown_();
+  });
+}
+
+void inspector::perform(const grid_node::inspection_job& job, bool allows_root,
+                        const node_protocol::inspection_done& done) {
+  if (!job.server) return inspect_own(job.content, done);
+  if (const auto* read = std::get_if<node_protocol::file_read>(&job.content)) {
+    return files_.read_of_server(*job.server, allows_root, *read, done);
+  }
+  const auto process = ice::to_proxy(communicator_, job.process.content());
+  if (!process) return done(fail(process.error()));
+  auto call = std::get<node_protocol::facet_call>(job.content);
+  // A server may register its process object under any facet, or none.
+  if (call.facet == "Process") call.facet = (*process)->ice_getFacet();
+  ice::call_facet(*process, call, done);
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,20 @@
+#include "apps/json_text.hpp"
+
+#include "muster/base/utf8.hpp"
+
+namespace muster::apps {
+
+boost::json::string to_json_text(std::string_view text) {
+  boost::json::string out;
+  while (!text.empty()) {
+    const std::size_t good = utf8_prefix(text);
+    out.append(boost::json::string_view{text.data(), good});
+    text.remove_prefix(good);
+    if (text.empty()) break;
+    out.append(boost::json::string_view{"\xef\xbf\xbd"});
+    text.remove_prefix(1);
+  }
+  return out;
+}
+
+}  // namespace muster::apps

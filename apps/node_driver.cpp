@@ -1,0 +1,114 @@
+#include "apps/node_driver.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "muster/config/endpoint_text.hpp"
+#include "muster/os/base/entropy.hpp"
+#include "muster/os/processes/machine.hpp"
+
+namespace muster::apps {
+
+node_driver::node_driver(const config::node_settings& settings, inspector& inspections, lifetime& life)
+    : settings_{settings}, inspector_{inspections}, life_{life}, random_{os::seeded_prng()} {}
+
+template <typename Handle>
+auto node_driver::input(Handle handle) {
+  return [this, handle](auto... arguments) {
+    auto pass = [this, handle, values = std::tuple{std::move(arguments)...}]() mutable {
+      core_->handle_load(os::machine_load());
+      std::apply(handle, std::tuple_cat(std::tie(*core_), std::move(values), std::tuple{strand_.now()}));
+    };
+    strand_.post([this, pass = std::move(pass)]() mutable {
+      if (core_) return pass();
+      early_inputs_.emplace_back(std::move(pass));
+    });
+  };
+}
+
+result<void> node_driver::open() {
+  const auto log_remains = [this](const error& cause) {
+    log_.write(event{severity::warning, "trash_not_emptied"}.with("message", cause.message));
+  };
+  auto host = os::server_host::open({settings_.data_directory, settings_.output_directory, settings_.allows_root},
+                                    {.done = input(&grid_node::node::handle_action_done),
+                                     .ended = input(&grid_node::node::handle_process_ended),
+                                     .trash_remains = log_remains});
+  if (!host) return fail(std::move(host).error());
+  host_ = *std::move(host);
+  return {};
+}
+
+grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communicator) const {
+  return {.facts = os::machine_facts(settings_.name, host_->data_directory(), settings_.processor_sockets),
+          .incarnation = os::random_uuid(),
+          .added = {.default_locator = communicator->getProperties()->getProperty("Ice.Default.Locator"),
+                    .discovery = settings_.discovery,
+                    .overrides = settings_.properties_override,
+                    .output_directory = host_->output_directory().string(),
+                    .redirects_error_to_output = settings_.redirects_error_to_output},
+          .wait_time = settings_.wait_time,
+          .disable_on_failure = settings_.disable_on_failure,
+          .allows_endpoints_override = settings_.allows_endpoints_override,
+          .maps_users = !settings_.user_account_mapper.empty() || !settings_.user_accounts.empty(),
+          .traces_servers = settings_.trace.server > 0 || settings_.trace.activator > 0,
+          .traces_adapters = settings_.trace.adapter > 0,
+          .traces_replicas = settings_.trace.replica > 0};
+}
+
+void node_driver::start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated,
+                        ice::server_calls::accounts users) {
+  using grid_node::node;
+  const auto own = config::parse_endpoints(settings_.endpoints);
+  const bool requires_tls = own && !own->empty() && std::ranges::all_of(*own, &config::endpoint_text::is_encrypted);
+  links_.emplace(communicator, ice::replica_connector::options{settings_.instance_name, requires_tls},
+                 ice::replica_connector::handlers{input(&node::handle_connected), input(&node::handle_message),
+                                                  input(&node::handle_closed)});
+  search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_, input(&node::handle_found));
+  if (collocated) search_->add(collocated);
+  calls_.emplace(communicator, std::move(users), input(&node::handle_call_done));
+  strand_.post([this, options = core_options(communicator)] {
+    core_.emplace(options, host_->found_servers(), random_, strand_.now());
+    for (auto& early : std::exchange(early_inputs_, {})) early();
+    strand_.at_turn_end([this] { turn(); });
+  });
+}
+
+void node_driver::turn() {
+  if (core_->has_stopped()) return;
+  auto effects = core_->poll_ready(strand_.now());
+  for (const auto& happened : effects.events) log_.write(happened);
+  for (auto& action : effects.actions) host_->perform(std::move(action));
+  for (const auto& message : effects.messages) links_->send(message);
+  for (const auto& call : effects.calls) calls_->perform(call);
+  for (const auto& job : effects.inspections) inspect(job);
+  for (const auto link : effects.closed_links) links_->close(link);
+  for (const auto& link : effects.new_links) links_->open(link);
+  if (effects.wants_search) search_->ask();
+  strand_.wake_at(core_->next_deadline());
+
+  if (core_->has_servers()) life_.reach(has_servers_);
+  if (!core_->has_stopped()) return;
+  life_.end(core_->failure());
+  stopped_.set_value();
+}
+
+void node_driver::inspect(const grid_node::inspection_job& job) {
+  const auto done = [pass = input(&grid_node::node::handle_inspected), link = job.link,
+                     request = job.request](const result<node_protocol::finding>& outcome) {
+    pass(grid_node::outgoing{link, node_protocol::reply_with(request, outcome)});
+  };
+  inspector_.perform(job, settings_.allows_root, done);
+}
+
+void node_driver::stop() {
+  if (links_) {
+    strand_.post([this] { core_->handle_stop(strand_.now()); });
+    stopped_.get_future().wait();
+  }
+  if (host_) host_->stop();
+  strand_.stop();
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,121 @@
+#include "apps/node_process.hpp"
+
+#include <unistd.h>
+
+#include <cstdio>
+#include <utility>
+
+#include "apps/application_file.hpp"
+#include "muster/ice/admin/process_facet.hpp"
+#include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/base/tls_plugin.hpp"
+#include "muster/ice/locate/communicator.hpp"
+#include "muster/os/daemon/encrypted_key.hpp"
+#include "muster/os/daemon/user_account_file.hpp"
+
+namespace muster::apps {
+namespace {
+
+/// A node that reaches no replica counts as started after this time, so that it does not hold up its machine's boot.
+constexpr std::chrono::seconds wait_for_servers{3};
+constexpr std::chrono::seconds deploy_retry_delay{1};
+
+}  // namespace
+
+node_process::node_process(config::node_settings settings, config::property_map properties,
+                           std::optional<config::deploy_request> deploy, event_log& log, lifetime& life)
+    : settings_{std::move(settings)},
+      properties_{std::move(properties)},
+      deploy_{std::move(deploy)},
+      inspector_{log},
+      life_{life},
+      driver_{settings_, inspector_, life} {}
+
+node_process::~node_process() {
+  driver_.stop();
+  inspector_.close();  // destroys the communicator
+}
+
+result<void> node_process::open(std::function<void()> on_ready) {
+  on_ready_ = std::move(on_ready);
+  if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
+  auto communicator = ice::make_communicator(settings_, properties_, log_);
+  if (!communicator) return fail(std::move(communicator).error());
+  communicator_ = *std::move(communicator);
+  inspector_.open(communicator_, [this] { life_.end({}); });
+  if (auto read = read_accounts(); !read) return read;
+  if (auto opened = driver_.open(); !opened) return opened;
+  if (!settings_.registry) return ice::open_process_administration(communicator_, [this] { life_.end({}); });
+  registry_ = std::make_unique<registry_process>(*settings_.registry, properties_, log_, life_);
+  return registry_->open([this] { life_.reach(registry_serves_); });
+}
+
+result<void> node_process::read_accounts() {
+  if (geteuid() == 0) users_.default_user = "nobody";
+  try {
+    users_.mapper = communicator_->propertyToProxy("IceGrid.Node.UserAccountMapper");
+  } catch (const Ice::LocalException&) {
+    return fail(errc::invalid_argument, "IceGrid.Node.UserAccountMapper={} is not a proxy: {}",
+                settings_.user_account_mapper, ice::to_text(std::current_exception()));
+  }
+  if (settings_.user_accounts.empty()) return {};
+  auto accounts = os::load_user_accounts(settings_.user_accounts);
+  if (!accounts) return fail(accounts.error().code, "IceGrid.Node.UserAccounts: {}", accounts.error().message);
+  users_.by_user = *std::move(accounts);
+  return {};
+}
+
+void node_process::begin() {
+  std::shared_ptr<Ice::LocatorPrx> collocated;
+  if (registry_) {
+    registry_->begin();
+    if (!life_.wait(registry_serves_)) return;
+    collocated = use_collocated_locator();
+  } else if (const auto message = ice::own_certificate{properties_}.warning()) {
+    log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
+  }
+  driver_.start(communicator_, collocated, std::move(users_));
+  if (!life_.wait(driver_.has_servers(), wait_for_servers) && !life_.ends_within({})) say_ready();
+  if (!life_.wait(driver_.has_servers())) return;
+  if (const auto deployed = deploy(); !deployed) return life_.end("--deploy: " + deployed.error().message);
+
+  // Scripts wait for these lines. A failure to write them is no reason to stop servers.
+  if (communicator_->getProperties()->getPropertyAsInt("Ice.PrintAdapterReady") > 0) std::puts("IceGrid.Node ready");
+  if (!settings_.servers_ready_token.empty()) std::puts((settings_.servers_ready_token + " ready").c_str());
+  std::fflush(stdout);
+  say_ready();
+}
+
+void node_process::say_ready() {
+  if (on_ready_) std::exchange(on_ready_, nullptr)();
+}
+
+std::shared_ptr<Ice::LocatorPrx> node_process::use_collocated_locator() {
+  const auto text = registry_->locator();
+  auto locator = Ice::uncheckedCast<Ice::LocatorPrx>(communicator_->stringToProxy(text));
+  if (communicator_->getDefaultLocator()) return locator;
+  communicator_->setDefaultLocator(locator);
+  communicator_->getProperties()->setProperty("Ice.Default.Locator", text);
+  if (users_.mapper && !users_.mapper->ice_getLocator()) users_.mapper = users_.mapper->ice_locator(locator);
+  return locator;
+}
+
+result<void> node_process::deploy() {
+  if (!deploy_) return {};
+  auto words = deploy_->targets;
+  for (const auto& [name, value] : deploy_->variables) words.push_back(fmt::format("{}={}", name, value));
+  const auto attempt = [&] { return deploy_application_file(communicator_, deploy_->file, words); };
+  auto warnings = attempt();
+  for (bool is_first = true; !warnings && warnings.error().code == errc::unavailable; is_first = false) {
+    if (is_first) log_.write(event{severity::warning, "deploy_waits"}.with("message", warnings.error().message));
+    say_ready();
+    if (life_.ends_within(deploy_retry_delay)) break;
+    warnings = attempt();
+  }
+  if (!warnings) return fail(warnings.error());
+  for (const auto& warning : *warnings)
+    log_.write(event{severity::warning, "descriptor_warning"}.with("message", warning));
+  return {};
+}
+
+}  // namespace muster::apps

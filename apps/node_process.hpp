@@ -1,0 +1,50 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "apps/daemon.hpp"
+#include "apps/inspector.hpp"
+#include "apps/node_driver.hpp"
+#include "apps/registry_process.hpp"
+#include "muster/config/programs/node_command_line.hpp"
+
+namespace muster::apps {
+
+/// One node as a process. A collocated registry has a communicator and threads of its own, and the node reaches it like
+/// any other replica. It starts before the node and stops after it, so servers can always register.
+class node_process final : public daemon_process {
+ public:
+  node_process(config::node_settings settings, config::property_map properties,
+               std::optional<config::deploy_request> deploy, event_log& log, lifetime& life);
+  ~node_process() override;
+
+  [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
+  /// Blocks until the node is ready, or has to end.
+  void begin() override;
+  [[nodiscard]] event_log& log() override { return log_; }
+
+ private:
+  [[nodiscard]] result<void> read_accounts();
+  [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> use_collocated_locator();
+  /// Waits for a master if there is none.
+  [[nodiscard]] result<void> deploy();
+  void say_ready();
+
+  const config::node_settings settings_;
+  const config::property_map properties_;
+  const std::optional<config::deploy_request> deploy_;
+  inspector inspector_;
+  event_log& log_{inspector_.log()};
+  lifetime& life_;
+  std::function<void()> on_ready_;
+
+  lifetime::milestone registry_serves_;
+  std::unique_ptr<registry_process> registry_;
+  node_driver driver_;
+  Ice::CommunicatorPtr communicator_;
+  ice::server_calls::accounts users_;
+};
+
+}  // namespace muster::apps

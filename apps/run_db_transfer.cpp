@@ -1,0 +1,188 @@
+#include <filesystem>
+
+#include <Ice/Initialize.h>
+
+#include "apps/app/registry_access.hpp"
+#include "apps/database_content.hpp"
+#include "apps/verbs.hpp"
+#include "muster/catalog/row_cursor.hpp"
+#include "muster/config/programs/stock_properties.hpp"
+#include "muster/ice/admin/stock_data.hpp"
+#include "muster/ice/base/client_communicator.hpp"
+#include "muster/os/base/entropy.hpp"
+#include "muster/os/store/database_tools.hpp"
+#include "muster/os/store/lmdb_store.hpp"
+#include "muster/os/store/reader_process.hpp"
+#include "muster/transfer/text_format.hpp"
+
+namespace muster::apps {
+namespace {
+
+constexpr std::size_t import_bytes_max = std::size_t{1} << 30U;
+constexpr std::string_view import_program = "muster db import";
+
+/// It has none of the user's properties, because defaults such as Ice.Default.Host would change proxies.
+result<Ice::CommunicatorHolder> communicator_for_proxies() {
+  auto made = ice::make_client_communicator({{"Ice.Plugin.IceSSL", "1"}}, "");
+  if (!made) return fail(made.error());
+  return Ice::CommunicatorHolder{*std::move(made)};
+}
+
+std::string counts_of(const catalog::state& state) {
+  std::size_t objects = 0;
+  for (const auto& object : state.objects()) objects += object.is_deployed() ? 0U : 1U;
+  return fmt::format("applications: {}, objects: {}, adapters: {}", state.applications().size(), objects,
+                     state.adapters().size());
+}
+
+bytes exported_text(const Ice::CommunicatorPtr& communicator, const catalog::state& state) {
+  const std::string text = transfer::to_text(transfer::data_of(state, ice::make_proxy_notation(communicator)));
+  return {text.begin(), text.end()};
+}
+
+result<void> export_data(const config::export_database& command) {
+  if (auto ready = os::become_reader(command.database); !ready) return ready;
+  database_content stored;
+  if (auto read = os::visit_database(command.database, stored); !read) return read;
+  const auto state = stored.take_state();
+  if (!state) return fail(state.error());
+  const auto holder = communicator_for_proxies();
+  if (!holder) return fail(holder.error());
+  const bytes content =
+      (command.is_for_icegriddb ? ice::write_icegriddb_file : exported_text)(holder->communicator(), *state);
+  if (command.file == "-") {
+    fmt::print("{}", std::string{content.begin(), content.end()});
+    return {};
+  }
+  std::error_code ignored;
+  const std::filesystem::path file = command.file;
+  const auto present = std::filesystem::symlink_status(file, ignored);
+  if (std::filesystem::exists(present) && (!std::filesystem::is_regular_file(present) || file.extension() == ".mdb")) {
+    return fail(errc::invalid_argument,
+                "'{}' is not replaced; allowed is a plain file that is no database, or - for standard output",
+                command.file);
+  }
+  if (auto saved = os::save_file(file, content); !saved) return saved;
+  fmt::print("exported to {} ({})\n", command.file, counts_of(*state));
+  return {};
+}
+
+result<transfer::registry_data> read_source(const config::import_database& command,
+                                            const Ice::CommunicatorPtr& communicator) {
+  if (command.is_from_registry) {
+    config::app_command_line line;
+    line.properties = command.properties;
+    line.properties.emplace_back("Ice.Default.Locator", command.source);
+    app::registry_access access{line, ice::admin_client::purpose::reading};
+    if (!access.client()) return fail(access.client().error());
+    return ice::read_registry(*access.client(), ice::make_proxy_notation(communicator));
+  }
+  if (std::error_code ignored; std::filesystem::is_directory(command.source, ignored)) {
+    return fail(errc::invalid_argument,
+                "'{}' is a directory; allowed is a file of 'muster db export' or 'icegriddb --export'", command.source);
+  }
+  const auto content = os::read_file(command.source == "-" ? "/dev/stdin" : command.source, import_bytes_max);
+  if (!content) return fail(content.error());
+  auto data = ice::is_icegriddb_file(*content) ? ice::read_icegriddb_file(communicator, *content)
+                                               : transfer::from_text(std::string{content->begin(), content->end()});
+  if (!data) return fail(data.error().code, "{}: {}", command.source, data.error().message);
+  return data;
+}
+
+/// An import counts as changes of a new term that are not in the log, so slaves fetch a whole copy.
+replication::commit replacement_of(replication::durable_meta position, const transfer::validated_data& imported) {
+  auto& history = position.history;
+  if (!history.has_copy()) history.database = os::random_uuid();
+  const auto first = replication::next(history.last);
+  history.terms.begin({history.terms.current().number + 1, os::random_uuid()}, first);
+  // Later serials become row keys, so they must be above those of the import.
+  history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
+  position.last_role = replication::role::master;
+  position.terms_before.reset();
+
+  replication::commit step;
+  step.operation = replication::commit::kind::replacement_swap;
+  step.replacement_begins = true;
+  step.meta = replication::encode(position);
+  catalog::row_cursor rows{imported.state};
+  while (auto row = rows.next()) step.rows.push_back({row->table, row->key, std::move(row->value)});
+  return step;
+}
+
+/// Returns whether the database has changed.
+result<bool> store_import(const config::import_database& command, const os::data_directory& directory,
+                          const transfer::validated_data& imported, const Ice::CommunicatorPtr& communicator) {
+  os::lmdb_store::options options;
+  if (!std::filesystem::exists(directory.database_file())) options.instance_name = config::default_instance_name;
+  const auto store = os::lmdb_store::open(directory, std::move(options));
+  if (!store) return fail(store.error());
+  database_content stored;
+  if (auto read = (*store)->load(stored); !read) return fail(read.error());
+  if (stored.position().last_role == replication::role::slave) {
+    return fail(errc::conflict, "'{}' is the database of a slave; import into the master's, and the slaves follow",
+                command.database);
+  }
+  const auto present = stored.take_state();
+  if (!present) return fail(present.error());
+  if (*present != catalog::state{}) {
+    if (exported_text(communicator, *present) == exported_text(communicator, imported.state)) return false;
+    if (!command.replaces) {
+      return fail(errc::already_exists, "'{}' has other data ({}); --replace drops it", command.database,
+                  counts_of(*present));
+    }
+  }
+  if (auto done = (*store)->commit(replacement_of(stored.position(), imported)); !done) return fail(done.error());
+  return true;
+}
+
+result<void> import_data(const config::import_database& command) {
+  const auto holder = communicator_for_proxies();
+  if (!holder) return fail(holder.error());
+  auto data = read_source(command, holder->communicator());
+  if (!data) return fail(data.error());
+  const auto imported = transfer::validate(*std::move(data), ice::make_proxy_notation(holder->communicator()));
+  if (!imported) return fail(imported.error());
+  if (!imported->left_out.empty() && !command.skips_invalid) {
+    for (const auto& sentence : imported->left_out) print_error(import_program, sentence);
+    return fail(errc::invalid_argument, "nothing was imported; correct these entries, or give --skip-invalid");
+  }
+
+  const auto owner = os::owner_for(command.database);
+  const auto directory = os::data_directory::take(command.database);
+  if (!directory) {
+    const error& cause = directory.error();
+    return fail(cause.code, "{}{}", cause.message,
+                cause.code == errc::locked ? "; an import needs a stopped master" : "");
+  }
+  const bool is_new = !std::filesystem::exists(directory->database_file());
+  const auto has_changed = store_import(command, *directory, *imported, holder->communicator());
+  if (is_new) os::set_owner(owner, command.database);
+  // Even an existing database may have got new lock files.
+  os::set_owner_of_files(os::owner_for(directory->database_file()), command.database);
+  if (!has_changed) return fail(has_changed.error());
+
+  for (const auto& application : imported->state.applications()) {
+    for (const auto& warning : application.contents->warnings) print_warning(import_program, warning);
+  }
+  fmt::print("{} {} ({})\n", *has_changed ? "imported into" : "the same data is already in", command.database,
+             counts_of(imported->state));
+  for (const auto& sentence : imported->left_out) fmt::print("left out: {}\n", sentence);
+  fmt::print("left out, as always: the registry's own objects, sessions, allocations, which servers are disabled\n");
+  return {};
+}
+
+}  // namespace
+
+int run(const config::export_database& command) {
+  const auto done = export_data(command);
+  if (!done) print_error("muster db export", done.error().message);
+  return done ? 0 : 1;
+}
+
+int run(const config::import_database& command) {
+  const auto done = import_data(command);
+  if (!done) print_error(import_program, done.error().message);
+  return done ? 0 : 1;
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,101 @@
+#include <poll.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdio>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+#include "apps/audit_log.hpp"
+#include "apps/configuration.hpp"
+#include "apps/verbs.hpp"
+#include "muster/base/log_line.hpp"
+#include "muster/config/programs/events_command_line.hpp"
+#include "muster/os/base/clock.hpp"
+
+namespace muster::apps {
+namespace {
+
+constexpr std::string_view events_program = "muster events";
+constexpr int follow_interval_ms = 100;
+
+int refuse_events(std::string_view sentence, int exit_code) {
+  print_error(events_program, sentence);
+  return exit_code;
+}
+
+/// Empty unless the record is an object with such a string.
+std::string_view text_member(const boost::json::value& record, std::string_view name) {
+  const auto* member = record.is_object() ? record.get_object().if_contains(name) : nullptr;
+  return member != nullptr && member->is_string() ? std::string_view{member->get_string()} : std::string_view{};
+}
+
+/// In the format of the daemons' logs.
+std::string to_event_line(const boost::json::value& record) {
+  event shown{severity::info, text_member(record, "event")};
+  for (const auto& member : record.get_object()) {
+    if (member.key() == "time" || member.key() == "event") continue;
+    const auto* text = member.value().if_string();
+    shown.with(member.key(), text != nullptr ? std::string{*text} : boost::json::serialize(member.value()));
+  }
+  return fmt::format("time={} {}", text_member(record, "time"), to_log_line(shown));
+}
+
+void print_stored_event(const std::string& stored, const config::events_command_line& line) {
+  boost::json::error_code ignored;
+  const auto record = boost::json::parse(stored, ignored);
+  const auto time = text_member(record, "time");
+  if (time.empty()) return print_warning(events_program, "skipped a damaged line, as left by a crash or a full disk");
+  if (time >= line.since_time) fmt::print("{}\n", line.writes_json ? stored : to_event_line(record));
+}
+
+/// Waits for one interval. False if the reader of standard output has gone.
+bool pause_following() {
+  pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
+  return std::fflush(stdout) == 0 && ::poll(&output, 1, follow_interval_ms) <= 0;
+}
+
+int print_events(const config::events_command_line& line) {
+  os::event_file_reader files{line.database};
+  while (true) {
+    const auto stored = files.next_line();
+    if (!stored) return refuse_events(stored.error().message, 1);
+    if (files.take_missed_files() != 0) {
+      print_warning(events_program, "events are missing here: their files were deleted before they could be read");
+    }
+    if (const auto& text = *stored) {
+      print_stored_event(*text, line);
+    } else if (!line.follows || !pause_following()) {
+      return 0;
+    }
+  }
+}
+
+}  // namespace
+
+int run(const config::run_events& command) {
+  auto line = config::parse_events_command_line(command.arguments);
+  if (!line) return refuse_events(line.error().message, 2);
+  if (!line->help.empty()) {
+    fmt::print("{}", line->help);
+    return 0;
+  }
+  if (line->database.empty()) {
+    const auto properties = load_tool_properties("muster events", line->properties);
+    if (!properties) return refuse_events(properties.error().message, 1);
+    line->database = config::value_of(*properties, "IceGrid.Registry.LMDB.Path");
+  }
+  if (line->database.empty()) {
+    return refuse_events("no database is named; give its directory, or the replica's --Ice.Config=FILE", 2);
+  }
+  if (const auto found = os::check_event_directory(line->database); !found) {
+    return refuse_events(found.error().message, 1);
+  }
+  if (const auto age = line->since_age) {
+    line->since_time = to_event_time(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
+  }
+  return print_events(*line);
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,170 @@
+#include <stdexcept>
+#include <thread>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "bench/measurement.hpp"
+#include "bench/nodes.hpp"
+
+namespace muster::bench {
+
+namespace {
+
+double duration_ms(const std::function<void()>& work) {
+  const auto began = clock::now();
+  work();
+  return std::chrono::duration<double, std::milli>{clock::now() - began}.count();
+}
+
+row duration_row(std::string measurement, std::string text, target goal) {
+  return {.measurement = std::move(measurement), .label = std::move(text), .unit = "ms", .targets = {goal}};
+}
+
+void locate_adapter(Ice::LocatorPrx& locator, std::uint64_t number) {
+  if (!locator.findAdapterById(adapter_name(number))) throw std::runtime_error{"an adapter has no endpoints"};
+}
+
+// Gives the first `count` servers a new property.
+IceGrid::ApplicationUpdateDescriptor make_update(const programs& where, std::uint64_t count) {
+  const auto application = make_application(where, {.servers = count, .adapters = count});
+  IceGrid::ApplicationUpdateDescriptor update;
+  update.name = application.name;
+  auto& node = update.nodes.emplace_back();
+  node.name = node_name(0);
+  node.servers = application.nodes.at(node.name).servers;
+  for (const auto& server : node.servers) server->propertySet.properties.push_back({"Updated", "1"});
+  return update;
+}
+
+// The figures of one idle program, for both products.
+class idle_rows {
+ public:
+  idle_rows(std::string_view program, std::chrono::seconds length)
+      : memory_{"node-idle", fmt::format("idle {}: resident memory", program), "MiB"},
+        threads_{"node-idle", fmt::format("idle {}: threads", program), "threads"},
+        time_{duration_row("node-idle", fmt::format("idle {}: processor time in {} s", program, length.count()),
+                           at_most(50, target::kind::absolute))} {
+    memory_.targets = threads_.targets = {at_most(1.1)};
+  }
+
+  void begin(product contender, const process& idle) { column(time_, contender).push_back(-processor_ms(idle)); }
+
+  void end(product contender, const process& idle) {
+    column(time_, contender).back() += processor_ms(idle);
+    const auto use = idle.memory();
+    column(memory_, contender).push_back(static_cast<double>(use.anonymous_bytes + use.mapped_bytes) / (1024 * 1024));
+    column(threads_, contender).push_back(static_cast<double>(idle.thread_count()));
+  }
+
+  void append_to(std::vector<row>& rows) const { rows.insert(rows.end(), {memory_, threads_, time_}); }
+
+ private:
+  static double processor_ms(const process& idle) {
+    return std::chrono::duration<double, std::milli>{idle.processor_time()}.count();
+  }
+
+  row memory_;
+  row threads_;
+  row time_;
+};
+
+}  // namespace
+
+void measure_stalled_node(context& env) {
+  const int timeout_ms = env.settings.quick ? 500 : 5000;
+  const auto goal = at_most(50, target::kind::absolute);
+  auto locate = duration_row("node-stalled", "a node is stopped: locate its active adapter", goal);
+  auto query = duration_row("node-stalled", "a node is stopped: state of a server on another node", goal);
+  for (const auto contender : env.settings.products) {
+    const Ice::CommunicatorHolder client{make_client()};
+    const auto deployment =
+        start_servers(env.settings.where, contender, env.folder, {.nodes = 2, .servers = 2, .adapters = 2});
+    const auto admin = admins(client.communicator(), *deployment.master, 1).front()->ice_invocationTimeout(timeout_ms);
+    const auto locator =
+        locators(client.communicator(), *deployment.master, 1).front()->ice_invocationTimeout(timeout_ms);
+    const auto measure = [&](row& line, const std::function<void()>& call) {
+      try {
+        column(line, contender).push_back(duration_ms(call));
+      } catch (const Ice::InvocationTimeoutException&) {
+        column(line, contender).push_back(timeout_ms);
+        line.remark +=
+            fmt::format("{}{} gave no answer in that time", line.remark.empty() ? "" : "; ", to_text(contender));
+      }
+    };
+    deployment.nodes.front()->suspend();
+    // This call waits for the stopped node while the others are made.
+    admin->pingNodeAsync(
+        node_name(0), [](bool) {}, [](const std::exception_ptr&) {});
+    measure(query, [&] { admin->getServerState(server_name(1)); });
+    measure(locate, [&] { locate_adapter(*locator, 0); });
+  }
+  env.rows.insert(env.rows.end(), {locate, query});
+}
+
+void measure_activation(context& env) {
+  const std::uint64_t count = env.settings.quick ? 20 : 200;
+  auto single = duration_row("node-activate", "activate a server on demand", at_most(1.1));
+  auto together = duration_row("node-activate", fmt::format("activate {} servers at once", count), at_most(0.7));
+  interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t n) {
+    const auto contender = env.settings.products[n];
+    const Ice::CommunicatorHolder client{make_client()};
+    const auto deployment = start_nodes(env.settings.where, contender, env.folder, 1);
+    const auto admin = admins(client.communicator(), *deployment.master, 1).front();
+    const auto proxies = locators(client.communicator(), *deployment.master, 4);
+    admin->addApplication(make_application(env.settings.where, {.servers = count, .adapters = count}));
+    std::vector<double> singles(count / 10);
+    for (std::size_t server = 0; server < singles.size(); ++server) {
+      singles[server] = duration_ms([&] { locate_adapter(*proxies.front(), server); });
+      admin->stopServer(server_name(server));
+    }
+    column(single, contender).push_back(median(singles));
+    const auto calls = locate_calls(proxies, located_kind::adapter, count);
+    column(together, contender).push_back(duration_ms([&] { run_all(count, count, calls); }));
+    deployment.nodes.front()->stop();  // so that no ending server disturbs the next turn
+  });
+  env.rows.insert(env.rows.end(), {single, together});
+}
+
+void measure_deployment(context& env) {
+  const std::uint64_t count = env.settings.quick ? 100 : 1000;
+  const auto application = make_application(env.settings.where, {.servers = count, .adapters = count});
+  const auto update = make_update(env.settings.where, count / 10);
+  auto added = duration_row("node-deploy", fmt::format("deploy {} servers", count), at_most(1.1));
+  auto updated = duration_row("node-deploy", fmt::format("update {} of them", count / 10), at_most(1.1));
+  auto started = duration_row("node-deploy", "start of the registry with them, until answering", at_most(1.1));
+  interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t n) {
+    const auto contender = env.settings.products[n];
+    const Ice::CommunicatorHolder client{make_client()};
+    const auto deployment = start_nodes(env.settings.where, contender, env.folder, 1);
+    const auto admin = admins(client.communicator(), *deployment.master, 1).front();
+    column(added, contender).push_back(duration_ms([&] { admin->addApplication(application); }));
+    column(updated, contender).push_back(duration_ms([&] { admin->updateApplication(update); }));
+    deployment.master->stop();
+    column(started, contender).push_back(duration_ms([&] { deployment.master->start_and_wait(); }));
+  });
+  env.rows.insert(env.rows.end(), {added, updated, started});
+}
+
+void measure_idle(context& env) {
+  const std::chrono::seconds length{env.settings.quick ? 1 : 20};
+  idle_rows registries{"registry", length};
+  idle_rows nodes{"node", length};
+  std::vector<node_grid> all;
+  all.reserve(env.settings.products.size());
+  for (const auto contender : env.settings.products)
+    all.push_back(start_servers(env.settings.where, contender, env.folder, {}));
+  for (const auto& subject : all) {
+    registries.begin(subject.master->which(), subject.master->running());
+    nodes.begin(subject.master->which(), *subject.nodes.front());
+  }
+  std::this_thread::sleep_for(length);  // tidy: allow, because idle time is measured
+  for (const auto& subject : all) {
+    registries.end(subject.master->which(), subject.master->running());
+    nodes.end(subject.master->which(), *subject.nodes.front());
+  }
+  registries.append_to(env.rows);
+  nodes.append_to(env.rows);
+}
+
+}  // namespace muster::bench

@@ -1,0 +1,102 @@
+#include "bench/nodes.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <stdexcept>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include "bench/calls.hpp"
+
+namespace muster::bench {
+
+namespace {
+
+std::shared_ptr<IceGrid::ServerDescriptor> make_server(const programs& where, const application_shape& shape,
+                                                       std::uint64_t number) {
+  auto server = std::make_shared<IceGrid::ServerDescriptor>();
+  server->id = server_name(number);
+  server->exe = where.server;
+  server->activation = "on-demand";
+  server->applicationDistrib = false;
+  server->allocatable = false;
+  // The default under root is the user nobody, which cannot read the work directory.
+  if (::geteuid() == 0) server->user = "root";
+  for (auto n = number; n < shape.adapters; n += shape.servers) {
+    IceGrid::AdapterDescriptor adapter{};
+    adapter.name = adapter.id = adapter_name(n);
+    adapter.serverLifetime = true;
+    if (shape.policy) adapter.replicaGroupId = group_name(n / shape.servers);
+    server->propertySet.properties.push_back({adapter.name + ".Endpoints", "tcp -h 127.0.0.1"});
+    server->adapters.push_back(adapter);
+  }
+  return server;
+}
+
+std::unique_ptr<process> start_node(const programs& where, const registry& master, const std::string& name,
+                                    const std::filesystem::path& folder) {
+  const auto data = std::filesystem::absolute(folder / "data");
+  std::filesystem::create_directory(data);
+  auto command = master.which() == product::stock ? std::vector<std::string>{where.stock_node}
+                                                  : std::vector<std::string>{where.muster, "node"};
+  command.insert(command.end(),
+                 {"--nowarn", "--Ice.Default.Locator=" + master.locator_text(), "--IceGrid.Node.Name=" + name,
+                  "--IceGrid.Node.Data=" + data.string(), "--IceGrid.Node.Endpoints=tcp -h 127.0.0.1",
+                  "--IceGrid.Node.AllowRunningServersAsRoot=1"});
+  return std::make_unique<process>(command, folder / "log");
+}
+
+void wait_for_node(IceGrid::AdminPrx& admin, const std::string& name, process& node) {
+  const auto deadline = clock::now() + std::chrono::minutes{2};
+  while (node.is_running() && clock::now() < deadline) {
+    const auto known = admin.getAllNodeNames();
+    if (std::find(known.begin(), known.end(), name) != known.end() && admin.pingNode(name)) return;
+    std::this_thread::sleep_for(std::chrono::milliseconds{5});  // tidy: allow, because it polls another process
+  }
+  throw std::runtime_error{fmt::format("{} does not register; its log ends with\n{}", name, node.log_tail())};
+}
+
+}  // namespace
+
+std::string node_name(std::uint64_t number) { return fmt::format("node-{}", number); }
+std::string server_name(std::uint64_t number) { return fmt::format("server-{}", number); }
+
+IceGrid::ApplicationDescriptor make_application(const programs& where, const application_shape& shape) {
+  IceGrid::ApplicationDescriptor application;
+  application.name = "bench";
+  for (std::uint64_t n = 0; n < shape.servers; ++n) {
+    application.nodes[node_name(n % shape.nodes)].servers.push_back(make_server(where, shape, n));
+  }
+  for (std::uint64_t n = 0; shape.policy && n < shape.adapters / shape.servers; ++n) {
+    auto& group = application.replicaGroups.emplace_back();
+    group.id = group_name(n);
+    group.loadBalancing = shape.policy;
+  }
+  return application;
+}
+
+node_grid start_nodes(const programs& where, product contender, work_directory& below, std::uint64_t count) {
+  node_grid made{start_grid(where, contender, below, 0).master, {}};
+  const Ice::CommunicatorHolder client{make_client()};
+  const auto admin = admins(client.communicator(), *made.master, 1).front();
+  for (std::uint64_t n = 0; n < count; ++n) {
+    const auto name = node_name(n);
+    made.nodes.push_back(start_node(where, *made.master, name, below.make(name)));
+    wait_for_node(*admin, name, *made.nodes.back());
+  }
+  return made;
+}
+
+node_grid start_servers(const programs& where, product contender, work_directory& below,
+                        const application_shape& shape) {
+  auto made = start_nodes(where, contender, below, shape.nodes);
+  const Ice::CommunicatorHolder client{make_client()};
+  const auto admin = admins(client.communicator(), *made.master, 1).front();
+  admin->addApplication(make_application(where, shape));
+  for (std::uint64_t n = 0; n < shape.servers; ++n) admin->startServer(server_name(n));
+  return made;
+}
+
+}  // namespace muster::bench

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "bench/registries.hpp"
+
+namespace muster::bench {
+
+[[nodiscard]] std::string node_name(std::uint64_t number);
+[[nodiscard]] std::string server_name(std::uint64_t number);
+
+/// The size of an application of trivial on-demand servers. Adapter n belongs to server n modulo `servers`, and server
+/// n runs on node n modulo `nodes`.
+struct application_shape {
+  std::uint64_t nodes = 1;
+  std::uint64_t servers = 1;
+  std::uint64_t adapters = 1;
+  /// If set, adapter n is a member of group n / `servers`, so each group has a member in each server.
+  std::shared_ptr<IceGrid::LoadBalancingPolicy> policy{};
+};
+
+[[nodiscard]] IceGrid::ApplicationDescriptor make_application(const programs& where, const application_shape& shape);
+
+/// A master and nodes of one product. The servers end with their nodes.
+struct node_grid {
+  std::unique_ptr<registry> master;
+  std::vector<std::unique_ptr<process>> nodes;
+};
+
+/// Returns when the master reaches all nodes.
+[[nodiscard]] node_grid start_nodes(const programs& where, product contender, work_directory& below,
+                                    std::uint64_t count);
+
+/// Also deploys an application and starts all of its servers.
+[[nodiscard]] node_grid start_servers(const programs& where, product contender, work_directory& below,
+                                      const application_shape& shape);
+
+}  // namespace muster::bench

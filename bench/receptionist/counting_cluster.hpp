@@ -1,0 +1,82 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <stdexcept>
+#include <thread>
+
+#include "bench/receptionist/muster_node.hpp"
+#include "bench/receptionist/sides.hpp"
+#include "bench/turns.hpp"
+#include "muster/cluster/node.hpp"
+#include "muster/cluster/node_core.hpp"
+
+namespace muster::bench {
+
+inline void poll_until(const std::function<bool()>& condition) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes{1};
+  while (!condition()) {
+    if (std::chrono::steady_clock::now() > deadline) throw std::runtime_error{"messages have not arrived in a minute"};
+    // tidy: allow, because this is the pause between two checks of a condition.
+    std::this_thread::sleep_for(std::chrono::microseconds{100});
+  }
+}
+
+/// A cluster in this process, over loopback. Its actors count their messages together.
+struct counting_cluster {
+  explicit counting_cluster(std::size_t size) {
+    std::vector<std::string> seeds;
+    while (nodes.size() < size) {
+      nodes.emplace_back(muster_node_options{fmt::format("n{}", nodes.size()), "tcp -h 127.0.0.1", seeds});
+      seeds = {nodes.front().node()->address()};
+    }
+    for (muster_node& member : nodes) member.await_members(size);
+  }
+
+  actor_ref<work> spawn_counter(std::size_t index, std::string_view name) {
+    return nodes[index].system().spawn<work>(name, [this](work) { ++received; });
+  }
+
+  /// The nanoseconds for each message, until all are handled. Bursts keep the queues within their bounds.
+  template <typename Target>
+  double time_messages(const Target& destination, std::size_t bursts) {
+    constexpr std::size_t burst_size = 5000;
+    const auto begin = std::chrono::steady_clock::now();
+    for (std::size_t burst = 0; burst < bursts; ++burst) {
+      received = 0;
+      for (std::size_t i = 0; i < burst_size; ++i) destination.tell(work{i});
+      poll_until([&] { return received == burst_size; });
+    }
+    const std::chrono::duration<double, std::nano> elapsed = std::chrono::steady_clock::now() - begin;
+    return elapsed.count() / static_cast<double>(bursts * burst_size);
+  }
+
+  /// Adds the row, with the times of messages to `destination` and of those to a plain ref.
+  template <typename Target>
+  void compare(receptionist_context& env, row line, const Target& destination, const actor_ref<work>& direct) {
+    line.targets = {at_most(1.2, target::kind::of_constant)};
+    line.remark = "limit: by its ref";
+    time_messages(direct, 1);  // to warm up
+    interleaved(env.pairs, 2, [&](std::size_t turn) {
+      if (turn == 0) return line.muster.push_back(time_messages(destination, env.scaled(20)));
+      line.constant.push_back(time_messages(direct, env.scaled(20)));
+    });
+    env.rows.push_back(std::move(line));
+  }
+
+  /// The frames with messages for actors that all nodes have sent.
+  [[nodiscard]] std::uint64_t message_frames() const {
+    std::uint64_t sum = 0;
+    for (const muster_node& member : nodes) {
+      member.node()->inspect([&](const cluster::node_core& core) { sum += core.counted().actors.told; }).get();
+    }
+    return sum;
+  }
+
+  std::atomic<std::size_t> received{0};
+  std::deque<muster_node> nodes;
+};
+
+}  // namespace muster::bench

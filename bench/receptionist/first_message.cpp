@@ -1,0 +1,67 @@
+#include "bench/receptionist/first_message.hpp"
+
+#include <chrono>
+#include <future>
+#include <memory>
+#include <stdexcept>
+#include <string_view>
+#include <vector>
+
+#include "bench/receptionist/follower.hpp"
+#include "bench/report.hpp"
+
+namespace muster::bench {
+namespace {
+
+struct arrival {
+  static constexpr std::string_view message_name = "bench.arrival";
+  std::int64_t time_ns{0};
+};
+struct clock_request {
+  static constexpr std::string_view message_name = "bench.clock_request";
+  actor_ref<arrival> reply_to;
+};
+
+constexpr std::string_view clock_key = "clock";
+
+actor_ref<clock_request> await_clock(muster_node& node) {
+  const auto found = std::make_shared<std::promise<actor_ref<clock_request>>>();
+  auto clock = found->get_future();
+  const auto subscriber =
+      node.system().spawn<listing<clock_request>>("", [found](auto& self, const listing<clock_request>& now) {
+        if (now.refs.empty()) return;
+        found->set_value(now.refs[0]);
+        self.stop();
+      });
+  node.services().tell(receptionist::subscribe{service_key<clock_request>{clock_key}, subscriber});
+  return clock.get();
+}
+
+}  // namespace
+
+void offer_clock(muster_node& node) {
+  const auto clock = node.system().spawn<clock_request>(
+      "clock", [](const clock_request& request) { request.reply_to.tell(arrival{now_ns()}); });
+  node.services().tell(receptionist::register_{service_key<clock_request>{clock_key}, clock});
+}
+
+message_times time_messages(muster_node& node) {
+  constexpr int messages = 101;
+  const auto clock = await_clock(node);
+  const auto make_request = [](const actor_ref<arrival>& reply_to) { return clock_request{reply_to}; };
+  std::vector<double> one_way;
+  std::vector<double> round_trip;
+  for (int i = 0; i < messages; ++i) {
+    const auto begin = now_ns();
+    const auto answer = node.system().ask<arrival>(clock, make_request, std::chrono::seconds{30}).get();
+    if (!answer) throw std::runtime_error{answer.error().message};
+    round_trip.push_back(static_cast<double>(now_ns() - begin));
+    one_way.push_back(static_cast<double>(answer->time_ns - begin));
+  }
+  const auto median_of_later = [](const std::vector<double>& all) {
+    return static_cast<std::int64_t>(median({all.begin() + 1, all.end()}));
+  };
+  return {static_cast<std::int64_t>(one_way.front()), median_of_later(one_way), median_of_later(round_trip)};
+}
+
+}  // namespace muster::bench

@@ -1,0 +1,43 @@
+// The trivial server that the measured nodes start. It activates each adapter that has an id, and serves nothing.
+
+#include <poll.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <exception>
+#include <string_view>
+#include <thread>
+
+#include <Ice/Ice.h>
+
+namespace {
+
+// The benchmark kills its nodes. PR_SET_PDEATHSIG would not do: it fires when the forking thread ends.
+void exit_with_parent() {
+  pollfd parent{.fd = static_cast<int>(::syscall(SYS_pidfd_open, ::getppid(), 0)), .events = POLLIN, .revents = 0};
+  while (::poll(&parent, 1, -1) < 0 && errno == EINTR) {
+  }
+  ::_exit(1);
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  try {
+    std::thread{exit_with_parent}.detach();
+    const Ice::CommunicatorHolder communicator{argc, argv};
+    constexpr std::string_view suffix = ".AdapterId";
+    for (const auto& [key, id] : communicator->getProperties()->getPropertiesForPrefix("")) {
+      if (key.ends_with(suffix)) {
+        communicator->createObjectAdapter(key.substr(0, key.size() - suffix.size()))->activate();
+      }
+    }
+    communicator->waitForShutdown();
+    return 0;
+  } catch (const std::exception& cause) {
+    std::fprintf(stderr, "bench-server: %s\n", cause.what());
+    return 1;
+  }
+}

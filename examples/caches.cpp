@@ -1,0 +1,101 @@
+// caches: each node with the role "cache" remembers lengths of words. A path router sends each word to the same cache
+// from every client, and a topic tells all caches to forget.
+//
+//   example-caches serve --name anna             as many of these as you like, until Ctrl-D
+//   example-caches use --name bert --seed ...    reads words; "!" clears the caches, and "?" counts them
+#include <chrono>
+#include <iostream>
+#include <map>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "examples/program.hpp"
+#include "muster/routing/path_router.hpp"
+#include "muster/routing/topic.hpp"
+
+namespace example {
+namespace {
+
+struct measure {
+  static constexpr std::string_view message_name = "example.measure";
+  std::string word;
+  muster::actor_ref<std::string> reply_to;
+};
+
+struct clear {
+  static constexpr std::string_view message_name = "example.clear";
+  std::string by;
+};
+
+const muster::well_known_path<measure> cache_path{"/user/cache"};
+
+class cache : public muster::actor<std::variant<measure, clear>> {
+ public:
+  explicit cache(muster::topic<clear> clearings) : clearings_{std::move(clearings)} {}
+
+  void on_start(context& self) override {
+    // The subscription ends when this actor stops.
+    if (const auto subscribed = clearings_.subscribe(self.self()); !subscribed) {
+      throw muster::refused{subscribed.error()};
+    }
+  }
+  void receive(context& self, message_type message) override {
+    if (const auto* request = std::get_if<measure>(&message)) {
+      const auto [entry, is_new] = lengths_.try_emplace(request->word, request->word.size());
+      request->reply_to.tell(fmt::format("{}, {} by {}", entry->second, is_new ? "computed" : "remembered",
+                                         self.self().address().node.name));
+    } else {
+      lengths_.clear();
+      say("cleared by {}", std::get<clear>(message).by);
+    }
+  }
+
+ private:
+  muster::topic<clear> clearings_;
+  std::map<std::string, std::size_t> lengths_;
+};
+
+void use(muster::actor_system& system, const std::shared_ptr<muster::cluster::node>& node,
+         const muster::topic<clear>& clearings) {
+  using router = muster::path_router<measure>;
+  const router caches{system, node, cache_path, "cache",
+                      router::by_hash([](const measure& request) { return request.word; })};
+  for (std::string word; std::cin >> word;) {
+    if (word == "!") {
+      clearings.publish({node->self().name});
+    } else if (word == "?") {
+      say("{} caches, {} subscribed", caches.routees().view().size(), clearings.node_count());
+    } else if (const auto chosen = caches.pick({word, {}})) {
+      const auto request = [&](const auto& reply_to) { return measure{word, reply_to}; };
+      const auto answer = system.ask<std::string>(chosen, request, std::chrono::seconds{10}).get();
+      say("{}: {}", word, answer ? *answer : answer.error().message);
+    } else {
+      say("{}: there is no cache", word);
+    }
+  }
+}
+
+int run(const arguments& read) {
+  const bool is_cache = !read.words.empty() && read.words.front() == "serve";
+  muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
+  const auto node = muster::cluster::join(
+      system,
+      {.name = read.name, .listen = read.listen, .seeds = read.seeds, .roles = {is_cache ? "cache" : "client"}});
+  const muster::topic<clear> clearings{muster::receptionist::start(system, node), "clearings"};
+  say("{} listens: {}", read.name, node->address());
+  if (is_cache) {
+    system.spawn<cache>("cache", clearings);  // its path is all that routers need
+    wait_for_end_of_input();
+  } else {
+    use(system, node, clearings);
+  }
+  return 0;
+}
+
+}  // namespace
+}  // namespace example
+
+int main(int argc, char** argv) {
+  return example::run(example::read_arguments(argc, argv, "example-caches serve|use"));
+}

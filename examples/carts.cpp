@@ -1,0 +1,110 @@
+// carts: an actor for each shopping cart, spread over the nodes. A cart stores its items in SQLite, so it survives its
+// node. All nodes use one file, so they must run on one machine.
+//
+//   example-carts carts.db --name anna                        two or three of them; type "CART ITEM", such as "4711
+//   tea"
+#include <sqlite3.h>
+
+#include <chrono>
+#include <initializer_list>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "examples/program.hpp"
+#include "muster/placement/entities.hpp"
+
+namespace example {
+namespace {
+
+// One connection for all carts of a node. SQLite lets its threads take turns.
+class database {
+ public:
+  explicit database(const std::string& file) {
+    sqlite3* opened = nullptr;
+    const int code = sqlite3_open(file.c_str(), &opened);
+    connection_.reset(opened, sqlite3_close);
+    check(code);
+    sqlite3_busy_timeout(opened, 10'000);
+    query("CREATE TABLE IF NOT EXISTS items (cart TEXT, position INTEGER, name TEXT, PRIMARY KEY (cart, position))",
+          {});
+  }
+
+  // Returns the first column of each row.
+  std::vector<std::string> query(const char* sql, std::initializer_list<std::string> values) {
+    sqlite3_stmt* statement = nullptr;
+    check(sqlite3_prepare_v2(connection_.get(), sql, -1, &statement, nullptr));
+    int index = 0;
+    for (const std::string& value : values) sqlite3_bind_text(statement, ++index, value.c_str(), -1, nullptr);
+    std::vector<std::string> rows;
+    while (sqlite3_step(statement) == SQLITE_ROW) {
+      rows.emplace_back(reinterpret_cast<const char*>(sqlite3_column_text(statement, 0)));
+    }
+    check(sqlite3_finalize(statement));
+    return rows;
+  }
+
+ private:
+  static void check(int code) {
+    if (code != SQLITE_OK) throw std::runtime_error{sqlite3_errstr(code)};
+  }
+
+  std::shared_ptr<sqlite3> connection_;
+};
+
+struct add_item {
+  static constexpr std::string_view message_name = "example.add_item";
+  std::string name;
+  muster::actor_ref<std::string> reply_to;
+};
+
+class cart : public muster::actor<add_item> {
+ public:
+  cart(std::string key, database store)
+      : key_{std::move(key)},
+        store_{std::move(store)},
+        items_{store_.query("SELECT name FROM items WHERE cart = ? ORDER BY position", {key_})} {}
+
+  void receive(context& self, add_item message) override {
+    // Store first, then answer. If this actor is outdated, the primary key refuses the row and the actor fails.
+    store_.query("INSERT INTO items VALUES (?, ?, ?)", {key_, std::to_string(items_.size()), message.name});
+    items_.push_back(std::move(message.name));
+    message.reply_to.tell(fmt::format("{} (on {})", fmt::join(items_, ", "), self.self().address().node.name));
+  }
+
+ private:
+  std::string key_;
+  database store_;
+  std::vector<std::string> items_;
+};
+
+void run(const arguments& read) {
+  const database store{read.words.empty() ? "carts.db" : read.words[0]};
+  muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
+  const auto cluster = muster::cluster::join(
+      system, {.name = read.name, .listen = read.listen, .seeds = read.seeds, .keep_majority = true});
+  const muster::entities<add_item> carts{
+      system, cluster, "cart", {.members_min = 2, .actors = {.threads = muster::actor_threads::blocking}}};
+  carts.host<cart>(store);
+  say("{} listens: {}", read.name, cluster->address());
+
+  for (std::string key, item; std::cin >> key >> item;) {
+    const auto request = [&](auto reply_to) { return add_item{item, reply_to}; };
+    const auto answer = system.ask<std::string>(carts.ref(key), request, std::chrono::seconds{30}).get();
+    say("cart {}: {}", key, answer ? *answer : answer.error().message);
+  }
+}
+
+}  // namespace
+}  // namespace example
+
+int main(int argc, char** argv) {
+  try {
+    example::run(example::read_arguments(argc, argv, "example-carts [FILE]"));
+  } catch (const std::exception& thrown) {
+    fmt::print(stderr, "example-carts: {}\n", thrown.what());
+    return 1;
+  }
+}

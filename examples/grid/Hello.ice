@@ -1,0 +1,7 @@
+module Demo
+{
+    interface Hello
+    {
+        idempotent string greet(string name);
+    }
+}

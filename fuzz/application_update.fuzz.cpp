@@ -1,0 +1,72 @@
+// An encoded update of an application with templates, both as a proposal and from an earlier version's log.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "muster/base/invariant.hpp"
+#include "muster/catalog/apply.hpp"
+#include "muster/catalog/apply_application.hpp"
+#include "muster/catalog/loader.hpp"
+#include "muster/catalog/row_cursor.hpp"
+#include "muster/descriptor/marshal.hpp"
+#include "muster/descriptor/plan.hpp"
+#include "muster/descriptor/sample.test.hpp"
+
+namespace {
+
+namespace catalog = muster::catalog;
+namespace descriptor = muster::descriptor;
+
+catalog::state two_applications() {
+  catalog::state made;
+  std::vector<catalog::row> rows;
+  for (const auto* name : {"a", "b"}) {
+    const auto application =
+        std::make_shared<IceGrid::ApplicationDescriptor>(descriptor::sample::rich_application(name));
+    const auto added = catalog::apply(made, catalog::add_application{name, {}, application}, rows.size() + 1, rows);
+    MUSTER_INVARIANT(added.has_value(), "the samples are valid");
+  }
+  return made;
+}
+
+void check_restart_and_plans(const catalog::state& current) {
+  catalog::loader loading;
+  catalog::row_cursor cursor{current};
+  while (const auto row = cursor.next()) {
+    MUSTER_INVARIANT(loading.add(row->table, row->key, row->value.value()).has_value(), "written rows can be read");
+  }
+  MUSTER_INVARIANT(loading.finish().value() == current, "a restart gives the same state");
+  for (const auto& server : current.servers()) {
+    const auto plan = descriptor::plan_of(server.entry, {});
+    MUSTER_INVARIANT(!plan || (plan->id != ".." && plan->id.find('/') == std::string::npos),
+                     "a server stays in its directory");
+  }
+}
+
+}  // namespace
+
+// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  static const auto before = two_applications();
+  auto decoded = descriptor::decode_application_update({data, size});
+  if (!decoded) return 0;
+  decoded->name = "a";
+  const catalog::update_application update{{}, std::make_shared<IceGrid::ApplicationUpdateDescriptor>(*decoded)};
+  std::vector<catalog::row> rows;
+
+  auto slave = before;
+  if (catalog::replay(slave, update, 3, rows)) check_restart_and_plans(slave);
+
+  auto master = before;
+  if (!catalog::apply(master, update, 3, rows)) {
+    MUSTER_INVARIANT(master == before, "a refusal changes nothing");
+    return 0;
+  }
+  check_restart_and_plans(master);
+  slave = before;
+  const auto logged = catalog::as_sync(before, update, catalog::change_origin::proposal).value();
+  MUSTER_INVARIANT(catalog::replay(slave, logged, 3, rows) && slave == master, "a slave reaches the master's state");
+  return 0;
+}

@@ -1,0 +1,33 @@
+// Applications in XML. A form feed separates the file "main" from a second file, which has every other name.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "muster/base/invariant.hpp"
+#include "muster/descriptor/contents.hpp"
+#include "muster/descriptor/marshal.hpp"
+#include "muster/descriptor/xml/reader.hpp"
+
+// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  namespace descriptor = muster::descriptor;
+  const std::string input{reinterpret_cast<const char*>(data), size};
+  const auto files = [&](const std::string& path, std::size_t) -> descriptor::xml::source_file {
+    const std::size_t separator = input.find('\f');
+    if (path == "main") return {"main", input.substr(0, separator)};
+    return {"second", input.substr(separator + 1)};
+  };
+  const auto loaded = descriptor::xml::read_application("main", files, {{"t", "A.n.u"}, {{"v", "given"}}});
+  if (!loaded) {
+    const std::string& message = loaded.error().message;
+    MUSTER_INVARIANT(message.starts_with("main:") || message.find("(included from ") != std::string::npos,
+                     "a refusal says where");
+    return 0;
+  }
+  const auto stored = descriptor::encode(loaded->descriptor);
+  const auto restored = descriptor::decode_application(stored);
+  MUSTER_INVARIANT(restored && descriptor::encode(*restored) == stored, "an application from XML can be stored");
+  (void)descriptor::contents_of(loaded->descriptor);
+  return 0;
+}

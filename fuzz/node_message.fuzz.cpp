@@ -1,0 +1,27 @@
+// The messages between nodes and replicas, in both directions.
+
+#include <cstddef>
+#include <cstdint>
+
+#include "muster/base/invariant.hpp"
+#include "muster/node_protocol/message_codec.hpp"
+
+namespace {
+
+template <typename Decode>
+void read_and_write(muster::byte_view input, Decode decode) {
+  const auto message = decode(input);
+  if (!message) return;
+  const auto written = muster::node_protocol::encode(*message);
+  const auto again = decode(written);
+  MUSTER_INVARIANT(again && muster::node_protocol::encode(*again) == written, "a message reads as it was written");
+}
+
+}  // namespace
+
+// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  read_and_write({data, size}, muster::node_protocol::decode_to_replica);
+  read_and_write({data, size}, muster::node_protocol::decode_to_node);
+  return 0;
+}

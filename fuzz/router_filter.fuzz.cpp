@@ -1,0 +1,57 @@
+// The calls that keep a Glacier2 router's filters up to date, applied to a model of the router. Each line of the input
+// is what a session may reach next. Its words are entries: the first byte chooses the kind, and `/` ends a name.
+
+#include "muster/session/router_filter.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+#include "muster/base/invariant.hpp"
+
+namespace {
+
+using namespace muster::session;
+
+constexpr std::size_t call_bytes_max = 40;
+
+filter_entries read_entries(const std::string& line) {
+  filter_entries entries;
+  std::istringstream words{line};
+  for (std::string word; words >> word;) {
+    const auto kind = static_cast<filter_kind>(static_cast<std::uint8_t>(word.front()) % 3);
+    const auto slash = std::min(word.find('/', 1), word.size());
+    entries.insert({kind, word.substr(1, slash - 1), word.substr(slash)});
+  }
+  return entries;
+}
+
+void perform(const filter_call& call, filter_entries& router) {
+  std::size_t call_bytes = 0;
+  for (const auto& entry : call.entries) {
+    call_bytes += entry.name.size() + entry.category.size() + 2;
+    MUSTER_INVARIANT(entry.kind == call.kind, "a call goes to the set of its entries");
+    const bool changes = call.adds ? router.insert(entry).second : router.erase(entry) != 0;
+    MUSTER_INVARIANT(changes, "no entry is sent in vain");
+  }
+  MUSTER_INVARIANT(call.entries.size() == 1 || call_bytes <= call_bytes_max, "a call is bounded");
+  MUSTER_INVARIANT(!router.empty(), "empty filters would pass every request");
+}
+
+}  // namespace
+
+// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const auto permanent = read_entries("0Query/Grid 2admin");
+  router_filter filter{permanent, call_bytes_max};
+  filter_entries router;
+  std::istringstream lines{std::string(data, data + size)};
+  for (std::string line; std::getline(lines, line);) {
+    auto wanted = read_entries(line);
+    const auto calls = filter.update(wanted);
+    MUSTER_INVARIANT(std::ranges::is_sorted(calls, {}, &filter_call::adds), "removals come first");
+    for (const auto& call : calls) perform(call, router);
+    wanted.insert(permanent.begin(), permanent.end());
+    MUSTER_INVARIANT(router == wanted, "the router passes exactly what the session may reach");
+  }
+  return 0;
+}

@@ -1,0 +1,47 @@
+// Both passes over variables. The first line of the input is a text, the second the value of the parameter `p`, and the
+// others are the values of the variables `0`, `1` and so on.
+
+#include "muster/descriptor/variables.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "muster/base/invariant.hpp"
+
+namespace {
+
+std::string take_line(std::string_view& input) {
+  std::string line{input.substr(0, input.find('\n'))};
+  input.remove_prefix(std::min(input.size(), line.size() + 1));
+  return line;
+}
+
+}  // namespace
+
+// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace muster::descriptor;
+  constexpr std::size_t work_max = 1U << 16U;
+  std::string_view input{reinterpret_cast<const char*>(data), size};
+  const auto text = take_line(input);
+  variables scope;
+  scope.set_parameters({{"p", take_line(input)}});
+  for (int name = 0; !input.empty(); ++name) scope.define(std::to_string(name), take_line(input));
+
+  work_budget small{work_max};
+  work_budget large{application_bytes_max};
+  const bool nests_well = scope.check_nesting(large).has_value();
+  const auto first = scope.substitute(text, small);
+  if (!first) {
+    const bool has_cycle = first.error().message.starts_with("variables refer to themselves");
+    MUSTER_INVARIANT(!has_cycle || !nests_well, "the check of definitions finds every cycle");
+    return 0;
+  }
+  MUSTER_INVARIANT(first->size() <= 2 * work_max, "the budget bounds the result");
+  MUSTER_INVARIANT(variables{}.substitute(*first, large) == first, "a second substitution changes nothing");
+  MUSTER_INVARIANT(finish_text(*first, {{"node.os", "$"}}, large).size() <= first->size(), "facts are not expanded");
+  return 0;
+}

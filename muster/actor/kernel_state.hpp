@@ -1,0 +1,144 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "muster/actor/ask.hpp"
+#include "muster/actor/cell.hpp"
+#include "muster/actor/dead_letters.hpp"
+#include "muster/actor/executor.hpp"
+#include "muster/actor/guarded.hpp"
+#include "muster/actor/log_relay.hpp"
+#include "muster/actor/mount.hpp"
+#include "muster/actor/remote.hpp"
+#include "muster/actor/timer_queue.hpp"
+#include "muster/base/event.hpp"
+
+namespace muster::actor_kernel {
+
+/// The state that the actors of a system share: directory, timers, dead letters and shutdown. Any thread. It lives as
+/// long as any ref to one of its actors, but uses the executor and the log only until shutdown.
+class kernel_state : public std::enable_shared_from_this<kernel_state> {
+ public:
+  struct options {
+    std::string name;
+    actor_node node;
+    event_log* log{nullptr};
+    std::size_t batch_max{64};
+    std::size_t dead_letter_lines_max{10};
+    duration dead_letter_window{std::chrono::seconds{10}};
+  };
+  kernel_state(options settings, actor_executor& on);
+  kernel_state(const kernel_state&) = delete;
+  kernel_state& operator=(const kernel_state&) = delete;
+  ~kernel_state() = default;
+
+  [[nodiscard]] const std::string& name() const noexcept { return options_.name; }
+  [[nodiscard]] std::size_t batch_max() const noexcept { return options_.batch_max; }
+  [[nodiscard]] actor_executor& executor() noexcept { return executor_; }
+  [[nodiscard]] dead_letters& letters() noexcept { return letters_; }
+  [[nodiscard]] timer_queue& timers() noexcept { return *timers_; }
+  /// Returns a unique number for an actor, a timer or a question.
+  [[nodiscard]] std::uint64_t next_number() noexcept { return numbers_.fetch_add(1, std::memory_order_relaxed) + 1; }
+  void write(const event& entry) { log_->write(entry); }
+
+  [[nodiscard]] actor_node node() const;
+  /// Existing local refs show the new node too.
+  void set_node(actor_node node);
+  [[nodiscard]] std::shared_ptr<remote_route> route() const;
+  void set_route(std::shared_ptr<remote_route> route);
+
+  /// Adds a cell under its path. Fails with `already_exists` if the path is taken, or `unavailable` during shutdown.
+  [[nodiscard]] result<void> add(const boost::intrusive_ptr<cell>& which);
+  /// Frees the cell's path and drops the directory's reference to it.
+  void forget(const cell& which);
+  /// Called after the cell's watchers were notified. Advances a shutdown in progress.
+  void handle_ended(const cell& which);
+  /// Makes a question addressable, so that another node can answer it. Returns false after shutdown, when no timer
+  /// would end the question.
+  [[nodiscard]] bool add_question(boost::intrusive_ptr<question> which);
+  void forget_question(const endpoint& which);
+  /// Fails all questions to actors on that node.
+  void handle_unreachable(const actor_node& which);
+  /// From now on, `which` answers for addresses with `any_incarnation` whose path begins with `prefix`.
+  void add_mount(std::string prefix, std::weak_ptr<mount> which);
+  /// The live actor or question with this path and incarnation (or `any_incarnation`), or null.
+  [[nodiscard]] endpoint_ptr find(std::string_view path, actor_incarnation incarnation) const;
+  /// The actor that lives at that path now, or null.
+  [[nodiscard]] endpoint_ptr find(std::string_view path) const;
+  [[nodiscard]] std::size_t actor_count() const;
+
+  void begin_shutdown();
+  [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire); }
+  /// Begins the shutdown if necessary and waits for it. After 90% of `bound`, queued messages are dropped. After 95%,
+  /// the system actors stop even if user actors are busy, so that the node still leaves its cluster. At the end it
+  /// gives up on the busy actors and names them in a `timed_out` error.
+  [[nodiscard]] result<void> shutdown(duration bound);
+  /// After a shutdown, waits until the log is unused and may be destroyed.
+  void wait_for_log();
+
+ private:
+  friend class path_observation;
+  using observer_key = std::pair<std::string_view, std::uint64_t>;  // the observation's own path and number
+
+  enum class phase : std::uint8_t {
+    running,
+    leaving,  ///< actors keep running while other nodes stop sending
+    stopping_user,
+    stopping_system,
+    stopped,
+  };
+  struct directory {
+    std::unordered_map<std::string_view, boost::intrusive_ptr<cell>> by_path;  // the keys view the cells' paths
+    std::map<std::uint64_t, cell*> user;                                       // by incarnation: the order of spawning
+    std::map<std::uint64_t, cell*> system;
+    std::map<std::uint64_t, boost::intrusive_ptr<question>> questions;
+    std::map<observer_key, std::function<void()>> observers;
+    std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
+    phase now{phase::running};
+    std::uint64_t awaited{0};  // the system actor that was last asked to stop
+    stop_when manner{stop_when::drained};
+  };
+  struct step {
+    std::vector<endpoint_ptr> stop;
+    stop_when when{stop_when::drained};
+    bool over{false};
+  };
+
+  void add_observer(observer_key key, std::function<void()> on_change);
+  void remove_observer(observer_key key);
+  /// Returns copies, to be called after the lock is released.
+  [[nodiscard]] static std::vector<std::function<void()>> observers_of(const directory& all, std::string_view path);
+
+  /// Returns the next step of the shutdown. It is empty while an actor has yet to stop.
+  [[nodiscard]] static step advance(directory& all);
+  void take(const step& next);
+  void stop_users();
+  void hurry();
+  /// Begins to stop the system actors without waiting for busy user actors.
+  void skip_busy_users();
+  [[nodiscard]] result<void> give_up(duration bound);
+  void finish();
+
+  const options options_;
+  actor_executor& executor_;
+  const std::shared_ptr<log_relay> log_;
+  dead_letters letters_;
+  const std::shared_ptr<timer_queue> timers_;
+  std::atomic<std::uint64_t> numbers_{0};
+  std::atomic<bool> stopped_{false};
+  guarded<directory> directory_;
+  guarded<actor_node> node_;
+  guarded<std::shared_ptr<remote_route>> route_;
+};
+
+}  // namespace muster::actor_kernel

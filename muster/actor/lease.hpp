@@ -1,0 +1,26 @@
+#pragma once
+
+#include <atomic>
+
+#include "muster/actor/executor.hpp"
+#include "muster/base/instant.hpp"
+
+namespace muster::actor_kernel {
+
+/// The right of some actors to run until a certain time. An actor checks it before each message, timer and answer, so a
+/// process that was paused cannot act on an old right. If it has expired, the actor and its children stop without
+/// `on_stop`. One thread sets the expiry; any thread may read it.
+class lease {
+ public:
+  void set_expiry(instant when) noexcept { expiry_.store(when, std::memory_order_release); }
+
+  [[nodiscard]] bool has_expired(const actor_executor& clock) const {
+    const instant expiry = expiry_.load(std::memory_order_acquire);
+    return expiry != instant_never && expiry <= clock.now();
+  }
+
+ private:
+  std::atomic<instant> expiry_{instant::min()};
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string_view>
+
+#include "muster/actor/endpoint.hpp"
+
+namespace muster::actor_kernel {
+
+/// Makes endpoints on demand for all paths with a prefix: see `kernel_state::add_mount`. Any thread may call it.
+class mount {
+ public:
+  mount() = default;
+  mount(const mount&) = delete;
+  mount& operator=(const mount&) = delete;
+  virtual ~mount() = default;
+
+  /// The endpoint for the part of a path after the prefix, or null.
+  [[nodiscard]] virtual endpoint_ptr find(std::string_view rest) = 0;
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace muster::actor_kernel {
+
+class kernel_state;
+
+/// While it exists, calls a function each time an actor starts or ends at a local path. The call comes on the thread
+/// that made the change, and may come shortly after the destructor. So the function should only tell an actor.
+class path_observation {
+ public:
+  path_observation(std::shared_ptr<kernel_state> kernel, std::string path, std::function<void()> on_change);
+  path_observation(const path_observation&) = delete;
+  path_observation& operator=(const path_observation&) = delete;
+  ~path_observation();
+
+ private:
+  const std::shared_ptr<kernel_state> kernel_;
+  const std::string path_;
+  const std::uint64_t number_;
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <memory>
+
+#include "muster/actor/endpoint.hpp"
+#include "muster/actor/guarded.hpp"
+
+namespace muster::actor_kernel {
+
+/// The watchers of one endpoint. Any thread may use it; watchers are called without a lock.
+class watcher_set {
+ public:
+  watcher_set() noexcept;
+  watcher_set(const watcher_set&) = delete;
+  watcher_set& operator=(const watcher_set&) = delete;
+  ~watcher_set();
+
+  /// After `end`, tells the watcher at once.
+  void add(const endpoint_ptr& watcher, endpoint& watched);
+  void remove(const endpoint_ptr& watcher);
+  /// Tells all watchers that the endpoint has ended.
+  void end(const endpoint_ptr& watched);
+
+ private:
+  struct table;  // not defined here, because Boost's hash set is slow to compile
+  struct state {
+    std::unique_ptr<table> watchers;  ///< null until the first one comes
+    bool has_ended{false};
+  };
+
+  guarded<state> state_;
+};
+
+}  // namespace muster::actor_kernel

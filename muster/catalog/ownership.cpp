@@ -1,0 +1,147 @@
+#include "muster/catalog/ownership.hpp"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "muster/catalog/conflicts.hpp"
+#include "muster/descriptor/limits.hpp"
+
+namespace muster::catalog {
+
+namespace {
+
+/// An application, and the entries that it has got so far.
+struct claimant {
+  ref<application> stored;
+  descriptor::contents granted{};
+  std::map<std::string_view, std::size_t> server_positions{};  // in `granted`
+  bool has_lost{false};
+};
+
+/// Hands out names in the order of the calls. An owner is the name of an application, or empty for a registration.
+class name_grants {
+ public:
+  name_grants(const state& dynamic, disputed_names& disputed) : dynamic_{dynamic}, disputed_{disputed} {}
+
+  void claim_groups(claimant& app) {
+    for (const auto& group : app.stored->described->replica_groups) {
+      const site at{app, place_of(app.stored->id(), group)};
+      if (!claim_adapter_id(at, "replica group", group.id)) continue;
+      groups_.insert(group.id);
+      auto& granted = app.granted.replica_groups.emplace_back(group);
+      std::vector<descriptor::object_entry> no_allocatables;
+      claim_objects(at, granted.objects, no_allocatables);
+    }
+  }
+
+  /// Claims either the servers and adapters that come from templates, or the others.
+  void claim_servers(claimant& app, bool from_templates) {
+    for (const auto& server : app.stored->described->servers) {
+      if (server.is_from_template == from_templates) claim_server(app, server);
+    }
+    for (const auto& adapter : app.stored->described->adapters) {
+      if (adapter.is_from_template == from_templates) claim_adapter(app, adapter);
+    }
+  }
+
+ private:
+  struct site {
+    claimant& app;
+    std::string place;
+    descriptor::server_entry* server{nullptr};
+  };
+
+  void lose(const site& at, const std::string& name, const error& reason) {
+    disputed_.insert(name);
+    at.app.has_lost = true;
+    if (at.app.granted.problems.size() < descriptor::sentences_max) at.app.granted.problems.push_back(reason.message);
+    if (at.server != nullptr && at.server->problem.empty()) at.server->problem = reason.message;
+  }
+
+  void claim_server(claimant& app, const descriptor::server_entry& server) {
+    if (const auto [first, is_new] = servers_.emplace(server.id, app.stored->id()); !is_new) {
+      const site at{app, place_of(app.stored->id(), server)};
+      lose(at, server.id, name_taken(at.place, "server", server.id, first->second));
+      return;
+    }
+    app.server_positions.emplace(server.id, app.granted.servers.size());
+    app.granted.servers.push_back(server);
+  }
+
+  void claim_adapter(claimant& app, const descriptor::adapter_entry& adapter) {
+    const auto position = app.server_positions.find(adapter.server);
+    if (position == app.server_positions.end()) return;  // its server has lost
+    const site at{app, place_of(app.stored->id(), adapter), &app.granted.servers[position->second]};
+    if (at.server->node != adapter.node || !claim_adapter_id(at, "adapter", adapter.id)) return;
+    auto& granted = app.granted.adapters.emplace_back(adapter);
+    if (!adapter.replica_group.empty() && !groups_.contains(adapter.replica_group)) {
+      lose(at, adapter.replica_group, group_missing(at.place, adapter.replica_group));
+      granted.replica_group.clear();
+    }
+    claim_objects(at, granted.objects, granted.allocatables);
+  }
+
+  [[nodiscard]] bool claim_adapter_id(const site& at, std::string_view kind, const std::string& id) {
+    if (dynamic_.find_adapter(id) != nullptr || dynamic_.find_replica_group(id) != nullptr) adapters_.emplace(id, "");
+    const auto [first, is_new] = adapters_.emplace(id, at.app.stored->id());
+    if (!is_new) lose(at, id, name_taken(at.place, kind, id, first->second));
+    return is_new;
+  }
+
+  /// Removes the objects that have an owner already. An object may be in both lists.
+  void claim_objects(const site& at, std::vector<descriptor::object_entry>& objects,
+                     std::vector<descriptor::object_entry>& allocatables) {
+    const auto is_lost = [&](const descriptor::object_entry& entry) {
+      if (dynamic_.find_object(view_of(entry.id)) != nullptr) objects_.emplace(entry.id, "");
+      const auto first = objects_.find(entry.id);
+      if (first == objects_.end()) return false;
+      lose(at, entry.id.name, name_taken(at.place, "object", to_text(view_of(entry.id)), first->second));
+      return true;
+    };
+    std::erase_if(objects, is_lost);
+    std::erase_if(allocatables, is_lost);
+    for (const auto* list : {&objects, &allocatables}) {
+      for (const auto& entry : *list) objects_.emplace(entry.id, at.app.stored->id());
+    }
+  }
+
+  const state& dynamic_;
+  disputed_names& disputed_;
+  std::map<std::string_view, std::string_view> servers_;
+  std::map<std::string_view, std::string_view> adapters_;  // and groups
+  std::map<Ice::Identity, std::string_view> objects_;
+  std::set<std::string_view> groups_;
+};
+
+}  // namespace
+
+ownership decide_ownership(const state& dynamic, std::vector<ref<application>> applications) {
+  std::ranges::sort(applications, {}, [](const auto& one) { return std::pair{one->row_key, one->id()}; });
+  std::vector<claimant> claimants;
+  claimants.reserve(applications.size());
+  for (const auto& stored : applications) {
+    claimants.push_back({.stored = stored});
+    auto& granted = claimants.back().granted;
+    granted.nodes = stored->described->nodes;
+    granted.warnings = stored->described->warnings;
+    granted.problems = stored->described->problems;
+  }
+  ownership decided;
+  name_grants grants{dynamic, decided.disputed};
+  for (auto& app : claimants) grants.claim_groups(app);
+  for (const bool from_templates : {false, true}) {
+    for (auto& app : claimants) grants.claim_servers(app, from_templates);
+  }
+  for (auto& app : claimants) {
+    auto granted =
+        app.has_lost ? std::make_shared<const descriptor::contents>(std::move(app.granted)) : app.stored->described;
+    decided.applications.emplace_back(new application{*app.stored, std::move(granted)});
+  }
+  return decided;
+}
+
+}  // namespace muster::catalog

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "muster/actor/actor_address.hpp"
+#include "muster/base/instant.hpp"
+
+namespace muster::cluster {
+
+/// The period between a node's decision to leave and its leaving. Peers can still get answers from actors that they
+/// found earlier, and this node's last messages arrive before the news that it has left. Internal to this folder.
+///
+/// The period ends after a quiet interval or a timeout. A stalled peer is quiet too, so the interval counts only after
+/// the peers have confirmed that they read this node's frames.
+class drain_period {
+ public:
+  drain_period(duration quiet, duration timeout, instant now, instant last_message)
+      : quiet_{quiet}, until_{now + timeout}, quiet_at_{std::clamp(last_message + quiet, now, until_)} {}
+
+  [[nodiscard]] bool has_asked() const noexcept { return unconfirmed_.has_value(); }
+  void handle_asked(std::set<actor_node> peers) { unconfirmed_ = std::move(peers); }
+  void handle_confirmed(const actor_node& peer, instant now) {
+    if (stop_waiting_for(peer)) handle_message(now);
+  }
+  /// Returns whether the peer's confirmation was outstanding.
+  bool stop_waiting_for(const actor_node& peer) { return unconfirmed_ && unconfirmed_->erase(peer) != 0; }
+  void handle_message(instant now) { quiet_at_ = std::min(until_, now + quiet_); }
+
+  [[nodiscard]] bool is_over(instant now) const noexcept { return now >= deadline(); }
+  [[nodiscard]] instant deadline() const noexcept {
+    return unconfirmed_ && !unconfirmed_->empty() ? until_ : quiet_at_;
+  }
+
+ private:
+  duration quiet_;
+  instant until_;
+  instant quiet_at_;
+  std::optional<std::set<actor_node>> unconfirmed_;
+};
+
+}  // namespace muster::cluster

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace muster::cluster {
+
+/// Why a message from another node was not delivered.
+enum class fate : std::uint8_t {
+  stopped,      ///< no actor has that path and incarnation
+  full,         ///< the mailbox is full
+  unhandled,    ///< the actor does not accept this type, or the node has no codec for it
+  undecodable,  ///< the content does not match the message's name
+};
+
+[[nodiscard]] std::string_view to_string(fate value) noexcept;
+
+}  // namespace muster::cluster

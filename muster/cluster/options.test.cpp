@@ -1,0 +1,27 @@
+#include <gtest/gtest.h>
+
+#include "muster/cluster/test_cluster.hpp"
+
+namespace muster::cluster::testing {
+namespace {
+
+TEST(join, refuses_options_that_make_no_sense_in_one_sentence) {
+  test_cluster c;
+  muster::testing::test_system t;
+  const auto join_with = [&](auto change) {
+    options settings;
+    change(settings);
+    return try_join(t.system, settings, {.over = c.network.make_transport("at-X")});
+  };
+  EXPECT_EQ(join_with([](options& o) { o.name = "no/slash"; }).error().code, errc::invalid_argument);
+  const auto zero = join_with([](options& o) { o.watch_retry = duration{0}; });
+  EXPECT_EQ(zero.error().message, "the cluster option watch_retry is 0 ms; allowed is anything above 0");
+  EXPECT_FALSE(join_with([](options& o) { o.gossip.forgotten_horizon = duration{0}; }));
+  EXPECT_FALSE(join_with([](options& o) { o.membership.probe_interval = duration{0}; }));
+  EXPECT_FALSE(try_join(t.system, {}, {})) << "without a transport";
+  EXPECT_TRUE(join_with([](options&) {})) << "what failed before has left nothing behind";
+  EXPECT_FALSE(join_with([](options&) {})) << "a system is a node once";
+}
+
+}  // namespace
+}  // namespace muster::cluster::testing

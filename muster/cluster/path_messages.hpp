@@ -1,0 +1,39 @@
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "muster/actor/actor_address.hpp"
+#include "muster/base/codec.hpp"
+#include "muster/cluster/inbound_codecs.hpp"
+
+/// How a node learns which actor lives at a path of another node. See "Paths" in docs/protocols/cluster.md.
+namespace muster::cluster {
+
+/// The path of the node's own actor.
+inline constexpr std::string_view node_path = "/system/cluster/node";
+
+/// Sent to a path with `any_incarnation`. The node answers it, not the actor.
+struct path_question {
+  static constexpr std::string_view message_name = "muster.path.question";
+  actor_address address;  ///< of the asker
+};
+
+struct path_answer {
+  static constexpr std::string_view message_name = "muster.path.answer";
+  static constexpr bool dies_with_actor = true;
+  actor_address address;  ///< the incarnation is `vacant` if no actor lives at the path, or if the node is leaving
+};
+inline constexpr actor_incarnation vacant{0};
+
+/// An answer can be watched like an actor: put this before its path. The watch ends when the answer is outdated.
+inline constexpr std::string_view answer_prefix = "?";
+
+template <typename Message>
+struct path_codec {
+  static std::string_view name(const Message&) { return Message::message_name; }
+  static void write(const Message& message, byte_writer& into) { write_address(into, message.address); }
+  static std::optional<Message> read(const actor_system&, byte_reader& from) { return Message{read_address(from)}; }
+};
+
+}  // namespace muster::cluster

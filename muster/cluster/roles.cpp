@@ -1,0 +1,71 @@
+#include "muster/cluster/roles.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <utility>
+
+#include "muster/actor/actor_address.hpp"
+#include "muster/membership/bounds.hpp"
+
+namespace muster::cluster {
+namespace {
+
+constexpr std::size_t role_bytes_max = 64;
+constexpr std::array<std::uint8_t, 6> roles_tag{0xff, 'r', 'o', 'l', 'e', 's'};
+
+bool ends_with_roles_tag(byte_view packed) {
+  return packed.size() > roles_tag.size() && std::ranges::equal(packed.last(roles_tag.size()), roles_tag);
+}
+
+}  // namespace
+
+result<void> check_role(std::string_view role) { return actor_kernel::check_name("the role", role, role_bytes_max); }
+
+result<void> check_roles(const meta_and_roles& own) {
+  for (const std::string& role : own.roles) {
+    if (auto valid = check_role(role); !valid) {
+      return fail(errc::invalid_argument, "cluster.roles: {}", valid.error().message);
+    }
+  }
+  if (const std::size_t size = pack_roles(own).size(); !own.roles.empty() && size > membership::meta_bytes_max) {
+    return fail(errc::invalid_argument, "cluster.roles and the node's meta take {} bytes together; allowed is up to {}",
+                size, membership::meta_bytes_max);
+  }
+  return {};
+}
+
+bytes pack_roles(const meta_and_roles& own) {
+  bytes packed = own.meta;
+  // A meta that happens to end with the tag gets an empty list, so that it is not taken for roles.
+  if (own.roles.empty() && !ends_with_roles_tag(packed)) return packed;
+  for (const std::string& role : own.roles) {
+    std::ranges::copy(role, std::back_inserter(packed));
+    packed.push_back(',');
+  }
+  packed.push_back(static_cast<std::uint8_t>(packed.size() - own.meta.size()));
+  std::ranges::copy(roles_tag, std::back_inserter(packed));
+  return packed;
+}
+
+meta_and_roles unpack_roles(byte_view packed) {
+  meta_and_roles unpacked{.meta = {packed.begin(), packed.end()}, .roles = {}};
+  if (!ends_with_roles_tag(packed)) return unpacked;
+  const std::size_t list_end = packed.size() - roles_tag.size() - 1;
+  const std::size_t list_bytes = packed[list_end];
+  if (list_bytes > list_end) return unpacked;
+  unpacked.meta.resize(list_end - list_bytes);
+  std::string role;
+  for (const std::uint8_t letter : packed.subspan(unpacked.meta.size(), list_bytes)) {
+    if (letter == ',') {
+      unpacked.roles.push_back(std::exchange(role, {}));
+    } else {
+      role.push_back(static_cast<char>(letter));
+    }
+  }
+  return unpacked;
+}
+
+}  // namespace muster::cluster

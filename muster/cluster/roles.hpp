@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/result.hpp"
+
+/// A member's roles travel at the end of membership's meta, which nodes of every version pass on unchanged.
+namespace muster::cluster {
+
+struct meta_and_roles {
+  bytes meta;
+  std::vector<std::string> roles;
+
+  friend bool operator==(const meta_and_roles&, const meta_and_roles&) = default;
+};
+
+/// Fails with `invalid_argument` unless the role is a name of up to 64 characters.
+[[nodiscard]] result<void> check_role(std::string_view role);
+/// Checks each role, and that they fit beside the meta.
+[[nodiscard]] result<void> check_roles(const meta_and_roles& own);
+
+[[nodiscard]] bytes pack_roles(const meta_and_roles& own);
+/// Bytes that do not end with a list of roles are all meta.
+[[nodiscard]] meta_and_roles unpack_roles(byte_view packed);
+
+}  // namespace muster::cluster

@@ -1,0 +1,54 @@
+#include "muster/cluster/roles.hpp"
+
+#include "muster/cluster/test_cluster.hpp"
+#include "tests/support/golden.hpp"
+
+namespace muster::cluster::testing {
+namespace {
+
+TEST(roles, are_shown_to_all_members_beside_the_unchanged_meta) {
+  test_cluster c;
+  c.start("A");
+  c.settings.meta = {1, 2};
+  c.settings.roles = {"web", "worker"};
+  const actor_node b = c.start("B", {"A"}).handle->self();
+  ASSERT_TRUE(c.run_until([&] { return c.all_met(); }, seconds{5}));
+  for (const std::string& name : c.running()) {
+    const auto snapshot = c.at(name).handle->members();
+    EXPECT_EQ(snapshot->find(b)->meta, c.settings.meta);
+    EXPECT_EQ(snapshot->find(b)->roles, c.settings.roles);
+    EXPECT_TRUE(snapshot->find(b)->has_role("worker"));
+    EXPECT_FALSE(snapshot->members.front().has_role("worker"));
+    EXPECT_TRUE(snapshot->members.front().has_role(""));
+  }
+}
+
+TEST(roles, keep_their_bytes) {
+  const std::map<std::string, meta_and_roles> samples{{"none", {{1, 2}, {}}}, {"two", {{1, 2}, {"a", "bc"}}}};
+  tests::expect_golden("roles-1", samples, pack_roles,
+                       [](byte_view packed) { return result<meta_and_roles>{unpack_roles(packed)}; });
+}
+
+TEST(roles, are_not_read_from_a_meta_that_looks_like_them) {
+  const meta_and_roles lookalike{pack_roles({{}, {"admin"}}), {}};
+  EXPECT_EQ(unpack_roles(pack_roles(lookalike)), lookalike);
+  const meta_and_roles truncated{{lookalike.meta.begin() + 1, lookalike.meta.end()}, {}};
+  EXPECT_EQ(unpack_roles(truncated.meta), truncated);
+}
+
+TEST(roles, are_refused_if_they_are_no_names_or_do_not_fit) {
+  options given;
+  given.name = "A";
+  given.roles = {"a,b"};
+  EXPECT_EQ(validate(given).error().message,
+            "cluster.roles: the role 'a,b' must be 1 to 64 letters, digits or any of _-.:@");
+  given.roles = {"web"};
+  given.meta.resize(245);
+  EXPECT_TRUE(validate(given));
+  given.meta.resize(246);
+  EXPECT_EQ(validate(given).error().message,
+            "cluster.roles and the node's meta take 257 bytes together; allowed is up to 256");
+}
+
+}  // namespace
+}  // namespace muster::cluster::testing

@@ -1,0 +1,68 @@
+#include "muster/cluster/tenancy.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::cluster {
+
+void tenancy::add(actor_ref<tenant_news> tenant) {
+  tenants_.push_back(std::move(tenant));
+  update_lease();
+  send_news();
+}
+
+void tenancy::renew_lease() {
+  if (!tenants_.empty() && update_lease()) send_news();
+}
+
+void tenancy::handle_effects(const ready& effects) {
+  if (tenants_.empty() || (!effects.members_changed && effects.news.nodes.empty())) return;
+  update_lease();
+  send_news();
+}
+
+bool tenancy::handle_lost(const lost_letter& letter) const {
+  const auto sender = std::ranges::find(tenants_, letter.to.path, &any_ref::path);
+  if (sender == tenants_.end()) return false;
+  if (const auto tenant = sender->as<tenant_absent>(); tenant && letter.why == dead_letter_reason::stopped) {
+    tenant->tell({letter.to.node});
+  }
+  return true;
+}
+
+void tenancy::hand_over(std::function<void()> then) {
+  if (std::exchange(is_handing_over_, true)) return;
+  const std::shared_ptr<void> guard{this, [done = std::move(then)](void*) { done(); }};
+  leave_guard_ = guard;
+  send_news();
+}
+
+void tenancy::end() {
+  has_ended_ = true;
+  leave_guard_.reset();
+  renew_lease();
+}
+
+bool tenancy::update_lease() {
+  const auto before = lease_;
+  const instant now = clock_.now();
+  const instant expiry = !has_ended_ && core_.phase() == phase::joined ? core_.serves_until(now) : now;
+  if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_holder_ != core_.self().incarnation)) {
+    std::exchange(lease_, nullptr)->set_expiry(instant::min());
+  }
+  if (expiry > now) {
+    if (!lease_) lease_ = std::make_shared<actor_kernel::lease>();
+    lease_->set_expiry(expiry);
+    lease_holder_ = core_.self().incarnation;
+  }
+  return lease_ != before;
+}
+
+void tenancy::send_news() const {
+  // A node that does not serve hides all members, though it has silenced none.
+  const tenant_news news{core_.members(), core_.serves() ? core_.hidden() : std::set<actor_node>{}, lease_,
+                         leave_guard_.lock(), core_.seed_majority()};
+  for (const auto& tenant : tenants_) tenant.tell(news);
+}
+
+}  // namespace muster::cluster

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <memory>
+#include <set>
+
+#include "muster/actor/lease.hpp"
+#include "muster/cluster/members.hpp"
+
+/// A *tenant* is a system actor that runs work which only one node may run at a time. It has the same path on all
+/// nodes. These are the messages that it gets from its node after `node::add_tenant`.
+namespace muster::cluster {
+
+/// The node's present state: sent at first, and after each change.
+struct tenant_news {
+  static constexpr bool dies_with_actor = true;
+
+  std::shared_ptr<const member_snapshot> members;
+  /// The members whose work this node may take over. With `keep_majority` their leases have expired.
+  std::set<actor_node> silenced;
+  /// Null while the node may run no such work. After any gap it is a new object, because another node may have run the
+  /// work meanwhile.
+  std::shared_ptr<const actor_kernel::lease> lease;
+  /// Set while the node wants to leave. It goes on when all tenants have dropped their copies.
+  std::shared_ptr<void> leave_guard;
+  /// With `keep_majority`, more than half the number of seeds; otherwise 1.
+  std::size_t seed_majority{1};
+};
+
+/// A message to the tenant's own path on that node found no actor. Messages between tenants never become dead letters.
+struct tenant_absent {
+  static constexpr bool dies_with_actor = true;
+
+  actor_node node;
+};
+
+}  // namespace muster::cluster

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/base/result.hpp"
+
+namespace muster::config {
+
+enum class app_verb { help, validate, show, diff, add, sync, update, remove, list, describe };
+
+/// The parsed command line of `muster app`.
+struct app_command_line {
+  app_verb verb{app_verb::help};
+  std::string program{"muster app"};  ///< with the verb, for messages
+  std::string help{};                 ///< the text to print for `app_verb::help`
+  std::vector<std::string> files{};
+  std::vector<std::string> targets_and_variables{};  ///< for all files
+  std::vector<std::string> names{};                  ///< of applications
+  std::string default_templates{};                   ///< a file; if empty, the registry has them
+  bool writes_json{};
+  bool is_dry_run{};  ///< also set for `diff`
+  bool refuses_restarts{};
+  /// `--Name=Value` in order, followed by the properties that the options for the connection stand for.
+  std::vector<std::pair<std::string, std::string>> properties{};
+};
+
+/// Parses the arguments after `app`. `invalid_argument` describes the first invalid argument in one sentence.
+[[nodiscard]] result<app_command_line> parse_app_command_line(std::span<const std::string> arguments);
+
+}  // namespace muster::config

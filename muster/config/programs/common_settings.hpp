@@ -1,0 +1,50 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/config/endpoint_text.hpp"
+#include "muster/config/programs/registry_settings.hpp"
+#include "muster/config/property_map.hpp"
+
+// The parts that read_registry_settings and read_node_settings share.
+
+namespace muster::config {
+
+enum class daemon_kind { registry, node };
+
+[[nodiscard]] bool is_node_property(std::string_view name);
+
+/// Checks the names and values of all of the program's properties, even if they are not used later. The properties of
+/// the other program get a warning each.
+[[nodiscard]] result<void> check_names(const property_map& properties, daemon_kind program,
+                                       std::vector<std::string>& warnings);
+
+/// Refuses an empty value.
+[[nodiscard]] result<void> require(std::string_view name, std::string_view value);
+
+/// The properties `Ice.Plugin.*` that load IceLocatorDiscovery.
+[[nodiscard]] property_map discovery_plugin_properties(const property_map& properties);
+
+[[nodiscard]] locator_settings read_locator(const property_map& properties);
+
+/// Checks the form of Ice.Default.Locator, which is set.
+[[nodiscard]] result<void> check_default_locator(const locator_settings& locator, bool needs_endpoints);
+
+/// The configured name, else IceLocatorDiscovery.InstanceName, else the category of the locator, else `IceGrid`.
+[[nodiscard]] std::string instance_name_of(const std::string& configured, const locator_settings& locator);
+
+/// Refuses a name that differs from the category of the default locator. `role` is "slave" or "node".
+[[nodiscard]] result<void> check_instance_name(std::string_view name, const locator_settings& locator,
+                                               std::string_view role);
+
+[[nodiscard]] result<void> check_default_protocol(const property_map& properties);
+
+/// The endpoints with the defaults from Ice.Default.Protocol and Ice.Default.Host.
+[[nodiscard]] std::vector<endpoint_text> resolved_endpoints(const property_map& properties, std::string_view text);
+
+void warn_of_lost_log(const start_options& start, const log_settings& log, std::vector<std::string>& warnings);
+
+}  // namespace muster::config

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include <CLI/CLI.hpp>
+
+#include "muster/config/programs/registry_command_line.hpp"
+
+namespace muster::config {
+
+/// Parses the options that a registry and a node have in common. For use inside this folder only.
+class daemon_parser {
+ public:
+  /// The help lists the options for the start of a replica under `registry_heading`.
+  daemon_parser(std::string_view program, const std::string& summary, const std::string& registry_heading);
+
+  /// For adding a program's own options.
+  [[nodiscard]] CLI::App& app() { return app_; }
+
+  [[nodiscard]] result<registry_command_line> parse(std::span<const std::string> arguments);
+  [[nodiscard]] std::string help(std::string ending);
+
+ private:
+  CLI::App app_;
+  registry_command_line line_;
+  bool shows_help_{};
+  bool shows_version_{};
+  bool lists_properties_{};
+  bool no_warnings_{};
+};
+
+}  // namespace muster::config

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::config {
+
+/// The parsed command line of `muster events`.
+struct events_command_line {
+  std::string help{};      ///< if not empty, only this text is printed
+  std::string database{};  ///< if empty, the properties name it
+  bool follows{};
+  bool writes_json{};
+  /// `--since` as a time: a prefix of `2026-01-31T14:30:00.000`, so it compares with the times of events as text.
+  std::string since_time{};
+  std::optional<duration> since_age{};  ///< `--since` as a duration
+  std::vector<std::pair<std::string, std::string>> properties{};
+};
+
+/// Parses the arguments after `events`. `invalid_argument` describes the first invalid argument in one sentence.
+[[nodiscard]] result<events_command_line> parse_events_command_line(std::span<const std::string> arguments);
+
+}  // namespace muster::config

@@ -1,0 +1,101 @@
+#include "muster/config/programs/node_command_line.hpp"
+
+#include <algorithm>
+
+#include "muster/config/programs/daemon_parser.hpp"
+
+namespace muster::config {
+namespace {
+
+constexpr const char* node_description =
+    "Runs a node: it starts, watches and stops the servers that applications assign to this machine. It finds the "
+    "replicas of the registry through Ice.Default.Locator (or the plug-in IceLocatorDiscovery).";
+
+constexpr const char* collocated_heading = "With IceGrid.Node.CollocateRegistry=1";
+
+constexpr const char* node_footer = R"(
+PROPERTIES
+  Every property of Ice and IceGrid.Node can be given as --Name=Value or in a file named
+  by --Ice.Config=FILE (the environment variable ICE_CONFIG likewise); the command line
+  takes precedence. --list-properties prints all of them, with defaults. Required are:
+    IceGrid.Node.Name      the name of this node in descriptors
+    IceGrid.Node.Data      directory of the servers' configuration and data
+    Ice.Default.Locator    the replicas, unless they are discovered or collocated
+
+EXAMPLES
+  A node of a registry with two replicas:
+    {program} --IceGrid.Node.Name=node1 --IceGrid.Node.Data=node1 \
+        --Ice.Default.Locator='MusterGrid/Locator:tcp -h localhost -p 4061:tcp -h localhost -p 4062'
+
+  A node that deploys an application, with the target debug and a variable:
+    {program} --Ice.Config=node.conf --deploy shop.xml debug port=10000
+
+EXIT STATUS
+  0 stopped as asked; 1 an option or the configuration was refused (one line on standard error says
+  which, its value and what is allowed), or the start failed.
+)";
+
+constexpr std::string_view deploy_with_file = "--deploy=";
+
+bool is_deploy_option(const std::string& argument) {
+  return argument == "--deploy" || argument.starts_with(deploy_with_file);
+}
+
+/// `words` are the option and its values.
+result<deploy_request> read_deploy(std::span<const std::string> words) {
+  deploy_request out;
+  if (words.front().starts_with(deploy_with_file)) {
+    out.file = words.front().substr(deploy_with_file.size());
+  } else if (words.size() > 1) {
+    words = words.subspan(1);
+    out.file = words.front();
+  }
+  if (out.file.empty()) {
+    return fail(errc::invalid_argument, "--deploy: FILE is missing; allowed is --deploy FILE [TARGET | NAME=VALUE]...");
+  }
+  for (const std::string& word : words.subspan(1)) {
+    const std::size_t equals = word.find('=');
+    if (word.empty() || equals == 0) {
+      return fail(errc::invalid_argument, "--deploy: '{}' has no name; allowed is TARGET or NAME=VALUE", word);
+    }
+    if (equals == std::string::npos) {
+      out.targets.push_back(word);
+    } else {
+      out.variables[word.substr(0, equals)] = word.substr(equals + 1);
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+result<node_command_line> parse_node_command_line(std::string_view program, std::span<const std::string> arguments) {
+  // CLI11 never sees properties, so it could not tell where the values of --deploy end.
+  std::vector<std::string> rest{arguments.begin(), arguments.end()};
+  std::optional<deploy_request> deploy;
+  if (const auto first = std::ranges::find_if(rest, is_deploy_option); first != rest.end()) {
+    const auto last =
+        std::find_if(first + 1, rest.end(), [](const std::string& word) { return word.starts_with('-'); });
+    auto request = read_deploy({first, last});
+    if (!request) return fail(request.error());
+    deploy = *std::move(request);
+    rest.erase(first, last);
+  }
+  if (std::ranges::any_of(rest, is_deploy_option)) return fail(errc::invalid_argument, "--deploy: allowed only once");
+
+  auto common = daemon_parser{program, node_description, collocated_heading}.parse(rest);
+  if (!common) return fail(common.error());
+  return node_command_line{*std::move(common), std::move(deploy)};
+}
+
+std::string node_help(std::string_view program) {
+  daemon_parser described{program, node_description, collocated_heading};
+  described.app()
+      .add_option("--deploy")
+      ->description(
+          "Add the application in this XML file, or update it if it exists, with these targets and variables.")
+      ->type_name("FILE [TARGET | NAME=VALUE]...");
+  return described.help(node_footer);
+}
+
+}  // namespace muster::config

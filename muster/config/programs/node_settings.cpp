@@ -1,0 +1,136 @@
+#include "muster/config/programs/node_settings.hpp"
+
+#include "muster/config/programs/common_settings.hpp"
+#include "muster/config/programs/property_list.hpp"
+#include "muster/config/programs/value_reader.hpp"
+
+namespace muster::config {
+namespace {
+
+property_map discovery_for_servers(const property_map& properties, const std::string& instance_name) {
+  property_map out = discovery_plugin_properties(properties);
+  if (out.empty()) return out;
+  out["IceLocatorDiscovery.InstanceName"] = instance_name;
+  // The endpoints for replies are left out, because two processes cannot share them.
+  for (const char* suffix : {"Address", "Port", "Interface", "Lookup"}) {
+    const auto found = properties.find(fmt::format("IceLocatorDiscovery.{}", suffix));
+    if (found != properties.end() && !found->second.empty()) out.insert(*found);
+  }
+  return out;
+}
+
+result<node_settings> read_node_values(const property_map& properties) {
+  value_reader from{properties};
+  node_settings out;
+  out.name = from.text("IceGrid.Node.Name");
+  out.endpoints = from.text("IceGrid.Node.Endpoints");
+  out.data_directory = from.text("IceGrid.Node.Data");
+  out.output_directory = from.text("IceGrid.Node.Output");
+  out.redirects_error_to_output = from.boolean("IceGrid.Node.RedirectErrToOut");
+  out.wait_time = from.seconds("IceGrid.Node.WaitTime");
+  out.disable_on_failure = from.seconds("IceGrid.Node.DisableOnFailure");
+  out.allows_endpoints_override = from.boolean("IceGrid.Node.AllowEndpointsOverride");
+  out.allows_root = from.boolean("IceGrid.Node.AllowRunningServersAsRoot");
+  out.processor_sockets = from.count<std::int32_t>("IceGrid.Node.ProcessorSocketCount");
+  out.user_account_mapper = from.text("IceGrid.Node.UserAccountMapper");
+  if (out.user_account_mapper.empty()) out.user_accounts = from.text("IceGrid.Node.UserAccounts");
+  out.servers_ready_token = from.text("IceGrid.Node.PrintServersReady");
+  out.locator = read_locator(properties);
+  out.instance_name = instance_name_of(from.text("IceGrid.InstanceName"), out.locator);
+  out.discovery = discovery_for_servers(properties, out.instance_name);
+  out.trace = {
+      .activator = from.count<int>("IceGrid.Node.Trace.Activator"),
+      .adapter = from.count<int>("IceGrid.Node.Trace.Adapter"),
+      .replica = from.count<int>("IceGrid.Node.Trace.Replica"),
+      .server = from.count<int>("IceGrid.Node.Trace.Server"),
+  };
+  const std::string list = from.text("IceGrid.Node.PropertiesOverride");
+  if (auto read = from.outcome(); !read) return fail(read.error());
+
+  auto overrides = parse_property_list(list);
+  if (!overrides) {
+    return fail(errc::invalid_argument,
+                "IceGrid.Node.PropertiesOverride={}: {}; allowed is a list such as A.B=1 C.D='two words'", list,
+                overrides.error().message);
+  }
+  out.properties_override = *std::move(overrides);
+  auto log = read_log_settings(properties);
+  if (!log) return fail(log.error());
+  out.log = *std::move(log);
+  return out;
+}
+
+/// Checks a node that has no collocated registry.
+result<void> check_standalone(const property_map& properties, const node_settings& settings,
+                              const start_options& start) {
+  const char* option = start.read_only                 ? "--readonly"
+                       : start.force                   ? "--force"
+                       : start.initialise_from_replica ? "--initdb-from-replica"
+                                                       : nullptr;
+  if (option != nullptr) {
+    return fail(errc::invalid_argument, "{}: allowed only with IceGrid.Node.CollocateRegistry=1", option);
+  }
+  if (auto known = check_default_protocol(properties); !known) return known;
+  if (settings.locator.default_locator.empty()) {
+    if (settings.locator.uses_discovery_plugin) return {};
+    return fail(errc::invalid_argument,
+                "Ice.Default.Locator is not set; set it to <instance>/Locator:<endpoints of the replicas>, load the "
+                "plug-in IceLocatorDiscovery, or set IceGrid.Node.CollocateRegistry=1");
+  }
+  if (auto usable = check_default_locator(settings.locator, /*needs_endpoints=*/true); !usable) return usable;
+  return check_instance_name(settings.instance_name, settings.locator, "node");
+}
+
+void warn_of_odd_node_settings(const property_map& properties, const node_settings& settings,
+                               const start_options& start, std::vector<std::string>& warnings) {
+  if (settings.redirects_error_to_output && settings.output_directory.empty()) {
+    warnings.emplace_back("IceGrid.Node.RedirectErrToOut has no effect, because IceGrid.Node.Output is not set");
+  }
+  if (!settings.user_account_mapper.empty() && !value_of(properties, "IceGrid.Node.UserAccounts").empty()) {
+    warnings.emplace_back("IceGrid.Node.UserAccounts has no effect, because IceGrid.Node.UserAccountMapper is set");
+  }
+  for (const char* name : {"IceGrid.Node.Data", "IceGrid.Node.Output"}) {
+    const std::string path = value_of(properties, name);
+    if (!start.leaves_directory || path.empty() || path.starts_with('/')) continue;
+    warnings.push_back(fmt::format(
+        "{0}={1} is relative and a daemon works in /, so the directory is /{1}; give an absolute path, or --nochdir",
+        name, path));
+  }
+  if (start.warns_of_security && settings.allows_root) {
+    warnings.emplace_back(
+        "IceGrid.Node.AllowRunningServersAsRoot: if this node runs as root, any administrator of the registry can run "
+        "programs as root on this machine");
+  }
+}
+
+}  // namespace
+
+result<node_settings_with_warnings> read_node_settings(const property_map& properties, const start_options& start) {
+  const bool is_collocated = value_reader{properties}.boolean("IceGrid.Node.CollocateRegistry");
+  property_map of_node;
+  property_map of_registry;
+  for (const auto& property : properties) {
+    (is_collocated && !is_node_property(property.first) ? of_registry : of_node).insert(property);
+  }
+
+  std::vector<std::string> warnings;
+  if (auto known = check_names(of_node, daemon_kind::node, warnings); !known) return fail(known.error());
+  auto settings = read_node_values(properties);
+  if (!settings) return fail(settings.error());
+  if (auto present = require("IceGrid.Node.Name", settings->name); !present) return fail(present.error());
+  if (auto present = require("IceGrid.Node.Data", settings->data_directory); !present) return fail(present.error());
+  warn_of_odd_node_settings(properties, *settings, start, warnings);
+
+  if (is_collocated) {
+    auto registry = read_registry_settings(of_registry, start);
+    if (!registry) return fail(registry.error());
+    settings->registry = std::move(registry->settings);
+    warnings.insert(warnings.end(), registry->warnings.begin(), registry->warnings.end());
+  } else {
+    if (auto usable = check_standalone(properties, *settings, start); !usable) return fail(usable.error());
+    warn_of_lost_log(start, settings->log, warnings);
+  }
+  return node_settings_with_warnings{*std::move(settings), std::move(warnings)};
+}
+
+}  // namespace muster::config

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/config/programs/registry_settings.hpp"
+#include "muster/config/property_map.hpp"
+
+namespace muster::config {
+
+struct node_trace_settings {
+  int activator{};
+  int adapter{};
+  int replica{};
+  int server{};
+  friend bool operator==(const node_trace_settings&, const node_trace_settings&) = default;
+};
+
+/// All settings of a node: plain values, validated and with defaults. Paths are as configured, so possibly relative.
+struct node_settings {
+  std::string name;
+  std::string instance_name;
+  std::string endpoints;  ///< may be empty: replicas use the connections that the node opens
+  std::string data_directory;
+  std::string output_directory;  ///< empty: servers share the node's standard output and error
+  bool redirects_error_to_output{};
+  std::chrono::seconds wait_time{};  ///< for servers without an activation or deactivation timeout
+  /// How long a failed server stays disabled. Zero: it is not disabled. Negative: until it is enabled.
+  std::chrono::seconds disable_on_failure{};
+  property_map properties_override;
+  bool allows_endpoints_override{};  ///< an active server's adapter may register again with other endpoints
+  bool allows_root{};                ///< AllowRunningServersAsRoot
+  std::int32_t processor_sockets{};  ///< 0: ask the machine
+  std::string user_account_mapper;   ///< a proxy; may be empty
+  std::string user_accounts;         ///< a file with lines `account user`; empty if there is a `user_account_mapper`
+  std::string servers_ready_token;   ///< PrintServersReady: if not empty, the node prints "<token> ready"
+  locator_settings locator;          ///< names a locator or the plug-in, unless there is a `registry`
+  property_map discovery;            ///< with the plug-in: the properties that make a server discover the same replicas
+  node_trace_settings trace;
+  log_settings log;
+  std::optional<registry_settings> registry;  ///< with CollocateRegistry
+
+  friend bool operator==(const node_settings&, const node_settings&) = default;
+};
+
+struct node_settings_with_warnings {
+  node_settings settings;
+  std::vector<std::string> warnings;  ///< one sentence each, including those of a collocated registry
+};
+
+/// Validates all properties of a node and of its collocated registry, by the rules of `read_registry_settings`.
+[[nodiscard]] result<node_settings_with_warnings> read_node_settings(const property_map& properties,
+                                                                     const start_options& start = {});
+
+}  // namespace muster::config

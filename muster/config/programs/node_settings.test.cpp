@@ -1,0 +1,109 @@
+#include "muster/config/programs/node_settings.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "muster/config/programs/property_table.hpp"
+
+namespace muster::config {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::StartsWith;
+
+result<node_settings_with_warnings> node_with(property_map properties, const start_options& start = {}) {
+  properties.insert({{"IceGrid.Node.Name", "node1"},
+                     {"IceGrid.Node.Data", "/data"},
+                     {"Ice.Default.Locator", "Shop/Locator:tcp -h localhost -p 1"}});
+  return read_node_settings(properties, start);
+}
+
+std::string node_refusal(const property_map& properties, const start_options& start = {}) {
+  const auto read = node_with(properties, start);
+  return read ? "not refused" : read.error().message;
+}
+
+TEST(node_settings, fill_in_the_defaults_of_ice) {
+  const auto read = node_with({}).value();
+  EXPECT_EQ(read.settings.instance_name, "Shop");
+  EXPECT_EQ(read.settings.wait_time.count(), 60);
+  EXPECT_EQ(read.settings.disable_on_failure.count(), 0);
+  EXPECT_FALSE(read.settings.allows_root);
+  EXPECT_FALSE(read.settings.registry);
+  EXPECT_THAT(read.warnings, IsEmpty());
+}
+
+TEST(node_settings, let_every_property_have_an_effect_or_a_warning) {
+  const node_settings before = node_with({}).value().settings;
+  for (const property_row& row : node_properties()) {
+    if (row.name == "IceGrid.Node.CollocateRegistry") continue;
+    const auto read = node_with({{std::string{row.name}, row.kind == value_kind::endpoints ? "tcp" : "7"}}).value();
+    EXPECT_EQ(read.settings != before, row.supported == support::supported) << row.name;
+    EXPECT_TRUE(read.settings != before || !read.warnings.empty()) << row.name;
+  }
+}
+
+TEST(node_settings, know_the_suffixes_of_the_adapter_and_the_mapper) {
+  EXPECT_TRUE(node_with({{"IceGrid.Node.ThreadPool.Size", "2"},
+                         {"IceGrid.Node.Router.Context.a", "b"},
+                         {"IceGrid.Node.UserAccountMapper.PreferSecure", "1"}}));
+}
+
+TEST(node_settings, refuse_bad_names_and_values_in_one_line) {
+  EXPECT_EQ(node_refusal({{"IceGrid.Node.Ouput", "x"}}),
+            "IceGrid.Node.Ouput: no such property; did you mean IceGrid.Node.Output?");
+  EXPECT_THAT(node_refusal({{"Muster.Xyz", "1"}}), HasSubstr("muster node --list-properties"));
+  EXPECT_EQ(node_refusal({{"IceGrid.Node.WaitTime", "1m"}}),
+            "IceGrid.Node.WaitTime=1m: allowed is a whole number of seconds from 1");
+  EXPECT_THAT(node_refusal({{"IceGrid.Node.CollocateRegistry", "yes"}}), HasSubstr("0 (off) or 1 (on)"));
+  EXPECT_THAT(node_refusal({{"Ice.Default.Locator", "Shop/Locator"}}), HasSubstr("it has no endpoints"));
+  EXPECT_THAT(node_refusal({{"IceGrid.InstanceName", "Other"}}), HasSubstr("on a node is the category"));
+  EXPECT_THAT(node_refusal({}, {.read_only = true}), StartsWith("--readonly: allowed only with"));
+  for (const char* name : {"IceGrid.Node.Name", "IceGrid.Node.Data", "Ice.Default.Locator"}) {
+    EXPECT_THAT(node_refusal({{name, ""}}), StartsWith(std::string{name} + " is not set"));
+  }
+}
+
+TEST(node_settings, read_overrides_as_a_list_with_quotes) {
+  const std::string name = "IceGrid.Node.PropertiesOverride";
+  EXPECT_EQ(node_with({{name, R"(A=1,--B='x, "y"'  "C = a=b" D E= F=it\'s A=2)"}}).value().settings.properties_override,
+            (property_map{{"A", "2"}, {"B", "x, \"y\""}, {"C", "a=b"}, {"D", "1"}, {"F", "it's"}}));
+  EXPECT_THAT(node_refusal({{name, "A='x"}}), HasSubstr("the quote ' is not closed"));
+  EXPECT_THAT(node_refusal({{name, "A.Endpoints=tcp -h x"}}), HasSubstr("'-h' is not a property"));
+}
+
+TEST(node_settings, let_servers_discover_the_same_replicas) {
+  const auto read = node_with({{"Ice.Default.Locator", ""},
+                               {"Ice.Plugin.Find", "IceLocatorDiscovery:create"},
+                               {"IceGrid.InstanceName", "Lab"},
+                               {"IceLocatorDiscovery.Port", "5000"},
+                               {"IceLocatorDiscovery.Reply.Endpoints", "udp -p 5001"}});
+  EXPECT_EQ(read.value().settings.discovery, (property_map{{"Ice.Plugin.Find", "IceLocatorDiscovery:create"},
+                                                           {"IceLocatorDiscovery.InstanceName", "Lab"},
+                                                           {"IceLocatorDiscovery.Port", "5000"}}));
+}
+
+TEST(node_settings, include_a_registry_only_if_it_is_collocated) {
+  property_map properties{{"IceGrid.Registry.Client.Endpoints", "tcp -h localhost -p 1"},
+                          {"IceGrid.Registry.Server.Endpoints", "tcp -h localhost"},
+                          {"IceGrid.Registry.Internal.Endpoints", "tcp -h localhost"},
+                          {"IceGrid.Registry.LMDB.Path", "/db"}};
+  EXPECT_THAT(node_with(properties).value().warnings, ::testing::Contains(HasSubstr("has no effect")).Times(4));
+
+  properties.insert({{"IceGrid.Node.CollocateRegistry", "1"}, {"Ice.Default.Locator", ""}});
+  const auto read = node_with(properties, {.read_only = true}).value();
+  EXPECT_TRUE(read.settings.registry.value().start.read_only);
+  EXPECT_THAT(read.warnings, IsEmpty());
+  properties.erase("IceGrid.Registry.LMDB.Path");
+  EXPECT_THAT(node_refusal(properties), StartsWith("IceGrid.Registry.LMDB.Path is not set"));
+}
+
+TEST(node_settings, tell_a_daemon_where_its_relative_paths_and_its_log_go) {
+  const auto read = node_with({{"IceGrid.Node.Data", "db"}}, {.leaves_directory = true, .closes_descriptors = true});
+  EXPECT_THAT(read.value().warnings, ElementsAre(HasSubstr("the directory is /db"), HasSubstr("the log is lost")));
+}
+
+}  // namespace
+}  // namespace muster::config

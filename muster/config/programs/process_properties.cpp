@@ -1,0 +1,85 @@
+#include "muster/config/programs/process_properties.hpp"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+
+namespace muster::config {
+
+std::span<const property_row> process_properties() {
+  using enum value_kind;
+  using enum support;
+  constexpr std::int64_t most = std::numeric_limits<std::int32_t>::max();
+  constexpr std::string_view elsewhere = "It is for other platforms.";
+  static constexpr auto process_rows = std::to_array<property_row>({
+      {"Ice.LogFile", path, "", 0, 0, supported, "File of the log, in an existing directory.", ""},
+      {"Ice.LogFile.SizeMax", value_kind::bytes, "0", -most, std::int64_t{1} << 40U, supported,
+       "At this size name.log is archived as name-YYYYMMDD-HHMMSS.log. 0 or less: never. See also "
+       "Muster.Log.ArchivesMax.",
+       ""},
+      {"Ice.UseSyslog", boolean, "0", 0, most, supported, "Log to syslog, and not to Ice.LogFile.", ""},
+      {"Ice.SyslogFacility", text, "LOG_USER", 0, 0, supported, "Facility, by its name in syslog(3).", ""},
+      {"Ice.UseSystemdJournal", boolean, "0", 0, most, supported, "Log to the journal, and nowhere else.", ""},
+      {"Ice.ProgramName", text, "muster", 0, 0, supported, "Name in syslog and in the journal.", ""},
+      {"Ice.StdOut", path, "", 0, 0, supported, "File to which standard output is appended.", ""},
+      {"Ice.StdErr", path, "", 0, 0, supported, "File to which standard error, by default the log, is appended.", ""},
+      {"Ice.ChangeUser", text, "", 0, 0, passed_on,
+       "Account to which root switches after it has opened log and pid file, and before it opens any data.", ""},
+      {"Ice.Nohup", boolean, "1", 0, most, supported, "Ignore SIGHUP. With 0 it ends the process like SIGTERM.", ""},
+      {"Ice.PrintProcessId", boolean, "0", 0, most, passed_on, "Print the process id at the start.", ""},
+      {"Ice.PrintAdapterReady", boolean, "0", 0, most, passed_on, "Print a line when an adapter opens.", ""},
+      {"Ice.PrintStackTraces", boolean, "0", 0, most, passed_on, "Add stack traces to Ice's own warnings.", ""},
+      {"Ice.ServerIdleTime", text, "", 0, 0, without_effect, "End an idle server.",
+       "A daemon runs until it is stopped."},
+      {"Ice.Warn.UnusedProperties", text, "", 0, 0, without_effect, "List unused properties at the end.",
+       "They are always named at the start."},
+      {"Ice.LogStdErr.Convert", text, "", 0, 0, without_effect, "Use the console's code page.", elsewhere},
+      {"Ice.EventLog.Source", text, "", 0, 0, without_effect, "Name in the event log of Windows.", elsewhere},
+      {"Ice.UseOSLog", text, "", 0, 0, without_effect, "Use the log of macOS.", elsewhere},
+      {"Ice.ConsoleListener", text, "", 0, 0, without_effect, "Log to the console of .NET.", elsewhere},
+  });
+  return process_rows;
+}
+
+std::optional<int> syslog_facility_named(std::string_view name) {
+  constexpr auto standard =
+      std::to_array<std::string_view>({"LOG_KERN", "LOG_USER", "LOG_MAIL", "LOG_DAEMON", "LOG_AUTH", "LOG_SYSLOG",
+                                       "LOG_LPR", "LOG_NEWS", "LOG_UUCP", "LOG_CRON", "LOG_AUTHPRIV", "LOG_FTP"});
+  if (const auto* found = std::ranges::find(standard, name); found != standard.end()) {
+    return static_cast<int>(found - standard.begin());
+  }
+  constexpr int first_local = 16;
+  for (int local = 0; local < 8; ++local) {
+    if (name == fmt::format("LOG_LOCAL{}", local)) return first_local + local;
+  }
+  return std::nullopt;
+}
+
+result<void> check_process_properties(const property_map& properties, const start_options& start,
+                                      std::vector<std::string>& warnings) {
+  const auto log = read_log_settings(properties);
+  if (!log) return fail(log.error());
+  if (const auto name = value_of(properties, "Ice.SyslogFacility"); !name.empty() && !syslog_facility_named(name)) {
+    return fail(errc::invalid_argument,
+                "Ice.SyslogFacility={}: allowed is a facility of syslog(3), such as LOG_DAEMON or LOG_LOCAL0", name);
+  }
+  const auto needs = [&](std::string_view name, bool is_met, std::string_view otherwise) {
+    const std::string value = value_of(properties, name);
+    if (!is_met && !value.empty() && value != "0") {
+      warnings.push_back(fmt::format("{} has no effect, because {}", name, otherwise));
+    }
+  };
+  needs("Ice.LogFile", log->target == log_target::file, "the log goes to syslog or the journal");
+  needs("Ice.LogFile.SizeMax", log->target == log_target::file, "the log does not go to Ice.LogFile");
+  needs("Muster.Log.ArchivesMax", log->file_bytes_max != 0, "Ice.LogFile.SizeMax is not set");
+  needs("Ice.UseSyslog", log->target == log_target::syslog, "the log goes to the journal");
+  needs("Ice.SyslogFacility", log->target == log_target::syslog, "the log does not go to syslog");
+  for (const property_row& row : process_properties()) {
+    const std::string file = value_of(properties, row.name);
+    if (row.kind != value_kind::path || !start.leaves_directory || file.empty() || file.starts_with('/')) continue;
+    warnings.push_back(fmt::format("{0}={1} is relative and a daemon works in /, so the file is /{1}", row.name, file));
+  }
+  return {};
+}
+
+}  // namespace muster::config

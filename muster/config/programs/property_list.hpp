@@ -1,0 +1,14 @@
+#pragma once
+
+#include <string_view>
+
+#include "muster/base/result.hpp"
+#include "muster/config/property_map.hpp"
+
+namespace muster::config {
+
+/// Reads properties from a list in Ice's form: `A.B=1, --C.D='two words' E.F`. Spaces and commas outside quotes
+/// separate the entries. A name alone means 1, and an empty value counts as unset. `invalid_argument` names the fault.
+[[nodiscard]] result<property_map> parse_property_list(std::string_view list);
+
+}  // namespace muster::config

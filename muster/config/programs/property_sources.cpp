@@ -1,0 +1,117 @@
+#include "muster/config/programs/property_sources.hpp"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "muster/config/programs/property_table.hpp"
+
+namespace muster::config {
+namespace {
+
+struct property_line {
+  std::string name;
+  std::optional<std::string> value;  ///< nothing without `=`
+};
+
+std::string without_margins(const std::string& text) {
+  constexpr const char* margin = " \t\r";
+  const auto first = text.find_first_not_of(margin);
+  return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(margin) - first + 1);
+}
+
+property_line split_line(std::string_view line) {
+  property_line out;
+  for (std::size_t i = 0; i < line.size() && line[i] != '#'; ++i) {
+    if (line[i] == '=' && !out.value) {
+      out.value.emplace();
+      continue;
+    }
+    if (line[i] == '\\' && line.find_first_of("\\#= ", i + 1) == i + 1) ++i;
+    (out.value ? *out.value : out.name) += line[i];
+  }
+  out.name = without_margins(out.name);
+  if (out.value) out.value = without_margins(*out.value);
+  return out;
+}
+
+std::string leading_name(const std::string& text) { return text.substr(0, text.find_first_of(" \t=:")); }
+
+bool is_quoted(std::string_view value) {
+  return value.size() >= 2 && (value.front() == '"' || value.front() == '\'') &&
+         value.find(value.front(), 1) == value.size() - 1;
+}
+
+/// Quotes are part of the syntax of some values, such as the identity in a proxy.
+bool has_stray_quotes(std::string_view name, std::string_view value) {
+  const property_row* row = find_property(name);
+  if (row == nullptr || !is_quoted(value)) return false;
+  if (row->kind == value_kind::proxy) return value.find_first_of(":@") != std::string_view::npos;
+  return row->kind == value_kind::path || row->kind == value_kind::identity;
+}
+
+bool has_reader(const property_map& properties, const std::string& name) {
+  // icegridadmin often shares the file, and a node logs in with its properties for --deploy.
+  constexpr auto readers = std::to_array<std::string_view>(
+      {"Ice", "IceSSL", "IceMX", "IceGrid", "IceGridAdmin", "IceLocatorDiscovery", "Muster"});
+  const std::string prefix = name.substr(0, name.find('.'));
+  if (prefix == name) return false;
+  return std::ranges::find(readers, prefix) != readers.end() || properties.contains("Ice.Plugin." + prefix) ||
+         properties.contains("Ice.Plugin." + prefix + ".cpp");
+}
+
+}  // namespace
+
+void property_sources::add_file(std::string_view file, std::string_view text) {
+  property_map values;
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    const std::size_t end = std::min(text.find('\n'), text.size());
+    const auto [name, value] = split_line(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+    if (name.empty() && !value) continue;
+    const std::string place = fmt::format("{} line {}", file, number);
+    if (!value) {
+      // The rest of the line may be a password.
+      warnings_.push_back(fmt::format("{}: the line that begins with '{}' has no effect, because it has no '='", place,
+                                      leading_name(name)));
+      places_without_value_[leading_name(name)] = place;
+    } else if (name.empty()) {
+      warnings_.push_back(place + ": the line has no effect, because it has no name before '='");
+    } else if (name == "Ice.Config") {
+      warnings_.push_back(place + ": Ice.Config has no effect in a file; use --Ice.Config=FIRST,SECOND");
+    } else {
+      if (values.contains(name) && values[name] != *value) {
+        warnings_.push_back(
+            fmt::format("{}: {} has no effect, because line {} sets it again", places_[name], name, number));
+      }
+      values[name] = *value;
+      places_[name] = place;
+    }
+  }
+}
+
+std::string property_sources::explain(std::string sentence, const property_map& properties) const {
+  // A name may contain blanks, as after "export".
+  std::string name = sentence.substr(0, sentence.find(" has no effect"));
+  if (!places_.contains(name)) name = leading_name(sentence);
+  if (is_quoted(value_of(properties, name))) sentence += "; Ice takes the quotes literally, so remove them";
+  if (const auto place = places_.find(name); place != places_.end()) {
+    sentence += fmt::format(" ({})", place->second);
+  } else if (const auto broken = places_without_value_.find(name); broken != places_without_value_.end()) {
+    sentence += fmt::format(" ({} has no '=')", broken->second);
+  }
+  return sentence;
+}
+
+void warn_of_stray_properties(const property_map& properties, std::vector<std::string>& warnings) {
+  for (const auto& [name, value] : properties) {
+    if (has_stray_quotes(name, value)) warnings.push_back(fmt::format("{}={} is in quotes", name, value));
+    if (has_reader(properties, name)) continue;
+    const auto nearest = nearest_property(name);
+    warnings.push_back(fmt::format("{} has no effect, unless a plug-in reads it{}", name,
+                                   nearest ? fmt::format("; did you mean {}?", *nearest) : ""));
+  }
+}
+
+}  // namespace muster::config

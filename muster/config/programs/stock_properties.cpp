@@ -1,0 +1,88 @@
+#include "muster/config/programs/stock_properties.hpp"
+
+#include <algorithm>
+
+#include "muster/config/endpoint_text.hpp"
+#include "muster/config/programs/common_settings.hpp"
+#include "muster/config/programs/property_table.hpp"
+
+namespace muster::config {
+namespace {
+
+void remove_from_load_order(property_map& properties, std::string_view plugin) {
+  const auto order = properties.find("Ice.PluginLoadOrder");
+  if (order == properties.end()) return;
+  std::string names = fmt::format(" {} ", order->second);
+  std::ranges::replace_if(
+      names, [](char c) { return c == ',' || c == '\t'; }, ' ');
+  if (const auto at = names.find(fmt::format(" {} ", plugin)); at != std::string::npos) {
+    order->second = names.erase(at, plugin.size() + 1);
+  }
+}
+
+/// Returns whether the plug-in was there, under any name.
+bool remove_crypt_plugin(property_map& properties) {
+  constexpr std::string_view prefix = "Ice.Plugin.";
+  std::vector<std::string> found;
+  for (const auto& [name, value] : properties) {
+    if (name.starts_with(prefix) && value.find(":createCryptPermissionsVerifier") != std::string::npos) {
+      found.push_back(name);
+    }
+  }
+  for (const std::string& name : found) {
+    properties.erase(name);
+    const std::string plugin = name.substr(prefix.size());
+    remove_from_load_order(properties, plugin.substr(0, plugin.rfind(".cpp")));
+  }
+  return !found.empty();
+}
+
+}  // namespace
+
+void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings) {
+  const auto verifier = [](const char* kind) { return fmt::format("IceGrid.Registry.{}PermissionsVerifier", kind); };
+  const auto passwords = [](const char* kind) { return fmt::format("IceGrid.Registry.{}CryptPasswords", kind); };
+  const auto uses_passwords = [&](const char* kind) {
+    return properties.contains(passwords(kind)) && !properties.contains(verifier(kind));
+  };
+  // A stock registry also loads the plug-in by itself, for its own password files.
+  if (!remove_crypt_plugin(properties) && !uses_passwords("") && !uses_passwords("Admin")) return;
+  const auto drop = [&](const std::string& loser, const std::string& winner) {
+    if (properties.erase(loser) != 0) {
+      warnings.push_back(fmt::format("{} has no effect, because {} is set", loser, winner));
+    }
+  };
+  for (const char* kind : {"", "Admin"}) {
+    const std::string of_plugin = "Glacier2CryptPermissionsVerifier." + verifier(kind);
+    if (uses_passwords(kind)) drop(of_plugin, passwords(kind));
+    const auto file = properties.extract(of_plugin);
+    if (!file) continue;
+    drop(verifier(kind), of_plugin);
+    drop(passwords(kind), of_plugin);
+    properties[passwords(kind)] = file.mapped();
+  }
+}
+
+std::optional<std::string> name_suggested_by_locator(const property_map& properties) {
+  const std::string replica = value_of(properties, "IceGrid.Registry.ReplicaName");
+  const locator_settings locator = read_locator(properties);
+  if ((!replica.empty() && replica != name_of_masters) || !locator.discovery_instance.empty()) return std::nullopt;
+  std::string name = instance_name_of("", locator);
+  if (name == default_instance_name) return std::nullopt;
+  return name;
+}
+
+void set_instance_name(property_map& properties, const std::string& name) {
+  properties["IceGrid.InstanceName"] = name;
+  for (const std::string_view property : registry_proxies()) {
+    const auto proxy = parse_proxy(value_of(properties, property));
+    if (!proxy || proxy->category != default_instance_name || !proxy->endpoints.empty() || !proxy->adapter_id.empty()) {
+      continue;
+    }
+    if (proxy->name != "NullPermissionsVerifier" && proxy->name != "NullSSLPermissionsVerifier") continue;
+    const char* quote = name.find_first_of(" :@") == std::string::npos ? "" : "\"";
+    properties[std::string{property}] = fmt::format("{0}{1}/{2}{0}", quote, name, proxy->name);
+  }
+}
+
+}  // namespace muster::config

@@ -1,0 +1,54 @@
+#include "muster/config/programs/tls_endpoints.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "muster/config/number_text.hpp"
+#include "muster/config/programs/common_settings.hpp"
+#include "muster/config/programs/property_table.hpp"
+
+namespace muster::config {
+namespace {
+
+/// Empty if a handshake can succeed.
+std::string_view handshake_obstacle(const property_map& properties) {
+  const std::string ciphers = value_of(properties, "IceSSL.Ciphers");
+  for (const char* anonymous : {"ADH", "AECDH", "aNULL"}) {
+    const auto at = ciphers.find(anonymous);
+    if (at != std::string::npos && (at == 0 || (ciphers[at - 1] != '!' && ciphers[at - 1] != '-'))) return {};
+  }
+  const auto is_set = [&](const char* name) {
+    const std::string value = value_of(properties, name);
+    return !value.empty() && value != "0";
+  };
+  if (!is_set("IceSSL.CertFile")) return "this replica has no certificate; set IceSSL.CertFile";
+  constexpr std::array authorities{"IceSSL.CAs", "IceSSL.CertAuthFile", "IceSSL.CertAuthDir", "IceSSL.UsePlatformCAs"};
+  if (parse_integer(value_of(properties, "IceSSL.VerifyPeer")).value_or(2) == 2 &&
+      std::ranges::none_of(authorities, is_set)) {
+    return "clients need a certificate and no authority is trusted; set IceSSL.CAs, or lower IceSSL.VerifyPeer";
+  }
+  return {};
+}
+
+}  // namespace
+
+bool has_only_tls(const property_map& properties, std::string_view endpoints) {
+  const auto all = resolved_endpoints(properties, endpoints);
+  return !all.empty() && std::ranges::all_of(all, &endpoint_text::is_encrypted);
+}
+
+result<std::string> check_tls_endpoints(const property_map& properties) {
+  std::string warning;
+  const auto obstacle = handshake_obstacle(properties);
+  if (obstacle.empty()) return warning;
+  for (const std::string_view adapter : registry_adapters()) {
+    const std::string name = fmt::format("{}.Endpoints", adapter);
+    const std::string endpoints = value_of(properties, name);
+    if (std::ranges::none_of(resolved_endpoints(properties, endpoints), &endpoint_text::is_encrypted)) continue;
+    warning = fmt::format("{}={}: no TLS handshake can succeed, because {}", name, endpoints, obstacle);
+    if (has_only_tls(properties, endpoints)) return fail(errc::invalid_argument, "{}", warning);
+  }
+  return warning;
+}
+
+}  // namespace muster::config

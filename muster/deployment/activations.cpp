@@ -1,0 +1,103 @@
+#include "muster/deployment/activations.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::deployment {
+
+void activations::activate(const std::string& adapter) {
+  const auto& activity = pictures_.current().activity;
+  const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
+  // The caller has decided on an older picture.
+  if (deployed != nullptr && activity.prospect_of(deployed->entry) == locator::prospect::startable) {
+    begin(deployed->entry);
+  }
+}
+
+void activations::locate(ticket caller, const std::string& id, locator::demand demand) {
+  if (waiting_ >= shared_.settings.waiting_locates_max) {
+    error cause{errc::limit_exceeded, fmt::format("{} locate requests wait for servers to start already", waiting_)};
+    shared_.out.answers.emplace_back(caller,
+                                     tl::unexpected{request_failure{failure_origin::replica, std::move(cause)}});
+    return;
+  }
+  ++waiting_;
+  const auto [found, is_new] = searches_.try_emplace(id, search{std::move(demand), shared_.now, shared_.now});
+  found->second.callers.push_back(caller);
+  if (!is_new || advance(found->second)) return;
+  answer(found->second, {});
+  searches_.erase(found);
+}
+
+void activations::handle_outcome(const std::string& adapter, const request_outcome& outcome) {
+  const auto ended = running_.extract(adapter);
+  if (ended.empty()) return;
+  const auto& attempt = ended.mapped();
+  shared_.out.activations.push_back({outcome.has_value(), shared_.now - attempt.since});
+  if (outcome) return;
+  shared_.log(event{severity::warning, "activation_failed"}
+                  .with("adapter", adapter)
+                  .with("server", attempt.server)
+                  .with("node", attempt.node)
+                  .with("message", outcome.error().cause.message));
+  if (outcome.error().origin == failure_origin::node) pictures_.handle_failed_activation(attempt.server);
+}
+
+void activations::review() {
+  for (auto at = searches_.begin(); at != searches_.end();) {
+    if (advance(at->second)) {
+      ++at;
+    } else {
+      answer(at->second, {});
+      at = searches_.erase(at);
+    }
+  }
+}
+
+void activations::fail_all(const request_failure& failure) {
+  for (const auto& [id, wanted] : std::exchange(searches_, {})) answer(wanted, tl::unexpected{failure});
+  running_.clear();
+}
+
+bool activations::advance(search& wanted) {
+  auto& demand = wanted.demand;
+  const auto& active = pictures_.current().activity.adapters;
+  if (std::ranges::any_of(demand.adapters, [&](const auto& id) { return active.find(id) != nullptr; })) return false;
+
+  // A member that hangs in its start must not keep clients from the others.
+  if (shared_.now - wanted.widened >= shared_.settings.widening_interval) {
+    wanted.widened = shared_.now;
+    demand.wanted = std::min(demand.wanted * 2, demand.adapters.size());
+  }
+  std::size_t pursued = 0;
+  for (const auto& adapter : demand.adapters) {
+    if (pursue(wanted, adapter) && ++pursued >= demand.wanted) break;
+  }
+  return pursued != 0;
+}
+
+bool activations::pursue(search& wanted, const std::string& adapter) {
+  const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
+  if (deployed == nullptr) return false;
+  const auto outlook = pictures_.current().activity.prospect_of(deployed->entry);
+  if (outlook == locator::prospect::none) return false;
+  if (outlook == locator::prospect::awaited) {
+    if (shared_.now - wanted.since >= shared_.settings.arrival_timeout) return false;
+    wanted.tried.erase(adapter);  // an earlier attempt has ended with the node's last session
+    return true;
+  }
+  if (wanted.tried.insert(adapter).second) begin(deployed->entry);
+  return running_.contains(adapter);
+}
+
+void activations::begin(const descriptor::adapter_entry& adapter) {
+  if (!running_.try_emplace(adapter.id, activation{adapter.server, adapter.node, shared_.now}).second) return;
+  requests_.start(adapter.id, adapter.node, node_protocol::activate_adapter{adapter.server, adapter.id});
+}
+
+void activations::answer(const search& wanted, const request_outcome& outcome) {
+  waiting_ -= wanted.callers.size();
+  for (const auto caller : wanted.callers) shared_.out.answers.emplace_back(caller, outcome);
+}
+
+}  // namespace muster::deployment

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "muster/deployment/node_requests.hpp"
+
+namespace muster::deployment {
+
+/// Activates adapters on demand, and keeps the locate requests that wait for them. An adapter has at most one
+/// activation at a time, and all requests for one adapter or replica group share one search.
+class activations {
+ public:
+  activations(shared_state& shared, picture_builder& pictures, node_requests& requests)
+      : shared_{shared}, pictures_{pictures}, requests_{requests} {}
+
+  /// Activates a startable adapter that no request waits for.
+  void activate(const std::string& adapter);
+  void locate(ticket caller, const std::string& id, locator::demand demand);
+  void handle_outcome(const std::string& adapter, const request_outcome& outcome);
+  /// Answers the searches that have an active adapter or none left to try, and starts the activations of the others.
+  void review();
+  void fail_all(const request_failure& failure);
+
+  [[nodiscard]] std::size_t waiting_locates() const noexcept { return waiting_; }
+
+ private:
+  struct activation {
+    std::string server;
+    std::string node;
+    instant since{};
+  };
+
+  struct search {
+    locator::demand demand;
+    instant since{};
+    instant widened{};
+    name_set tried{};
+    std::vector<ticket> callers{};
+  };
+
+  /// Returns whether the search continues.
+  [[nodiscard]] bool advance(search& wanted);
+  /// Activates the adapter unless the search has tried it. Returns whether it may still become active.
+  [[nodiscard]] bool pursue(search& wanted, const std::string& adapter);
+  void begin(const descriptor::adapter_entry& adapter);
+  void answer(const search& wanted, const request_outcome& outcome);
+
+  shared_state& shared_;
+  picture_builder& pictures_;
+  node_requests& requests_;
+  by_name<activation> running_;  ///< by adapter
+  by_name<search> searches_;     ///< by the id that clients ask for
+  std::size_t waiting_{0};
+};
+
+}  // namespace muster::deployment

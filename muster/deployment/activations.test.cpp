@@ -1,0 +1,120 @@
+#include "muster/deployment/tracker_fixture.test.hpp"
+
+namespace muster::deployment::tests {
+namespace {
+
+class activation : public tracker_fixture {
+ public:
+  activation() {
+    deploy(application_with({{"a"}, {"b"}}));
+    node = connect("n", {inactive("a"), inactive("b")});
+  }
+
+  ticket locate(const std::string& id, names adapters) {
+    const auto caller = next_ticket();
+    tracker->handle_locate(caller, id, {std::move(adapters)}, now);
+    poll();
+    return caller;
+  }
+
+  /// The adapters that the node was asked to activate since the last call.
+  names requested() {
+    names adapters;
+    for (const auto& request : take<wire::request>(node)) {
+      adapters.push_back(std::get<wire::activate_adapter>(request.content).adapter);
+      last_request = request.id;
+    }
+    return adapters;
+  }
+
+  void fail_last() { say(node, wire::reply{last_request, error{errc::unavailable, "exit code 3"}}); }
+
+  link_number node{0};
+  std::uint64_t last_request{0};
+};
+
+TEST_F(activation, happens_once_however_many_ask) {
+  tracker->handle_activate("a", now);
+  poll();
+  EXPECT_EQ(requested(), names{"a"});
+  for (int i = 0; i < 9; ++i) locate("a", {"a"});
+  locate("group", {"a", "b"});
+  EXPECT_EQ(requested(), names{});
+  EXPECT_TRUE(answers.empty());
+  say(node, wire::report{{active("a")}});
+  EXPECT_EQ(answers.size(), 10U);
+  EXPECT_EQ(tracker->waiting_locates(), 0U);
+}
+
+TEST_F(activation, tries_each_member_once_and_logs_the_reason) {
+  const auto caller = locate("group", {"a", "b"});
+  EXPECT_EQ(requested(), names{"a"});
+  fail_last();
+  EXPECT_EQ(requested(), names{"b"});
+  EXPECT_FALSE(answers.contains(caller));
+  fail_last();
+  EXPECT_EQ(requested(), names{});
+  EXPECT_TRUE(answers.contains(caller));
+  EXPECT_THAT(log, HasSubstr("activation_failed exit code 3"));
+}
+
+TEST_F(activation, that_failed_makes_the_server_a_last_resort_for_a_while) {
+  locate("a", {"a"});
+  EXPECT_EQ(requested(), names{"a"});
+  fail_last();
+  EXPECT_EQ(seen.activity.servers.find("a")->start, locator::prospect::doubtful);
+  locate("a", {"a"});
+  EXPECT_EQ(requested(), names{"a"});
+  pass(6s);
+  EXPECT_EQ(seen.activity.servers.find("a")->start, locator::prospect::startable);
+}
+
+TEST_F(activation, that_hangs_does_not_keep_clients_from_another_member) {
+  const auto caller = locate("group", {"a", "b"});
+  pass(3s);
+  EXPECT_EQ(requested(), (names{"a", "b"}));
+  say(node, wire::report{{active("b")}});
+  EXPECT_TRUE(answers.contains(caller));
+}
+
+TEST_F(activation, waits_for_the_first_report_after_the_replica_has_started) {
+  restart();
+  const auto of_running = locate("a", {"a"});
+  locate("b", {"b"});
+  pass(3s);
+  EXPECT_TRUE(answers.empty());
+  node = connect("n", {active("a"), inactive("b")});
+  EXPECT_TRUE(answers.contains(of_running));
+  EXPECT_EQ(requested(), names{"b"});
+}
+
+TEST_F(activation, is_repeated_when_the_node_connects_again) {
+  locate("a", {"a"});
+  node = connect("n", {inactive("a")});
+  EXPECT_EQ(requested(), names{"a"});
+  EXPECT_TRUE(answers.empty());
+}
+
+TEST_F(activation, ends_when_the_server_is_removed_or_its_node_is_silent) {
+  const auto of_removed = locate("a", {"a"});
+  const auto of_silent = locate("b", {"b"});
+  deploy(application_with({{"b"}}));
+  EXPECT_TRUE(answers.contains(of_removed));
+  paused.insert(node);
+  pass(4s);
+  EXPECT_TRUE(answers.contains(of_silent));
+}
+
+TEST_F(activation, fails_when_the_replica_is_full_or_stops_and_the_picture_stays) {
+  restart({.waiting_locates_max = 1});
+  connect("n", {inactive("a"), active("b")});
+  const auto waiting = locate("a", {"a"});
+  EXPECT_FALSE(answers.at(locate("a", {"a"})));
+  tracker->handle_stop(now);
+  poll();
+  EXPECT_FALSE(answers.at(waiting));
+  EXPECT_NE(seen.activity.adapters.find("b"), nullptr);
+}
+
+}  // namespace
+}  // namespace muster::deployment::tests

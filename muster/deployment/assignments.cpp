@@ -1,0 +1,145 @@
+#include "muster/deployment/assignments.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "muster/descriptor/plan.hpp"
+
+namespace muster::deployment {
+namespace {
+
+// Older entries can go, because a later confirmation covers them.
+constexpr std::size_t unconfirmed_max = 1024;
+
+}  // namespace
+
+void assignments::subscribe(const std::string& node) {
+  unsubscribe(node);
+  subscribers_.try_emplace(node);
+  draft next;
+  next.message.is_complete = true;
+  for (const auto& server : shared_.replica.contents.servers()) {
+    if (server.entry.node == node) add(next, server.entry);
+  }
+  send(node, std::move(next));
+}
+
+void assignments::unsubscribe(const std::string& node) {
+  subscribers_.erase(node);
+  withheld_.erase(node);
+}
+
+void assignments::note_removals(const by_name<std::vector<server_change>>& changes) {
+  const auto& state = shared_.replica.contents;
+  for (auto& [node, pending] : removals_) {
+    std::erase_if(pending, [&](const auto& removal) { return is_deployed(removal.content, state); });
+  }
+  for (const auto& [node, of_node] : changes) {
+    // Beyond the limits, the data stays on the node.
+    if (removals_.size() >= shared_.settings.nodes_max && !subscribers_.contains(node)) continue;
+    auto& pending = removals_[node];
+    for (const auto& change : of_node) {
+      if (change.before == nullptr || pending.size() >= shared_.settings.servers_max) continue;
+      for (auto& removal : removals_of(*change.before, state)) pending.push_back({std::move(removal)});
+    }
+  }
+  std::erase_if(removals_, [](const auto& of_node) { return of_node.second.empty(); });
+}
+
+bool assignments::handle_changes(const std::string& node, const std::vector<server_change>& changes) {
+  if (!subscribers_.contains(node)) return true;
+  draft next;
+  bool concerns_withheld = false;
+  auto& withheld = withheld_[node];
+  for (const auto& change : changes) {
+    const bool was_withheld = change.before != nullptr && withheld.erase(change.before->id) != 0;
+    if (change.after != nullptr) {
+      add(next, *change.after, was_withheld ? nullptr : change.before);
+      if (withheld.contains(change.after->id)) concerns_withheld = true;
+    } else if (change.before != nullptr) {
+      next.message.dropped.push_back(change.before->id);
+    }
+  }
+  if (withheld.empty()) withheld_.erase(node);
+  if (next.message.servers.empty() && next.message.dropped.empty()) return concerns_withheld;
+  send(node, std::move(next));
+  return true;
+}
+
+void assignments::handle_owner_changed(const std::string& server) {
+  const auto* placed = shared_.replica.contents.find_server(server);
+  if (placed == nullptr || !descriptor::runs_for_sessions(placed->entry)) return;
+  (void)handle_changes(placed->entry.node, {{nullptr, &placed->entry}});
+}
+
+void assignments::review() {
+  for (const auto& [node, servers] : std::exchange(withheld_, {})) {
+    draft next;
+    for (const auto& id : servers) add(next, shared_.replica.contents.find_server(id)->entry);
+    if (!next.message.servers.empty() || !next.message.dropped.empty()) send(node, std::move(next));
+  }
+}
+
+void assignments::add(draft& next, const descriptor::server_entry& server, const descriptor::server_entry* former) {
+  const auto& known = pictures_.current();
+  // A node that has not reported may have the server already, and would drop it if its assignment lacked it.
+  const bool is_new =
+      former == nullptr && known.nodes.find(server.node) != nullptr && known.servers.find(server.id) == nullptr;
+  if (is_new && known.leaving_servers.find(server.id) != nullptr) {
+    withheld_[server.node].insert(server.id);
+    return;
+  }
+  const auto& facts = sessions_.facts_of(server.node);
+  const auto owner = known.owner_of(server.id);
+  auto plan = descriptor::plan_of(server, facts, owner);
+  if (!plan) {
+    next.message.dropped.push_back(server.id);
+    next.failures.push_back(std::move(plan).error().message);
+  } else if (former == nullptr || descriptor::plan_of(*former, facts, owner) != plan) {
+    next.message.servers.push_back(*std::move(plan));
+  }
+}
+
+void assignments::send(const std::string& node, draft next) {
+  auto& message = next.message;
+  message.number = ++last_number_;
+  message.at = shared_.replica.status.at;
+  if (const auto pending = removals_.find(node); pending != removals_.end()) {
+    for (auto& removal : pending->second) {
+      if (removal.sent_in != 0 && !message.is_complete) continue;
+      removal.sent_in = message.number;
+      message.removed.push_back(removal.content);
+    }
+  }
+  auto& sent = subscribers_.at(node);
+  if (sent.size() >= unconfirmed_max) sent.pop_front();
+  sent.push_back({message.number, {message.at.serial, withheld_.contains(node), std::move(next.failures)}});
+  sessions_.send(node, std::move(message));
+}
+
+std::optional<confirmation> assignments::handle_applied(const std::string& node,
+                                                        const node_protocol::applied& applied) {
+  const auto subscriber = subscribers_.find(node);
+  if (subscriber == subscribers_.end()) return std::nullopt;
+  auto& sent = subscriber->second;
+  if (sent.empty() || sent.front().number > applied.number) return std::nullopt;
+
+  confirmation confirmed{.failures = applied.failures};
+  for (; !sent.empty() && sent.front().number <= applied.number; sent.pop_front()) {
+    auto& expected = sent.front().expected;
+    confirmed.serial = expected.serial;
+    confirmed.is_partial = expected.is_partial;
+    std::ranges::move(expected.failures, std::back_inserter(confirmed.failures));
+  }
+  for (const auto& failure : confirmed.failures) {
+    shared_.log(event{severity::warning, "server_not_installed"}.with("node", node).with("message", failure));
+  }
+  if (const auto pending = removals_.find(node); pending != removals_.end()) {
+    std::erase_if(pending->second,
+                  [&](const auto& removal) { return removal.sent_in != 0 && removal.sent_in <= applied.number; });
+  }
+  return confirmed;
+}
+
+}  // namespace muster::deployment

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/deployment/node_sessions.hpp"
+#include "muster/deployment/picture_builder.hpp"
+#include "muster/deployment/server_changes.hpp"
+
+namespace muster::deployment {
+
+/// A node has carried out its assignments up to a serial of the catalog.
+struct confirmation {
+  std::uint64_t serial{0};
+  bool is_partial{false};  ///< some servers were withheld, so another assignment follows
+  std::vector<std::string> failures{};
+};
+
+/// Sends subscribed nodes their servers: all at first, then those whose plans change.
+///
+/// A server that moves is withheld from its new node while it is among `picture::leaving_servers`. Removals wait in
+/// memory until their node confirms them, so a node that was away gets them unless the master has restarted.
+class assignments {
+ public:
+  assignments(shared_state& shared, node_sessions& sessions, const picture_builder& pictures)
+      : shared_{shared}, sessions_{sessions}, pictures_{pictures} {}
+
+  void subscribe(const std::string& node);
+  void unsubscribe(const std::string& node);
+
+  /// For changes that this master has committed itself. Call it before `handle_changes`.
+  void note_removals(const by_name<std::vector<server_change>>& changes);
+  void forget_removals() noexcept { removals_.clear(); }
+  /// Returns false if the node is known to have nothing to do for these changes.
+  [[nodiscard]] bool handle_changes(const std::string& node, const std::vector<server_change>& changes);
+  /// Sends the server again if its plan depends on its owner.
+  void handle_owner_changed(const std::string& server);
+  /// Nothing if the node was not expected to confirm this assignment.
+  [[nodiscard]] std::optional<confirmation> handle_applied(const std::string& node,
+                                                           const node_protocol::applied& applied);
+  /// Sends the withheld servers that have stopped on their former nodes.
+  void review();
+
+  [[nodiscard]] bool is_subscribed(const std::string& node) const { return subscribers_.contains(node); }
+
+ private:
+  struct draft {
+    node_protocol::assignment message;
+    std::vector<std::string> failures;
+  };
+
+  struct unconfirmed {
+    std::uint64_t number{0};
+    confirmation expected;
+  };
+
+  struct pending_removal {
+    node_protocol::removal content;
+    std::uint64_t sent_in{0};  ///< the number of its assignment; 0 before it is sent
+  };
+
+  /// Adds the server to the draft, unless it is withheld or its plan equals that of `former`.
+  void add(draft& next, const descriptor::server_entry& server, const descriptor::server_entry* former = nullptr);
+  void send(const std::string& node, draft next);
+
+  shared_state& shared_;
+  node_sessions& sessions_;
+  const picture_builder& pictures_;
+  by_name<std::deque<unconfirmed>> subscribers_;
+  by_name<name_set> withheld_;                      ///< by node; no set is empty
+  by_name<std::vector<pending_removal>> removals_;  ///< by node
+  std::uint64_t last_number_{0};
+};
+
+}  // namespace muster::deployment

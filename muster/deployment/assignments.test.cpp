@@ -1,0 +1,187 @@
+#include "muster/deployment/tracker_fixture.test.hpp"
+
+namespace muster::deployment::tests {
+namespace {
+
+IceGrid::ApplicationDescriptor application_with_box(const names& services) {
+  auto box = std::make_shared<IceGrid::IceBoxDescriptor>();
+  box->id = "box";
+  box->exe = "icebox";
+  for (const auto& name : services) {
+    auto service = std::make_shared<IceGrid::ServiceDescriptor>();
+    service->name = name;
+    service->entry = "library:create";
+    box->services.emplace_back().descriptor = service;
+  }
+  auto application = application_with({});
+  application.nodes["n"].servers.push_back(box);
+  return application;
+}
+
+class assignment : public tracker_fixture {
+ public:
+  assignment() {
+    deploy(application_with({{"a"}}));
+    node = subscribe("n");
+    EXPECT_EQ(received(node), "all +a");
+  }
+
+  link_number subscribe(const std::string& name) {
+    const auto opened = connect(name);
+    say(opened, wire::subscription{});
+    return opened;
+  }
+
+  /// The assignments since the last call: +plan, -dropped, !removed.
+  std::string received(link_number by) {
+    names words;
+    for (const auto& message : take<wire::assignment>(by)) {
+      numbers[by] = message.number;
+      if (message.is_complete) words.emplace_back("all");
+      for (const auto& plan : message.servers) words.push_back("+" + plan.id);
+      for (const auto& id : message.dropped) words.push_back("-" + id);
+      for (const auto& removal : message.removed)
+        words.push_back(fmt::format("!{}/{}", removal.server, removal.service));
+    }
+    return fmt::format("{}", fmt::join(words, " "));
+  }
+
+  void confirm(link_number by, names failures = {}) {
+    received(by);
+    say(by, wire::applied{numbers[by], std::move(failures)});
+  }
+
+  ticket await(std::uint64_t serial) {
+    const auto caller = next_ticket();
+    tracker->handle_await_applied(caller, serial, now);
+    poll();
+    return caller;
+  }
+
+  link_number node{0};
+  std::map<link_number, std::uint64_t> numbers;
+};
+
+TEST_F(assignment, has_only_the_plans_that_changed) {
+  deploy(application_with({{"a"}, {"b"}, {.adapter = "c", .node = "m"}}));
+  EXPECT_EQ(received(node), "+b");
+  auto changed = application_with({{"a"}, {"b"}});
+  changed.nodes["n"].servers[0]->exe = "other";
+  changed.nodes["n"].servers[1]->description = "not part of the plan";
+  deploy(changed);
+  EXPECT_EQ(received(node), "+a");
+  say(node, wire::subscription{false});
+  deploy(application_with({}));
+  EXPECT_EQ(received(node), "");
+}
+
+TEST_F(assignment, deletes_the_data_of_a_removed_server_or_service) {
+  deploy(application_with_box({"one", "two"}));
+  EXPECT_EQ(received(node), "+box -a !a/");
+  deploy(application_with_box({"two"}));
+  EXPECT_EQ(received(node), "+box !box/one");
+}
+
+TEST_F(assignment, deletes_nothing_on_a_slave_or_across_a_change_of_role_or_term) {
+  replica.takes_changes = false;
+  publish();
+  deploy(application_with({{"b"}}));
+  replica.takes_changes = true;
+  deploy(application_with({{"c"}}));
+  ++replica.status.at.term;
+  deploy(application_with({}));
+  EXPECT_EQ(received(node), "+b -a +c -b -c");
+}
+
+TEST_F(assignment, deletes_nothing_of_an_application_that_fails_to_expand) {
+  auto broken = application_with({{"a"}});
+  broken.nodes["n"].servers[0]->id = "${undefined}";
+  deploy(broken);
+  EXPECT_EQ(received(node), "-a");
+}
+
+TEST_F(assignment, repeats_a_removal_until_the_node_confirms_it) {
+  disconnect(node);
+  deploy(application_with({}));
+  EXPECT_EQ(received(subscribe("n")), "all !a/");
+  node = subscribe("n");
+  EXPECT_EQ(received(node), "all !a/");
+  confirm(node);
+  EXPECT_EQ(received(subscribe("n")), "all");
+}
+
+TEST_F(assignment, forgets_a_removal_when_the_server_is_deployed_again) {
+  disconnect(node);
+  deploy(application_with({}));
+  deploy(application_with({{"a"}}));
+  EXPECT_EQ(received(subscribe("n")), "all +a");
+}
+
+TEST_F(assignment, moves_a_server_after_it_has_stopped_and_keeps_its_data) {
+  say(node, wire::report{{active("a")}});
+  const auto other = subscribe("m");
+  const auto caller = await(deploy(application_with({{.adapter = "a", .node = "m"}, {.adapter = "b", .node = "m"}})));
+  EXPECT_EQ(received(node), "-a");
+  EXPECT_EQ(received(other), "all +b");
+  confirm(other);
+  say(node, wire::report{{{.id = "a", .state = wire::server_state::destroyed}}});
+  confirm(node);
+  EXPECT_EQ(received(other), "+a");
+  EXPECT_FALSE(rolled_out.contains(caller));
+  confirm(other);
+  EXPECT_TRUE(rolled_out.contains(caller));
+}
+
+TEST_F(assignment, moves_a_server_away_from_a_silent_node) {
+  say(node, wire::report{{active("a")}});
+  paused.insert(node);
+  const auto other = subscribe("m");
+  deploy(application_with({{.adapter = "a", .node = "m"}}));
+  pass(4s);
+  EXPECT_EQ(received(other), "all +a");
+}
+
+using rollout = assignment;
+
+TEST_F(rollout, gives_the_failures_whether_the_caller_asks_before_or_after_the_node_answers) {
+  const auto serial = deploy(application_with({{"a"}, {"b"}}));
+  const auto early = await(serial);
+  say(node, wire::applied{numbers[node]});
+  EXPECT_FALSE(rolled_out.contains(early)) << "that was an earlier assignment";
+  confirm(node, {"no such user"});
+  EXPECT_EQ(rolled_out.at(early).failures, names{"no such user"});
+  EXPECT_EQ(rolled_out.at(await(serial)).failures, names{"no such user"});
+}
+
+TEST_F(rollout, waits_only_for_the_connected_nodes_that_it_concerns) {
+  paused.insert(node);
+  const auto stuck = await(deploy(application_with({{"b"}})));
+  const auto other = subscribe("m");
+  const auto quick =
+      await(deploy(application_with({{"b"}, {.adapter = "c", .node = "m"}, {.adapter = "d", .node = "away"}})));
+  confirm(other);
+  EXPECT_EQ(rolled_out.at(quick).unconfirmed, names{});
+  pass(4s);
+  EXPECT_EQ(rolled_out.at(stuck).unconfirmed, names{"n"});
+}
+
+TEST_F(rollout, gives_a_responsive_node_the_time_to_stop_its_servers) {
+  say(node, wire::report{{active("a")}});
+  const auto caller = await(deploy(application_with({})));
+  pass(49s);
+  EXPECT_FALSE(rolled_out.contains(caller));
+  pass(2s);
+  EXPECT_EQ(rolled_out.at(caller).unconfirmed, names{"n"});
+}
+
+TEST_F(rollout, waits_for_a_node_that_returns_to_a_restarted_master) {
+  restart();
+  const auto caller = await(deploy(application_with({{"b"}})));
+  pass(2s);
+  EXPECT_FALSE(rolled_out.contains(caller));
+  confirm(subscribe("n"));
+  EXPECT_EQ(rolled_out.at(caller).unconfirmed, names{});
+}
+
+}  // namespace
+}  // namespace muster::deployment::tests

@@ -1,0 +1,117 @@
+#include "muster/deployment/node_requests.hpp"
+
+#include <iterator>
+
+namespace muster::deployment {
+namespace {
+
+using locator::node_presence;
+
+// For a server that its node has not reported yet: the default of IceGrid.Node.WaitTime.
+constexpr duration default_server_timeout = std::chrono::seconds{60};
+
+// Null if the node answers the command without waiting for a server's process.
+const std::string* awaited_server(const node_protocol::command& command) {
+  if (const auto* activate = std::get_if<node_protocol::activate_adapter>(&command)) return &activate->server;
+  if (const auto* start = std::get_if<node_protocol::start_server>(&command)) return &start->server;
+  if (const auto* stop = std::get_if<node_protocol::stop_server>(&command)) return &stop->server;
+  return nullptr;
+}
+
+error failure_of_sent(const std::string& node, std::optional<node_presence> presence) {
+  const char* reason = "has lost its session before it answered";
+  if (presence == node_presence::silent) reason = "does not answer";
+  if (presence == node_presence::responsive) reason = "has not finished the request in time";
+  return {errc::outcome_unknown, fmt::format("node '{}' {}", node, reason)};
+}
+
+error failure_of_unsent(const std::string& node, std::optional<node_presence> presence) {
+  const char* reason = presence == node_presence::silent ? "does not answer" : "is not active";
+  return {errc::unavailable, fmt::format("node '{}' {}", node, reason)};
+}
+
+}  // namespace
+
+void node_requests::start(requester owner, const std::string& node, node_protocol::command command) {
+  const auto& settings = shared_.settings;
+  if (const auto found = pending_.find(node);
+      found != pending_.end() && found->second.size() >= settings.requests_max) {
+    finish(std::move(owner), failure_origin::replica,
+           {errc::limit_exceeded, fmt::format("{} requests wait for node '{}' already", settings.requests_max, node)});
+    return;
+  }
+  const bool is_silent = pictures_.presence_of(node) == node_presence::silent;
+  pending entry{.owner = std::move(owner),
+                .request = {++last_id_, std::move(command)},
+                .deadline = shared_.now + (is_silent ? settings.silence_timeout : settings.arrival_timeout)};
+  if (advance(node, entry)) pending_[node].emplace(last_id_, std::move(entry));
+}
+
+void node_requests::handle_reply(const std::string& node, const node_protocol::reply& reply) {
+  const auto requests = pending_.find(node);
+  if (requests == pending_.end()) return;
+  const auto found = requests->second.find(reply.request);
+  if (found == requests->second.end() || !found->second.is_sent) return;
+  if (reply.failure) {
+    finish(std::move(found->second.owner), failure_origin::node, *reply.failure);
+  } else {
+    finished_.emplace_back(std::move(found->second.owner), request_outcome{reply.content});
+  }
+  requests->second.erase(found);
+}
+
+void node_requests::review(const std::string& node) {
+  if (const auto found = pending_.find(node); found != pending_.end()) advance_all(node, found->second);
+}
+
+void node_requests::tick() {
+  for (auto& [node, requests] : pending_) advance_all(node, requests);
+  std::erase_if(pending_, [](const auto& of_node) { return of_node.second.empty(); });
+}
+
+void node_requests::fail_all(const request_failure& failure) {
+  for (auto& [node, requests] : std::exchange(pending_, {})) {
+    for (auto& [id, entry] : requests) finish(std::move(entry.owner), failure.origin, failure.cause);
+  }
+}
+
+void node_requests::advance_all(const std::string& node, queue& requests) {
+  for (auto at = requests.begin(); at != requests.end();) {
+    at = advance(node, at->second) ? std::next(at) : requests.erase(at);
+  }
+}
+
+bool node_requests::advance(const std::string& node, pending& entry) {
+  const auto presence = pictures_.presence_of(node);
+  const bool is_responsive = presence == node_presence::responsive;
+  if (is_responsive && !entry.is_sent) {
+    entry.is_sent = true;
+    entry.deadline = shared_.now + time_for(entry.request.content);
+    sessions_.send(node, entry.request);
+  }
+  const bool may_succeed = entry.is_sent ? is_responsive : presence.has_value();
+  if (may_succeed && shared_.now < entry.deadline) return true;
+  finish(std::move(entry.owner), failure_origin::unreachable,
+         entry.is_sent ? failure_of_sent(node, presence) : failure_of_unsent(node, presence));
+  return false;
+}
+
+// Both timeouts count, because a start may have to wait for a stop, and a stop for a start.
+duration node_requests::time_for(const node_protocol::command& command) const {
+  const auto basic = shared_.settings.request_timeout;
+  if (const auto* inspect = std::get_if<node_protocol::inspect>(&command);
+      inspect != nullptr && std::holds_alternative<node_protocol::facet_call>(inspect->content)) {
+    return basic + node_protocol::facet_call_timeout;
+  }
+  const auto* id = awaited_server(command);
+  if (id == nullptr) return basic;
+  const auto* server = pictures_.current().servers.find(*id);
+  if (server == nullptr) return basic + default_server_timeout;
+  return basic + server->status.activation_timeout + server->status.deactivation_timeout;
+}
+
+void node_requests::finish(requester owner, failure_origin origin, error cause) {
+  finished_.emplace_back(std::move(owner), tl::unexpected{request_failure{origin, std::move(cause)}});
+}
+
+}  // namespace muster::deployment

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "muster/deployment/node_sessions.hpp"
+#include "muster/deployment/picture_builder.hpp"
+
+namespace muster::deployment {
+
+/// A caller's ticket, or the id of the adapter that the tracker activates.
+using requester = std::variant<ticket, std::string>;
+
+/// Sends requests to nodes, and finishes each exactly once within its bound. A request for a node that is awaited or
+/// silent is held back, so the node does not carry it out long after the caller was told of a failure.
+class node_requests {
+ public:
+  using finished = std::vector<std::pair<requester, request_outcome>>;
+
+  node_requests(shared_state& shared, node_sessions& sessions, const picture_builder& pictures)
+      : shared_{shared}, sessions_{sessions}, pictures_{pictures} {}
+
+  void start(requester owner, const std::string& node, node_protocol::command command);
+  void handle_reply(const std::string& node, const node_protocol::reply& reply);
+  /// Sends or fails the node's requests, after its presence has changed.
+  void review(const std::string& node);
+  void tick();
+  void fail_all(const request_failure& failure);
+
+  [[nodiscard]] finished take_finished() noexcept { return std::exchange(finished_, {}); }
+  [[nodiscard]] bool has_finished() const noexcept { return !finished_.empty(); }
+  [[nodiscard]] bool has_timers() const noexcept { return !pending_.empty(); }
+
+ private:
+  struct pending {
+    requester owner;
+    node_protocol::request request;
+    instant deadline{};
+    bool is_sent{false};
+  };
+  using queue = std::map<std::uint64_t, pending>;
+
+  /// Sends or fails the request if its time has come. Returns whether it is still pending.
+  [[nodiscard]] bool advance(const std::string& node, pending& entry);
+  void advance_all(const std::string& node, queue& requests);
+  [[nodiscard]] duration time_for(const node_protocol::command& command) const;
+  void finish(requester owner, failure_origin origin, error cause);
+
+  shared_state& shared_;
+  node_sessions& sessions_;
+  const picture_builder& pictures_;
+  by_name<queue> pending_;  ///< by node; `tick` removes empty queues
+  finished finished_;
+  std::uint64_t last_id_{0};
+};
+
+}  // namespace muster::deployment

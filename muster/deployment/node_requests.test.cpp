@@ -1,0 +1,92 @@
+#include "muster/deployment/tracker_fixture.test.hpp"
+
+namespace muster::deployment::tests {
+namespace {
+
+class node_request : public tracker_fixture {
+ public:
+  node_request() { deploy(application_with({{"a"}})); }
+
+  ticket ask(wire::command command = wire::start_server{"a"}, const std::string& node = "n") {
+    const auto caller = next_ticket();
+    tracker->handle_request(caller, node, std::move(command), now);
+    poll();
+    return caller;
+  }
+
+  [[nodiscard]] bool has_failed(ticket caller, failure_origin origin) const {
+    return answers.contains(caller) && !answers.at(caller) && answers.at(caller).error().origin == origin;
+  }
+};
+
+TEST_F(node_request, tells_a_refusal_of_the_node_from_an_unreachable_node) {
+  EXPECT_TRUE(has_failed(ask(), failure_origin::unreachable));
+  const auto node = connect("n");
+  const auto refused = ask();
+  const wire::reply reply{take<wire::request>(node).at(0).id, error{errc::unavailable, "no such file"}};
+  say(connect("m"), reply);
+  EXPECT_FALSE(answers.contains(refused)) << "only the node that was asked can answer";
+  say(node, reply);
+  say(node, reply);
+  EXPECT_TRUE(has_failed(refused, failure_origin::node));
+  const auto lost = ask();
+  disconnect(node);
+  EXPECT_TRUE(has_failed(lost, failure_origin::unreachable));
+}
+
+TEST_F(node_request, gets_the_timeouts_of_the_server_while_the_node_answers_pings) {
+  connect("n", {inactive("a")});
+  const auto start = ask();
+  const auto signal = ask(wire::signal_server{"a", "HUP"});
+  pass(11s);
+  EXPECT_TRUE(has_failed(signal, failure_origin::unreachable));
+  pass(78s);
+  EXPECT_FALSE(answers.contains(start));
+  pass(2s);
+  EXPECT_TRUE(has_failed(start, failure_origin::unreachable));
+}
+
+TEST_F(node_request, fails_within_seconds_on_a_silent_node_and_is_not_sent_to_it_later) {
+  const auto node = connect("n", {active("a")});
+  paused.insert(node);
+  const auto first = ask();
+  pass(4s);
+  EXPECT_TRUE(has_failed(first, failure_origin::unreachable));
+  EXPECT_NE(seen.activity.adapters.find("a"), nullptr);
+  const auto second = ask();
+  pass(3s);
+  EXPECT_TRUE(has_failed(second, failure_origin::unreachable));
+  ask();
+  EXPECT_EQ(take<wire::request>(node).size(), 1U);
+  say(node, wire::pong{});
+  EXPECT_EQ(take<wire::request>(node).size(), 1U) << "only the third";
+}
+
+TEST_F(node_request, waits_for_the_first_report_after_the_replica_has_started) {
+  deploy(application_with({{"a"}, {.adapter = "b", .node = "away"}}));
+  restart();
+  EXPECT_TRUE(has_failed(ask(wire::ping_node{}, "unnamed"), failure_origin::unreachable));
+  const auto early = ask();
+  const auto to_absent_node = ask(wire::ping_node{}, "away");
+  pass(4s);
+  const auto node = connect("n");
+  say(node, wire::reply{take<wire::request>(node).at(0).id});
+  EXPECT_TRUE(answers.at(early));
+  EXPECT_FALSE(answers.contains(to_absent_node));
+  pass(2s);
+  EXPECT_TRUE(has_failed(to_absent_node, failure_origin::unreachable));
+  EXPECT_FALSE(seen.is_awaited("away"));
+}
+
+TEST_F(node_request, blames_the_replica_when_it_is_full_or_stops) {
+  restart({.requests_max = 1});
+  connect("n");
+  const auto waiting = ask();
+  EXPECT_TRUE(has_failed(ask(), failure_origin::replica));
+  tracker->handle_stop(now);
+  EXPECT_TRUE(has_failed(ask(), failure_origin::replica));
+  EXPECT_TRUE(has_failed(waiting, failure_origin::replica));
+}
+
+}  // namespace
+}  // namespace muster::deployment::tests

@@ -1,0 +1,234 @@
+#include "muster/deployment/node_sessions.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "muster/base/duration_text.hpp"
+
+namespace muster::deployment {
+namespace {
+
+constexpr std::size_t facts_bytes_max = 16'384;
+
+std::size_t bytes_of(const descriptor::node_facts& facts) {
+  return facts.name.size() + facts.os.size() + facts.hostname.size() + facts.release.size() + facts.version.size() +
+         facts.machine.size() + facts.data_directory.size();
+}
+
+bool asks_for_pong(const node_protocol::to_node& message) {
+  if (const auto* request = std::get_if<node_protocol::request>(&message)) {
+    return std::holds_alternative<node_protocol::ping_node>(request->content);
+  }
+  return std::holds_alternative<node_protocol::ping>(message);
+}
+
+}  // namespace
+
+// --- Admission ---
+
+void node_sessions::handle_hello(applicant node) {
+  if (names_.contains(node.link)) {
+    expel(node.link, "it has sent a second hello");
+    return;
+  }
+  if (auto allowed = may_open(node.hello); !allowed) {
+    refuse(node, std::move(allowed).error());
+    return;
+  }
+  const auto name = node.name();
+  const auto present = sessions_.find(name);
+  if (present == sessions_.end()) {
+    open(std::move(node));
+  } else if (present->second.node.hello.incarnation == node.hello.incarnation) {
+    shared_.out.links_to_close.push_back(present->second.node.link);
+    end(name, "it has connected again");
+    open(std::move(node));
+    if (const auto contested = challenges_.find(name); contested != challenges_.end()) {
+      send(name, node_protocol::ping{shared_.replica.status.at});
+      contested->second.deciding_pong = 1;
+      contested->second.deadline = shared_.now + shared_.settings.challenge_timeout;
+    }
+  } else if (challenges_.contains(name)) {
+    refuse(node, {errc::unavailable, fmt::format("another process is claiming the name of node '{}'", name)});
+  } else {
+    send(name, node_protocol::ping{shared_.replica.status.at});
+    names_.emplace(node.link, name);
+    challenges_.emplace(name, challenge{std::move(node), present->second.pongs_requested,
+                                        shared_.now + shared_.settings.challenge_timeout});
+  }
+}
+
+result<void> node_sessions::may_open(const node_protocol::hello& hello) const {
+  using node_protocol::version_newest;
+  using node_protocol::version_oldest;
+  const auto& replica = shared_.settings.replica_name;
+  if (std::max(hello.oldest_version, version_oldest) > std::min(hello.newest_version, version_newest)) {
+    return fail(
+        errc::incompatible,
+        "the node speaks protocol versions {} to {}, and replica '{}' speaks {} to {}: upgrade the older program",
+        hello.oldest_version, hello.newest_version, replica, version_oldest, version_newest);
+  }
+  if (hello.facts.name.empty() || bytes_of(hello.facts) > facts_bytes_max) {
+    return fail(errc::invalid_argument, "a node needs a name, and its description may have at most {} bytes",
+                facts_bytes_max);
+  }
+  if (!shared_.replica.serves) return fail(errc::unavailable, "replica '{}' is starting or stopping", replica);
+  if (sessions_.size() >= shared_.settings.nodes_max && !sessions_.contains(hello.facts.name)) {
+    return fail(errc::limit_exceeded, "replica '{}' has reached its limit of {} nodes", replica, sessions_.size());
+  }
+  return {};
+}
+
+void node_sessions::open(applicant node) {
+  const auto name = node.name();
+  if (sessions_.empty()) next_ping_ = shared_.now + ping_interval();
+  names_[node.link] = name;
+  shared_.send(node.link, node_protocol::welcome{std::min(node.hello.newest_version, node_protocol::version_newest),
+                                                 shared_.settings.replica_name, shared_.settings.session_timeout,
+                                                 shared_.replica.status});
+  if (shared_.settings.logs_nodes) {
+    shared_.log(event{severity::info, "node_up"}.with("node", name).with("address", node.address));
+  }
+  const auto opened = sessions_.emplace(name, session{.node = std::move(node), .last_heard = shared_.now}).first;
+  observer_.on_opened(opened->second.node);
+}
+
+void node_sessions::refuse(const applicant& node, error reason) {
+  if (reason.code != errc::unavailable) {
+    ++shared_.out.nodes_refused;
+    shared_.log(event{severity::warning, "node_refused"}
+                    .with("node", node.name().substr(0, facts_bytes_max))
+                    .with("address", node.address)
+                    .with("message", reason.message));
+  }
+  shared_.send(node.link, node_protocol::refusal{std::move(reason)});
+  shared_.out.links_to_close.push_back(node.link);
+  names_.erase(node.link);
+}
+
+// --- Signs of life ---
+
+std::optional<std::string> node_sessions::handle_traffic(node_protocol::link_id link) {
+  const auto named = names_.find(link);
+  auto* present = named == names_.end() ? nullptr : &sessions_.at(named->second);
+  if (present == nullptr || present->node.link != link) {
+    expel(link, "it has no session");
+    return std::nullopt;
+  }
+  present->last_heard = shared_.now;
+  present->missed_pings = 0;
+  if (std::exchange(present->is_silent, false)) {
+    shared_.log(event{severity::info, "node_responsive"}.with("node", named->second));
+    observer_.on_silence_changed(named->second, false);
+  }
+  return named->second;
+}
+
+void node_sessions::handle_pong(const std::string& node) {
+  auto& present = sessions_.at(node);
+  ++present.pongs_received;
+  const auto contested = challenges_.find(node);
+  if (contested == challenges_.end() || present.pongs_received < contested->second.deciding_pong) return;
+  refuse(contested->second.rival,
+         {errc::already_exists,
+          fmt::format("node '{}' is already active, at {} on host '{}': stop it, or choose another IceGrid.Node.Name",
+                      node, present.node.address, present.node.hello.facts.hostname)});
+  challenges_.erase(contested);
+}
+
+void node_sessions::tick() {
+  std::vector<node_protocol::link_id> timed_out;
+  for (const auto& [name, contested] : challenges_) {
+    if (shared_.now >= contested.deadline) timed_out.push_back(sessions_.at(name).node.link);
+  }
+  for (const auto link : timed_out) expel(link, "it does not answer, and a new process has its name");
+  if (shared_.now >= next_ping_) ping_all();
+}
+
+// Silence is counted in pings, so that a replica that was paused itself does not blame its nodes.
+void node_sessions::ping_all() {
+  next_ping_ = shared_.now + ping_interval();
+  const auto timeout = shared_.settings.session_timeout;
+  std::vector<node_protocol::link_id> expired;
+  for (auto& [name, present] : sessions_) {
+    if (timeout != duration::zero() && present.missed_pings != 0 && shared_.now - present.last_heard >= timeout) {
+      expired.push_back(present.node.link);
+      continue;
+    }
+    if (present.missed_pings >= shared_.settings.missed_pings_max && !std::exchange(present.is_silent, true)) {
+      shared_.log(event{severity::warning, "node_silent"}.with("node", name).with("address", present.node.address));
+      observer_.on_silence_changed(name, true);
+    }
+    ++present.missed_pings;
+    send(name, node_protocol::ping{shared_.replica.status.at});
+  }
+  for (const auto link : expired) {
+    expel(link, fmt::format("it was silent for {} (IceGrid.Registry.NodeSessionTimeout)", to_duration_text(timeout)));
+  }
+}
+
+duration node_sessions::ping_interval() const noexcept {
+  const auto& settings = shared_.settings;
+  if (settings.session_timeout == duration::zero()) return settings.ping_interval;
+  return std::min(settings.ping_interval, settings.session_timeout / 3);
+}
+
+instant node_sessions::next_deadline() const noexcept {
+  auto next = sessions_.empty() ? instant_never : next_ping_;
+  for (const auto& [name, contested] : challenges_) next = std::min(next, contested.deadline);
+  return next;
+}
+
+// --- Sending ---
+
+void node_sessions::send(const std::string& node, node_protocol::to_node message) {
+  auto& present = sessions_.at(node);
+  if (asks_for_pong(message)) ++present.pongs_requested;
+  shared_.send(present.node.link, std::move(message));
+}
+
+void node_sessions::broadcast(const node_protocol::to_node& message) {
+  for (const auto& [name, present] : sessions_) send(name, message);
+}
+
+const descriptor::node_facts& node_sessions::facts_of(const std::string& node) const {
+  return sessions_.at(node).node.hello.facts;
+}
+
+// --- The end ---
+
+void node_sessions::handle_closed(node_protocol::link_id link) { forget(link, "its connection has closed"); }
+
+void node_sessions::expel(node_protocol::link_id link, std::string_view reason) {
+  shared_.out.links_to_close.push_back(link);
+  forget(link, reason);
+}
+
+void node_sessions::expel_all(std::string_view reason) {
+  while (!challenges_.empty()) expel(challenges_.begin()->second.rival.link, reason);
+  while (!sessions_.empty()) expel(sessions_.begin()->second.node.link, reason);
+}
+
+void node_sessions::forget(node_protocol::link_id link, std::string_view reason) {
+  const auto named = names_.extract(link);
+  if (named.empty()) return;
+  const auto& name = named.mapped();
+  const auto contested = challenges_.extract(name);
+  if (sessions_.at(name).node.link != link) return;  // the rival has left
+  end(name, reason);
+  if (!contested.empty()) open(std::move(contested.mapped().rival));
+}
+
+void node_sessions::end(const std::string& node, std::string_view reason) {
+  const auto ended = sessions_.extract(node);
+  names_.erase(ended.mapped().node.link);
+  ++shared_.out.sessions_ended;
+  if (const bool was_silent = ended.mapped().is_silent; was_silent || shared_.settings.logs_nodes) {
+    shared_.log(
+        event{was_silent ? severity::warning : severity::info, "node_down"}.with("node", node).with("message", reason));
+  }
+  observer_.on_ended(node);
+}
+
+}  // namespace muster::deployment

@@ -1,0 +1,89 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "muster/deployment/shared_state.hpp"
+
+namespace muster::deployment {
+
+/// A node's `hello`, and where it came from.
+struct applicant {
+  node_protocol::link_id link;
+  std::string address;
+  node_protocol::hello hello;
+
+  [[nodiscard]] const std::string& name() const noexcept { return hello.facts.name; }
+};
+
+/// Admits nodes, pings them, and ends their sessions. A name has at most one session.
+class node_sessions {
+ public:
+  /// Its functions may send messages, but must not open or end a session.
+  class observer {
+   public:
+    virtual ~observer() = default;
+
+    virtual void on_opened(const applicant& node) = 0;
+    virtual void on_silence_changed(const std::string& node, bool is_silent) = 0;
+    virtual void on_ended(const std::string& node) = 0;
+  };
+
+  node_sessions(shared_state& shared, observer& notified) : shared_{shared}, observer_{notified} {}
+
+  void handle_hello(applicant node);
+  /// Notes a sign of life, and returns the name of the link's node. Closes a link that has no session.
+  [[nodiscard]] std::optional<std::string> handle_traffic(node_protocol::link_id link);
+  void handle_pong(const std::string& node);
+  void handle_closed(node_protocol::link_id link);
+  void tick();
+
+  /// The node must have a session.
+  void send(const std::string& node, node_protocol::to_node message);
+  void broadcast(const node_protocol::to_node& message);
+  /// Closes the link and ends its session.
+  void expel(node_protocol::link_id link, std::string_view reason);
+  void expel_all(std::string_view reason);
+
+  /// The node must have a session.
+  [[nodiscard]] const descriptor::node_facts& facts_of(const std::string& node) const;
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+ private:
+  struct session {
+    applicant node;
+    instant last_heard{};
+    unsigned missed_pings{0};
+    bool is_silent{false};
+    std::uint64_t pongs_requested{0};
+    std::uint64_t pongs_received{0};
+  };
+
+  /// Another process claims the name of a session.
+  struct challenge {
+    applicant rival;
+    /// An earlier pong proves nothing: the node may have sent it just before it died.
+    std::uint64_t deciding_pong{0};
+    instant deadline{};
+  };
+
+  [[nodiscard]] result<void> may_open(const node_protocol::hello& hello) const;
+  void open(applicant node);
+  void refuse(const applicant& node, error reason);
+  void forget(node_protocol::link_id link, std::string_view reason);
+  void end(const std::string& node, std::string_view reason);
+  void ping_all();
+  [[nodiscard]] duration ping_interval() const noexcept;
+
+  shared_state& shared_;
+  observer& observer_;
+  by_name<session> sessions_;
+  by_name<challenge> challenges_;                        ///< each name here has a session
+  std::map<node_protocol::link_id, std::string> names_;  ///< of the links of sessions and rivals
+  instant next_ping_{};
+};
+
+}  // namespace muster::deployment

@@ -1,0 +1,127 @@
+#include "muster/deployment/tracker_fixture.test.hpp"
+
+namespace muster::deployment::tests {
+namespace {
+
+using node_session = tracker_fixture;
+
+TEST_F(node_session, uses_the_newest_common_version_or_is_refused) {
+  say(1, wire::hello{.newest_version = 99, .facts = {.name = "n"}});
+  EXPECT_EQ(take<wire::welcome>(1).at(0).version, wire::version_newest);
+  say(2, wire::hello{.oldest_version = 98, .newest_version = 99, .facts = {.name = "m"}});
+  EXPECT_EQ(take<wire::refusal>(2).at(0).reason.code, errc::incompatible);
+  EXPECT_EQ(closed, std::set<link_number>{2});
+}
+
+TEST_F(node_session, is_unavailable_before_the_replica_serves_and_after_it_stops) {
+  replica.serves = false;
+  restart();
+  EXPECT_EQ(take<wire::refusal>(send_hello("n")).at(0).reason.code, errc::unavailable);
+  replica.serves = true;
+  publish();
+  const auto node = connect("n");
+  EXPECT_FALSE(closed.contains(node));
+  tracker->handle_stop(now);
+  publish();
+  EXPECT_TRUE(closed.contains(node));
+  EXPECT_EQ(take<wire::refusal>(send_hello("n")).at(0).reason.code, errc::unavailable);
+}
+
+TEST_F(node_session, ends_after_the_session_timeout_of_silence) {
+  const auto node = connect("n");
+  pass(100s);
+  paused.insert(node);
+  pass(29s);
+  EXPECT_EQ(seen.nodes.size(), 1U);
+  pass(2s);
+  EXPECT_TRUE(seen.nodes.empty());
+  EXPECT_TRUE(closed.contains(node));
+  EXPECT_THAT(log, HasSubstr("NodeSessionTimeout"));
+  EXPECT_EQ(tracker->next_deadline(), instant_never);
+}
+
+TEST_F(node_session, without_a_timeout_outlasts_any_silence) {
+  restart({.session_timeout = 0s});
+  paused.insert(connect("n"));
+  pass(100s);
+  EXPECT_EQ(seen.nodes.size(), 1U);
+}
+
+TEST_F(node_session, outlasts_a_pause_of_the_replica) {
+  connect("n");
+  now += 100s;
+  poll();
+  EXPECT_TRUE(closed.empty());
+}
+
+TEST_F(node_session, of_the_same_incarnation_is_replaced_at_once) {
+  const auto first = connect("n");
+  const auto second = connect("n");
+  EXPECT_EQ(closed, std::set{first});
+  disconnect(first);
+  EXPECT_EQ(take<wire::welcome>(second).size(), 1U);
+  EXPECT_EQ(seen.nodes.find("n")->address, "address 2");
+}
+
+TEST_F(node_session, of_a_live_node_refuses_a_second_one_with_its_address) {
+  connect("n");
+  const auto rival = send_hello("n", 2);
+  const auto reason = take<wire::refusal>(rival).at(0).reason;
+  EXPECT_EQ(reason.code, errc::already_exists);
+  EXPECT_THAT(reason.message, HasSubstr("address 1"));
+  EXPECT_EQ(closed, std::set{rival});
+}
+
+TEST_F(node_session, goes_to_the_rival_when_the_old_link_closes) {
+  const auto old = connect("n");
+  paused.insert(old);
+  const auto rival = send_hello("n", 2);
+  EXPECT_TRUE(inboxes[rival].empty());
+  EXPECT_EQ(take<wire::refusal>(send_hello("n", 3)).at(0).reason.code, errc::unavailable);
+  disconnect(old);
+  EXPECT_EQ(take<wire::welcome>(rival).size(), 1U);
+}
+
+TEST_F(node_session, goes_to_the_rival_after_two_seconds_despite_a_pong_to_an_earlier_ping) {
+  const auto old = connect("n");
+  paused.insert(old);
+  pass(1s);
+  const auto rival = send_hello("n", 2);
+  say(old, wire::pong{});
+  pass(1999ms);
+  EXPECT_TRUE(inboxes[rival].empty());
+  pass(1ms);
+  EXPECT_EQ(take<wire::welcome>(rival).size(), 1U);
+  EXPECT_EQ(closed, std::set{old});
+}
+
+TEST_F(node_session, stays_when_the_rival_leaves) {
+  paused.insert(connect("n"));
+  disconnect(send_hello("n", 2));
+  pass(5s);
+  EXPECT_TRUE(closed.empty());
+}
+
+TEST_F(node_session, hears_of_new_replicas_but_not_of_each_change) {
+  const auto node = connect("n");
+  deploy(application_with({{"a"}}));
+  EXPECT_TRUE(take<wire::replica_status>(node).empty());
+  replica.status.replicas.push_back({.name = "slave"});
+  publish();
+  EXPECT_EQ(take<wire::replica_status>(node).at(0).replicas.at(0).name, "slave");
+}
+
+TEST_F(node_session, ends_when_the_node_breaks_the_protocol_or_a_limit) {
+  restart({.nodes_max = 1, .servers_max = 1});
+  say(99, wire::pong{});
+  EXPECT_TRUE(closed.contains(99));
+  EXPECT_TRUE(closed.contains(send_hello("")));
+  EXPECT_TRUE(closed.contains(connect("n", {inactive("a"), inactive("b")})));
+  const auto node = connect("n");
+  EXPECT_EQ(take<wire::refusal>(send_hello("m")).at(0).reason.code, errc::limit_exceeded);
+  say(node, wire::hello{.facts = {.name = "other"}});
+  EXPECT_TRUE(seen.nodes.empty());
+}
+
+}  // namespace
+}  // namespace muster::deployment::tests

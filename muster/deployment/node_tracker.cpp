@@ -1,0 +1,225 @@
+#include "muster/deployment/node_tracker.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::deployment {
+namespace {
+
+// All time limits are seconds long, so one periodic sweep serves them.
+constexpr duration sweep_interval = std::chrono::milliseconds{250};
+
+bool is_same_term(const node_protocol::position& left, const node_protocol::position& right) {
+  return left.database == right.database && left.term == right.term;
+}
+
+bool is_own_step(const replica_state& previous, const replica_state& present) {
+  return previous.takes_changes && present.takes_changes && is_same_term(previous.status.at, present.status.at);
+}
+
+bool concerns_nodes(const node_protocol::replica_status& previous, const node_protocol::replica_status& present) {
+  return previous.is_master != present.is_master || !is_same_term(previous.at, present.at) ||
+         previous.replicas != present.replicas;
+}
+
+name_set nodes_named_in(const catalog::state& state) {
+  name_set names;
+  for (const auto& application : state.applications()) {
+    names.insert(application.contents->nodes.begin(), application.contents->nodes.end());
+  }
+  return names;
+}
+
+void log_changes(const std::vector<server_change>& changes, shared_state& shared) {
+  const auto log = [&](std::string_view name, const descriptor::server_entry& server) {
+    shared.log(event{severity::info, name}.with("server", server.id).with("node", server.node));
+  };
+  for (const auto& [before, after] : changes) {
+    if (before == nullptr && after != nullptr) log("server_added", *after);
+    if (before != nullptr && after == nullptr) log("server_removed", *before);
+  }
+}
+
+}  // namespace
+
+// --- The replica ---
+
+void node_tracker::handle_replica(replica_state present, instant now) {
+  if (is_stopped_) return;
+  shared_.now = now;
+  const auto previous = std::exchange(shared_.replica, std::move(present));
+  const auto& replica = shared_.replica;
+  const bool applications_changed = !previous.contents.applications().is_same_as(replica.contents.applications());
+  if (applications_changed) pictures_.handle_applications_changed();
+  if (!is_own_step(previous, replica)) assignments_.forget_removals();
+  if (!replica.serves) {
+    sessions_.expel_all("this replica does not serve any more");
+  } else if (!previous.serves) {
+    for (const auto& node : nodes_named_in(replica.contents)) pictures_.expect(node);
+  } else {
+    if (concerns_nodes(previous.status, replica.status)) sessions_.broadcast(replica.status);
+    if (applications_changed) handle_applications_changed(previous);
+  }
+}
+
+void node_tracker::handle_applications_changed(const replica_state& previous) {
+  const bool is_own = is_own_step(previous, shared_.replica);
+  const auto changes = changes_between(previous.contents, shared_.replica.contents);
+  if (is_own) assignments_.note_removals(changes);
+  name_set concerned;
+  for (const auto& [node, of_node] : changes) {
+    if (shared_.settings.logs_servers) log_changes(of_node, shared_);
+    if (assignments_.handle_changes(node, of_node)) concerned.insert(node);
+  }
+  if (is_own) rollouts_.begin(previous.status.at.serial + 1, std::move(concerned));
+}
+
+void node_tracker::handle_stop(instant now) {
+  shared_.now = now;
+  shared_.replica.serves = false;
+  is_stopped_ = true;
+  activations_.fail_all(stop_failure());
+  requests_.fail_all(stop_failure());
+  rollouts_.give_up_all();
+  sessions_.expel_all("this replica is shutting down");
+}
+
+request_failure node_tracker::stop_failure() const {
+  auto sentence = fmt::format("replica '{}' is shutting down: use another one", shared_.settings.replica_name);
+  return {failure_origin::replica, {errc::unavailable, std::move(sentence)}};
+}
+
+// --- Nodes ---
+
+void node_tracker::handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message,
+                                  instant now) {
+  shared_.now = now;
+  if (auto* hello = std::get_if<node_protocol::hello>(&message)) {
+    sessions_.handle_hello({link, std::move(address), std::move(*hello)});
+    return;
+  }
+  const auto node = sessions_.handle_traffic(link);
+  if (!node) return;
+  if (auto* report = std::get_if<node_protocol::report>(&message)) {
+    handle_report(link, *node, std::move(*report));
+  } else if (const auto* pong = std::get_if<node_protocol::pong>(&message)) {
+    sessions_.handle_pong(*node);
+    pictures_.handle_load(*node, pong->load);
+  } else if (const auto* reply = std::get_if<node_protocol::reply>(&message)) {
+    requests_.handle_reply(*node, *reply);
+  } else if (const auto* applied = std::get_if<node_protocol::applied>(&message)) {
+    if (const auto confirmed = assignments_.handle_applied(*node, *applied)) {
+      rollouts_.handle_confirmation(*node, *confirmed);
+    }
+  } else if (std::get<node_protocol::subscription>(message).is_wanted) {
+    assignments_.subscribe(*node);
+  } else {
+    assignments_.unsubscribe(*node);
+  }
+}
+
+void node_tracker::handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report) {
+  const bool is_first = pictures_.current().nodes.find(node) == nullptr;
+  if (const auto taken = pictures_.handle_report(node, std::move(report.servers)); !taken) {
+    shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", taken.error().message));
+    sessions_.expel(link, taken.error().message);
+  } else if (is_first) {
+    requests_.review(node);
+  }
+}
+
+void node_tracker::handle_closed(node_protocol::link_id link, instant now) {
+  shared_.now = now;
+  sessions_.handle_closed(link);
+}
+
+void node_tracker::on_opened(const applicant& node) { pictures_.handle_opened(node); }
+
+void node_tracker::on_silence_changed(const std::string& node, bool is_silent) {
+  pictures_.handle_silence(node, is_silent);
+  requests_.review(node);
+}
+
+void node_tracker::on_ended(const std::string& node) {
+  assignments_.unsubscribe(node);
+  pictures_.handle_ended(node);
+  requests_.review(node);
+}
+
+// --- Callers ---
+
+void node_tracker::handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now) {
+  shared_.now = now;
+  if (is_stopped_) {
+    shared_.out.answers.emplace_back(caller, tl::unexpected{stop_failure()});
+  } else {
+    requests_.start(caller, node, std::move(command));
+  }
+}
+
+void node_tracker::handle_locate(ticket caller, const std::string& id, locator::demand demand, instant now) {
+  shared_.now = now;
+  if (is_stopped_) {
+    shared_.out.answers.emplace_back(caller, tl::unexpected{stop_failure()});
+  } else {
+    activations_.locate(caller, id, std::move(demand));
+  }
+}
+
+void node_tracker::handle_activate(const std::string& adapter, instant now) {
+  shared_.now = now;
+  activations_.activate(adapter);
+}
+
+void node_tracker::handle_owner(const std::string& server, const descriptor::server_owner& owner, instant now) {
+  shared_.now = now;
+  pictures_.handle_owner(server, owner);
+  assignments_.handle_owner_changed(server);
+}
+
+void node_tracker::handle_await_applied(ticket caller, std::uint64_t serial, instant now) {
+  shared_.now = now;
+  rollouts_.await(caller, serial);
+}
+
+// --- Effects ---
+
+ready node_tracker::poll_ready(instant now) {
+  shared_.now = now;
+  const bool is_due = now >= next_deadline();
+  if (is_due) tick();
+  if (is_due || pictures_.has_changed() || requests_.has_finished()) {
+    assignments_.review();
+    do {
+      route_outcomes();
+      activations_.review();
+    } while (requests_.has_finished());
+  }
+  if (pictures_.take_change() && !is_stopped_) shared_.out.picture = pictures_.current();
+  return std::exchange(shared_.out, {});
+}
+
+void node_tracker::tick() {
+  next_sweep_ = shared_.now + sweep_interval;
+  sessions_.tick();
+  pictures_.tick();
+  requests_.tick();
+  rollouts_.tick();
+}
+
+void node_tracker::route_outcomes() {
+  for (auto& [owner, outcome] : requests_.take_finished()) {
+    if (const auto* caller = std::get_if<ticket>(&owner)) {
+      shared_.out.answers.emplace_back(*caller, std::move(outcome));
+    } else {
+      activations_.handle_outcome(std::get<std::string>(owner), outcome);
+    }
+  }
+}
+
+instant node_tracker::next_deadline() const noexcept {
+  const bool has_timers = pictures_.has_timers() || requests_.has_timers() || rollouts_.has_timers();
+  return std::min(sessions_.next_deadline(), has_timers ? next_sweep_ : instant_never);
+}
+
+}  // namespace muster::deployment

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "muster/deployment/activations.hpp"
+#include "muster/deployment/rollouts.hpp"
+
+namespace muster::deployment {
+
+/// A replica's side of the node protocol (docs/protocols/nodes.md): sessions, the picture of the nodes, assignments,
+/// requests and activations. Sans-IO, owned by one strand.
+///
+/// Call `poll_ready` after any number of inputs, and at `next_deadline`. Each ticket gets exactly one answer.
+class node_tracker final : private node_sessions::observer {
+ public:
+  explicit node_tracker(options settings) : shared_{std::move(settings)} {}
+  node_tracker(const node_tracker&) = delete;
+  node_tracker& operator=(const node_tracker&) = delete;
+
+  /// Cheap unless applications have changed. A change counts as this master's own only if the replica took changes
+  /// before and after it, in the same term.
+  void handle_replica(replica_state present, instant now);
+  void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
+  void handle_closed(node_protocol::link_id link, instant now);
+
+  /// Answered in `ready::answers`.
+  void handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now);
+  /// Answered in `ready::answers`, once one of the adapters is active or none is left to try.
+  void handle_locate(ticket caller, const std::string& id, locator::demand demand, instant now);
+  void handle_activate(const std::string& adapter, instant now);
+  void handle_owner(const std::string& server, const descriptor::server_owner& owner, instant now);
+  /// Answered in `ready::rollouts`. `handle_replica` must have shown the change with this serial.
+  void handle_await_applied(ticket caller, std::uint64_t serial, instant now);
+
+  /// Ends all sessions, and fails present and later calls. The last picture stays valid for requests in progress.
+  void handle_stop(instant now);
+
+  [[nodiscard]] ready poll_ready(instant now);
+  [[nodiscard]] instant next_deadline() const noexcept;
+  [[nodiscard]] std::size_t waiting_locates() const noexcept { return activations_.waiting_locates(); }
+
+ private:
+  void on_opened(const applicant& node) override;
+  void on_silence_changed(const std::string& node, bool is_silent) override;
+  void on_ended(const std::string& node) override;
+
+  void handle_applications_changed(const replica_state& previous);
+  void handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report);
+  void tick();
+  void route_outcomes();
+  [[nodiscard]] request_failure stop_failure() const;
+
+  shared_state shared_;
+  node_sessions sessions_{shared_, *this};
+  picture_builder pictures_{shared_};
+  node_requests requests_{shared_, sessions_, pictures_};
+  activations activations_{shared_, pictures_, requests_};
+  assignments assignments_{shared_, sessions_, pictures_};
+  rollouts rollouts_{shared_, pictures_, assignments_};
+  instant next_sweep_{};
+  bool is_stopped_{false};
+};
+
+}  // namespace muster::deployment

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <tl/expected.hpp>
+
+#include "muster/base/error.hpp"
+#include "muster/node_protocol/inspection.hpp"
+
+namespace muster::deployment {
+
+enum class failure_origin : std::uint8_t {
+  node,         ///< the node has answered with this error
+  unreachable,  ///< the node has no session, has lost it, or has not answered in time
+  replica,      ///< this replica is stopping or has too many requests; another one may succeed
+};
+
+struct request_failure {
+  failure_origin origin{};
+  error cause{};
+};
+
+using request_outcome = tl::expected<node_protocol::finding, request_failure>;
+
+/// How the nodes have carried out a change of applications. A node without a session is in neither list: it gets its
+/// servers when it connects.
+struct rollout_outcome {
+  std::vector<std::string> failures{};     ///< a sentence for each server that could not be installed
+  std::vector<std::string> unconfirmed{};  ///< the names of nodes that left or did not answer in time
+};
+
+}  // namespace muster::deployment

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "muster/locator/activity.hpp"
+#include "muster/node_protocol/messages.hpp"
+
+namespace muster::deployment {
+
+/// A node that has a session with this replica and has reported its servers.
+struct active_node final : catalog::counted<active_node> {
+  active_node(descriptor::node_facts in_facts, std::string in_address, const node_protocol::load_averages& in_load)
+      : facts{std::move(in_facts)}, address{std::move(in_address)}, load{in_load} {}
+
+  [[nodiscard]] std::string_view id() const noexcept { return facts.name; }
+
+  descriptor::node_facts facts;
+  std::string address;  ///< of the node's end of its connection
+  node_protocol::load_averages load;
+};
+
+struct reported_server final : catalog::counted<reported_server> {
+  reported_server(std::string in_node, node_protocol::server_status in_status)
+      : node{std::move(in_node)}, status{std::move(in_status)} {}
+
+  [[nodiscard]] std::string_view id() const noexcept { return status.id; }
+
+  std::string node;
+  node_protocol::server_status status;
+};
+
+struct owned_server final : catalog::counted<owned_server> {
+  owned_server(std::string in_name, descriptor::server_owner in_owner)
+      : name{std::move(in_name)}, owner{std::move(in_owner)} {}
+
+  [[nodiscard]] std::string_view id() const noexcept { return name; }
+
+  std::string name;
+  descriptor::server_owner owner;
+};
+
+using reported_server_map = catalog::persistent_map<catalog::by_id<reported_server>>;
+
+/// The nodes and their servers, as one replica knows them at one moment. Copies are cheap, and any thread may read one.
+struct picture {
+  catalog::persistent_map<catalog::by_id<active_node>> nodes;
+  /// Only servers that the catalog places on the active node that reported them.
+  reported_server_map servers;
+  /// Servers that still run on a responsive node, although the catalog has moved or removed them.
+  reported_server_map leaving_servers;
+  locator::activity activity;
+  /// The servers that client sessions have allocated. Only the master knows any.
+  catalog::persistent_map<catalog::by_id<owned_server>> owned;
+
+  [[nodiscard]] descriptor::server_owner owner_of(std::string_view server) const {
+    const auto* found = owned.find(server);
+    return found != nullptr ? found->owner : descriptor::server_owner{};
+  }
+
+  /// The node is not active, but is expected within seconds. A request for it waits that long.
+  [[nodiscard]] bool is_awaited(std::string_view node) const noexcept {
+    const auto* condition = activity.nodes.find(node);
+    return condition != nullptr && condition->presence == locator::node_presence::awaited;
+  }
+};
+
+}  // namespace muster::deployment

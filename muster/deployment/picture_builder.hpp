@@ -1,0 +1,68 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/deployment/node_sessions.hpp"
+#include "muster/deployment/shared_state.hpp"
+
+namespace muster::deployment {
+
+/// Keeps the reports of the nodes, and shows in the picture those parts that agree with the catalog. A report may
+/// arrive before or after the change of the catalog that it belongs to.
+class picture_builder {
+ public:
+  explicit picture_builder(shared_state& shared) : shared_{shared} {}
+
+  /// Awaits the first report of a node that is not active.
+  void expect(const std::string& node);
+  void handle_opened(const applicant& node);
+  /// `limit_exceeded` if the node reports too many servers.
+  [[nodiscard]] result<void> handle_report(const std::string& node, std::vector<node_protocol::server_status> servers);
+  void handle_load(const std::string& node, const node_protocol::load_averages& load);
+  void handle_silence(const std::string& node, bool is_silent);
+  void handle_ended(const std::string& node);
+  void handle_applications_changed();
+  void handle_owner(const std::string& server, const descriptor::server_owner& owner);
+  /// Makes replica groups pass over the server for a while.
+  void handle_failed_activation(const std::string& server);
+  void tick();
+
+  [[nodiscard]] const picture& current() const noexcept { return picture_; }
+  /// Whether the picture has changed since the last `take_change`.
+  [[nodiscard]] bool has_changed() const noexcept { return has_changed_; }
+  [[nodiscard]] bool take_change() noexcept { return std::exchange(has_changed_, false); }
+  [[nodiscard]] bool has_timers() const noexcept { return !awaited_.empty() || !failing_.empty(); }
+  /// Nothing for a node that is neither active nor awaited.
+  [[nodiscard]] std::optional<locator::node_presence> presence_of(std::string_view node) const noexcept;
+  /// The longest deactivation timeout among the servers that the node has reported.
+  [[nodiscard]] duration longest_deactivation(std::string_view node) const;
+
+ private:
+  struct connected_node {
+    descriptor::node_facts facts;
+    std::string address;
+    node_protocol::load_averages load;
+    reported_server_map servers{};
+    bool has_reported{false};
+    bool is_silent{false};
+  };
+
+  void show_node(const std::string& name);
+  void show_server(const connected_node& node, const reported_server& server);
+  void hide_server(const reported_server& server);
+  void refresh_server(std::string_view id);
+  [[nodiscard]] bool is_placed(const node_protocol::active_adapter& adapter, std::string_view server) const;
+  [[nodiscard]] locator::prospect prospect_of(const node_protocol::server_status& status) const;
+
+  shared_state& shared_;
+  by_name<connected_node> nodes_;
+  by_name<instant> awaited_;  ///< nodes, with the end of the wait
+  by_name<instant> failing_;  ///< servers, with the end of their pause
+  picture picture_;
+  bool has_changed_{false};
+};
+
+}  // namespace muster::deployment

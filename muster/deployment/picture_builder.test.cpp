@@ -1,0 +1,59 @@
+#include "muster/deployment/tracker_fixture.test.hpp"
+
+namespace muster::deployment::tests {
+namespace {
+
+using node_picture = tracker_fixture;
+
+TEST_F(node_picture, shows_an_adapter_whether_the_report_or_the_catalog_comes_first) {
+  const auto node = connect("n", {active("a")});
+  EXPECT_TRUE(seen.activity.adapters.empty());
+  deploy(application_with({{"a"}, {"b"}}));
+  const auto earlier = seen;
+  say(node, wire::report{{active("b")}});
+  EXPECT_EQ(seen.activity.adapters.size(), 2U);
+  EXPECT_EQ(earlier.activity.adapters.size(), 1U);
+  disconnect(node);
+  EXPECT_TRUE(seen.activity.adapters.empty());
+  EXPECT_TRUE(seen.servers.empty());
+}
+
+TEST_F(node_picture, lets_no_node_set_or_remove_the_adapters_of_another) {
+  deploy(application_with({{"a"}, {.adapter = "b", .node = "m"}}));
+  auto claims_a = active("a");
+  claims_a.id = "b";
+  const auto other = connect("m", {active("a"), claims_a});
+  EXPECT_TRUE(seen.activity.adapters.empty());
+  connect("n", {active("a")});
+  disconnect(other);
+  EXPECT_NE(seen.activity.adapters.find("a"), nullptr);
+  EXPECT_NE(seen.servers.find("a"), nullptr);
+}
+
+TEST_F(node_picture, hides_the_adapters_of_a_disabled_server_and_forgets_a_destroyed_one) {
+  deploy(application_with({{"a"}}));
+  auto status = active("a");
+  status.is_enabled = false;
+  const auto node = connect("n", {status});
+  EXPECT_TRUE(seen.activity.adapters.empty());
+  EXPECT_EQ(seen.activity.disabled_servers, 1U);
+  status.state = wire::server_state::destroyed;
+  say(node, wire::report{{status}});
+  EXPECT_TRUE(seen.servers.empty());
+  EXPECT_EQ(seen.activity.disabled_servers, 0U);
+}
+
+TEST_F(node_picture, divides_the_load_by_the_processors_unless_the_application_has_a_load_factor) {
+  auto application = application_with({{"a"}});
+  deploy(application);
+  say(connect("n", {active("a")}), wire::pong{{8, std::numeric_limits<float>::quiet_NaN(), 0}});
+  const auto adapter = replica.contents.find_deployed_adapter("a")->entry;
+  EXPECT_EQ(seen.activity.load_of(adapter, 0), 2.0F);
+  EXPECT_EQ(seen.activity.load_of(adapter, 1), locator::assumed_load);
+  application.nodes["n"].loadFactor = "0.5";
+  deploy(application);
+  EXPECT_EQ(seen.activity.load_of(adapter, 0), 4.0F);
+}
+
+}  // namespace
+}  // namespace muster::deployment::tests

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "muster/base/event.hpp"
+#include "muster/deployment/outcomes.hpp"
+#include "muster/deployment/picture.hpp"
+
+namespace muster::deployment {
+
+/// The caller's number for a call that is answered later.
+using ticket = strong<struct deployment_ticket_tag, std::uint64_t>;
+
+struct outgoing {
+  node_protocol::link_id link;
+  node_protocol::to_node content;
+};
+
+struct finished_activation {
+  bool has_succeeded{false};
+  duration elapsed{};
+};
+
+/// The effects of the tracker. The driver performs them in the order of the members, so a caller that gets its answer
+/// finds the matching picture.
+struct ready {
+  std::optional<deployment::picture> picture;
+  std::vector<outgoing> messages;
+  std::vector<node_protocol::link_id> links_to_close;
+  std::vector<event> events;
+  std::vector<std::pair<ticket, request_outcome>> answers;  ///< to requests and locates
+  std::vector<std::pair<ticket, rollout_outcome>> rollouts;
+
+  // For metrics.
+  std::vector<finished_activation> activations;
+  std::size_t sessions_ended{0};
+  std::size_t nodes_refused{0};
+};
+
+}  // namespace muster::deployment

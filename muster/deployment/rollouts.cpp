@@ -1,0 +1,80 @@
+#include "muster/deployment/rollouts.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace muster::deployment {
+namespace {
+
+constexpr std::size_t remembered_rollouts_max = 256;
+
+}  // namespace
+
+void rollouts::begin(std::uint64_t first_serial, name_set nodes) {
+  std::erase_if(nodes, [this](const auto& node) { return !pictures_.presence_of(node); });
+  if (!nodes.empty()) {
+    running_.push_back({first_serial, shared_.replica.status.at.serial, shared_.now, std::move(nodes)});
+  }
+}
+
+void rollouts::await(ticket caller, std::uint64_t serial) {
+  const auto covers = [&](const rollout& change) {
+    return change.first_serial <= serial && serial <= change.last_serial;
+  };
+  if (const auto running = std::ranges::find_if(running_, covers); running != running_.end()) {
+    running->callers.push_back(caller);
+    return;
+  }
+  const auto finished = std::ranges::find_if(finished_, covers);
+  shared_.out.rollouts.emplace_back(caller, finished != finished_.end() ? finished->outcome : rollout_outcome{});
+}
+
+void rollouts::handle_confirmation(const std::string& node, const confirmation& confirmed) {
+  for (auto& change : running_) {
+    if (change.last_serial > confirmed.serial || !change.pending_nodes.contains(node)) continue;
+    std::ranges::copy(confirmed.failures, std::back_inserter(change.outcome.failures));
+    if (!confirmed.is_partial) change.pending_nodes.erase(node);
+  }
+  answer_finished();
+}
+
+void rollouts::tick() {
+  for (auto& change : running_) {
+    for (const auto& node : change.pending_nodes) {
+      change.longest_deactivation = std::max(change.longest_deactivation, pictures_.longest_deactivation(node));
+      if (shared_.now - change.since >= time_for(node, change)) change.outcome.unconfirmed.push_back(node);
+    }
+    for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
+  }
+  answer_finished();
+}
+
+void rollouts::give_up_all() {
+  for (auto& change : running_) {
+    std::ranges::copy(change.pending_nodes, std::back_inserter(change.outcome.unconfirmed));
+    change.pending_nodes.clear();
+  }
+  answer_finished();
+}
+
+duration rollouts::time_for(const std::string& node, const rollout& change) const {
+  const auto presence = pictures_.presence_of(node);
+  if (!presence) return duration::zero();
+  if (presence == locator::node_presence::silent) return shared_.settings.silence_timeout;
+  if (!assignments_.is_subscribed(node)) return shared_.settings.arrival_timeout;
+  return shared_.settings.assignment_timeout + change.longest_deactivation;
+}
+
+void rollouts::answer_finished() {
+  const auto is_finished = [](const rollout& change) { return change.pending_nodes.empty(); };
+  for (const auto& change : running_) {
+    if (!is_finished(change)) continue;
+    for (const auto caller : change.callers) shared_.out.rollouts.emplace_back(caller, change.outcome);
+    if (finished_.size() >= remembered_rollouts_max) finished_.pop_front();
+    finished_.push_back(change);
+  }
+  std::erase_if(running_, is_finished);
+}
+
+}  // namespace muster::deployment

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "muster/deployment/assignments.hpp"
+
+namespace muster::deployment {
+
+/// Follows each change of applications until the nodes that it concerns have carried it out. It remembers the latest
+/// outcomes, because nodes may be done before the slaves have the change and its caller asks.
+class rollouts {
+ public:
+  rollouts(shared_state& shared, const picture_builder& pictures, const assignments& assigned)
+      : shared_{shared}, pictures_{pictures}, assignments_{assigned} {}
+
+  /// Follows the changes from `first_serial` up to the replica's present serial.
+  void begin(std::uint64_t first_serial, name_set nodes);
+  void await(ticket caller, std::uint64_t serial);
+  void handle_confirmation(const std::string& node, const confirmation& confirmed);
+  /// Gives up on nodes that have left, are silent, or have used up their time.
+  void tick();
+  void give_up_all();
+
+  [[nodiscard]] bool has_timers() const noexcept { return !running_.empty(); }
+
+ private:
+  struct rollout {
+    std::uint64_t first_serial{0};
+    std::uint64_t last_serial{0};
+    instant since{};
+    name_set pending_nodes{};
+    rollout_outcome outcome{};
+    std::vector<ticket> callers{};
+    duration longest_deactivation{};  ///< of the servers on its nodes
+  };
+
+  [[nodiscard]] duration time_for(const std::string& node, const rollout& change) const;
+  void answer_finished();
+
+  shared_state& shared_;
+  const picture_builder& pictures_;
+  const assignments& assignments_;
+  std::vector<rollout> running_;
+  std::deque<rollout> finished_;
+};
+
+}  // namespace muster::deployment

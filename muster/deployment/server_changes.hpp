@@ -1,0 +1,28 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "muster/deployment/shared_state.hpp"
+
+namespace muster::deployment {
+
+/// How a server differs between two states of the catalog, as one node sees it. The entries point into those states.
+struct server_change {
+  const descriptor::server_entry* before{nullptr};  ///< null: the server is new on this node
+  const descriptor::server_entry* after{nullptr};   ///< null: it has left this node
+};
+
+/// The changed servers, by node. A server that has moved appears under both nodes.
+[[nodiscard]] by_name<std::vector<server_change>> changes_between(const catalog::state& before,
+                                                                  const catalog::state& after);
+
+/// The server or its services, as far as `state` provably lacks them. A server that has moved to another node is not
+/// removed, nor is any part of an application with problems, whose expansion may be incomplete.
+[[nodiscard]] std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& former,
+                                                              const catalog::state& state);
+
+/// Whether `state` has the server or service, on any node.
+[[nodiscard]] bool is_deployed(const node_protocol::removal& removed, const catalog::state& state);
+
+}  // namespace muster::deployment

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "muster/catalog/state.hpp"
+#include "muster/deployment/options.hpp"
+#include "muster/deployment/ready.hpp"
+
+namespace muster::deployment {
+
+template <typename Value>
+using by_name = std::map<std::string, Value, std::less<>>;
+using name_set = std::set<std::string, std::less<>>;
+
+/// The replica that the tracker belongs to, at one moment.
+struct replica_state {
+  catalog::state contents{};
+  node_protocol::replica_status status{};
+  bool serves{false};
+  bool takes_changes{false};
+};
+
+/// The inputs that all parts of the tracker read, and the effects that they add to.
+struct shared_state {
+  options settings;
+  replica_state replica{};
+  instant now{};
+  ready out{};
+
+  void send(node_protocol::link_id link, node_protocol::to_node message) {
+    out.messages.push_back({link, std::move(message)});
+  }
+  void log(event line) { out.events.push_back(std::move(line)); }
+};
+
+}  // namespace muster::deployment

@@ -1,0 +1,140 @@
+#pragma once
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "muster/deployment/node_tracker.hpp"
+#include "muster/locator/test_views.hpp"
+
+namespace muster::deployment::tests {
+
+using namespace std::chrono_literals;
+namespace wire = node_protocol;
+using ::testing::HasSubstr;
+using names = std::vector<std::string>;
+using link_number = std::uint64_t;
+
+/// Each server has one adapter, and the same id as that adapter.
+inline IceGrid::ApplicationDescriptor application_with(const std::vector<locator::testing::server>& servers) {
+  auto made = locator::testing::application("app", "", nullptr, servers);
+  for (auto& [name, node] : made.nodes) {
+    for (auto& server : node.servers) server->id = server->adapters.front().id;
+  }
+  return made;
+}
+
+inline wire::server_status inactive(const std::string& id) {
+  return {.id = id, .starts_on_demand = true, .activation_timeout = 60s, .deactivation_timeout = 20s};
+}
+
+inline wire::server_status active(const std::string& id) {
+  auto status = inactive(id);
+  status.state = wire::server_state::active;
+  status.adapters.push_back({id, locator::testing::dummy({1})});
+  return status;
+}
+
+/// The tracker of a serving master, in virtual time. The test plays the nodes; the fixture answers their pings.
+class tracker_fixture : public ::testing::Test {
+ public:
+  tracker_fixture() { restart(); }
+
+  void restart(options settings = {}) {
+    tracker = std::make_unique<node_tracker>(std::move(settings));
+    seen = {};
+    publish();
+  }
+
+  void publish() {
+    tracker->handle_replica(replica, now);
+    poll();
+  }
+
+  /// Makes this the catalog's only application. Returns the serial of the change.
+  std::uint64_t deploy(IceGrid::ApplicationDescriptor application) {
+    const auto described = std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(application));
+    std::vector<catalog::row> rows;
+    replica.contents = {};
+    EXPECT_TRUE(catalog::replay(replica.contents, catalog::add_application{"id", {}, described}, 1, rows));
+    ++replica.status.at.serial;
+    publish();
+    return replica.status.at.serial;
+  }
+
+  void say(link_number from, wire::to_replica message) {
+    tracker->handle_message(wire::link_id{from}, fmt::format("address {}", from), std::move(message), now);
+    poll();
+  }
+
+  link_number send_hello(const std::string& name, std::uint8_t incarnation = 1) {
+    const std::array<std::uint8_t, 16> octets{incarnation};
+    say(++last_link, wire::hello{.incarnation = uuid{octets}, .facts = {.name = name, .processors = 4}});
+    return last_link;
+  }
+
+  link_number connect(const std::string& name, std::vector<wire::server_status> servers = {}) {
+    const auto opened = send_hello(name);
+    say(opened, wire::report{std::move(servers)});
+    return opened;
+  }
+
+  void disconnect(link_number lost) {
+    tracker->handle_closed(wire::link_id{lost}, now);
+    poll();
+  }
+
+  void pass(duration time) {
+    const auto end = now + time;
+    while (tracker->next_deadline() <= end) {
+      now = std::max(now, tracker->next_deadline());
+      poll();
+    }
+    now = end;
+  }
+
+  /// Returns and forgets the messages of this type that the link has got.
+  template <typename Message>
+  std::vector<Message> take(link_number to) {
+    std::vector<Message> taken;
+    for (const auto& message : inboxes[to]) {
+      if (const auto* wanted = std::get_if<Message>(&message)) taken.push_back(*wanted);
+    }
+    std::erase_if(inboxes[to], [](const auto& message) { return std::holds_alternative<Message>(message); });
+    return taken;
+  }
+
+  void poll() {
+    auto effects = tracker->poll_ready(now);
+    if (effects.picture) seen = *effects.picture;
+    for (const auto ended : effects.links_to_close) closed.insert(ended.value());
+    for (const auto& answer : effects.answers) EXPECT_TRUE(answers.insert(answer).second) << "a second answer";
+    for (const auto& answer : effects.rollouts) EXPECT_TRUE(rolled_out.insert(answer).second) << "a second answer";
+    for (const auto& line : effects.events) log += fmt::format("{} {}\n", line.name, line.fields.back().value);
+    for (const auto& [to, message] : effects.messages) {
+      inboxes[to.value()].push_back(message);
+      if (std::holds_alternative<wire::ping>(message) && !paused.contains(to.value())) say(to.value(), wire::pong{});
+    }
+  }
+
+  ticket next_ticket() { return ticket{++last_ticket}; }
+
+  replica_state replica{.status = {.is_master = true}, .serves = true, .takes_changes = true};
+  std::unique_ptr<node_tracker> tracker;
+  instant now{};
+  picture seen;
+  std::map<link_number, std::vector<wire::to_node>> inboxes;
+  std::set<link_number> closed;
+  std::set<link_number> paused;  ///< their nodes answer no pings
+  std::map<ticket, request_outcome> answers;
+  std::map<ticket, rollout_outcome> rolled_out;
+  std::string log;
+  link_number last_link{0};
+  std::uint64_t last_ticket{0};
+};
+
+}  // namespace muster::deployment::tests

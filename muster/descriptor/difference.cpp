@@ -1,0 +1,48 @@
+#include "muster/descriptor/difference.hpp"
+
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "muster/descriptor/plan.hpp"
+
+namespace muster::descriptor {
+
+namespace {
+
+/// The list for a server that both versions have.
+[[nodiscard]] std::vector<std::string>& list_for(const server_entry& before, const server_entry& after,
+                                                 difference& lists) {
+  if (before == after) return lists.untouched;
+  if (before.node != after.node) return lists.restarted;
+  // The answer must hold on any machine, so each fact stands for itself.
+  const node_facts any{.name = after.node,
+                       .os = "<node.os>",
+                       .hostname = "<node.hostname>",
+                       .release = "<node.release>",
+                       .version = "<node.version>",
+                       .machine = "<node.machine>",
+                       .data_directory = "<node.data>"};
+  const auto old_plan = plan_of(before, any);
+  if (!old_plan) return lists.changed;  // it cannot be running
+  const auto new_plan = plan_of(after, any);
+  return !new_plan || needs_restart(*old_plan, *new_plan) ? lists.restarted : lists.changed;
+}
+
+}  // namespace
+
+difference difference_of(const contents& before, const contents& after) {
+  std::map<std::string_view, std::pair<const server_entry*, const server_entry*>> versions;
+  for (const auto& server : before.servers) versions[server.id].first = &server;
+  for (const auto& server : after.servers) versions[server.id].second = &server;
+  difference lists;
+  for (const auto& [id, both] : versions) {
+    auto& list = both.first == nullptr    ? lists.added
+                 : both.second == nullptr ? lists.removed
+                                          : list_for(*both.first, *both.second, lists);
+    list.emplace_back(id);
+  }
+  return lists;
+}
+
+}  // namespace muster::descriptor

@@ -1,0 +1,36 @@
+#include "muster/descriptor/difference.hpp"
+
+#include <gtest/gtest.h>
+
+#include "muster/descriptor/sample.test.hpp"
+
+namespace muster::descriptor {
+namespace {
+
+TEST(difference, sorts_servers_by_the_effect_on_them) {
+  auto described = sample::rich_application("app");
+  const auto before = contents_of(described);
+  auto& node = described.nodes["node1"];
+  node.loadFactor = "2";
+  node.servers[0]->propertySet.properties.push_back({"Trace", "1"});
+  node.servers[1]->pwd = "${node.data}";
+  described.nodes["node2"].serverInstances[0].parameterValues["index"] = "8";
+  EXPECT_EQ(difference_of(before, contents_of(described)), (difference{.added = {"app-8"},
+                                                                       .removed = {"app-7"},
+                                                                       .changed = {"app-server1"},
+                                                                       .restarted = {"app-server2"},
+                                                                       .untouched = {"app-box"}}));
+}
+
+TEST(difference, restarts_a_server_for_another_node_endpoint_or_service_entry) {
+  auto described = sample::rich_application("app");
+  const auto before = contents_of(described);
+  std::swap(described.nodes["node2"], described.nodes["node3"]);
+  described.nodes["node1"].servers[0]->propertySet.properties[0].value = "udp";
+  dynamic_cast<IceGrid::ServiceDescriptor&>(*described.serviceTemplates["Service"].descriptor).entry = "other:create";
+  EXPECT_EQ(difference_of(before, contents_of(described)).restarted,
+            (std::vector<std::string>{"app-7", "app-box", "app-server1"}));
+}
+
+}  // namespace
+}  // namespace muster::descriptor

@@ -1,0 +1,138 @@
+#include "muster/descriptor/expand_adapters.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "muster/descriptor/proxy_options.hpp"
+#include "muster/descriptor/values.hpp"
+
+namespace muster::descriptor {
+
+namespace {
+
+void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
+  if (id.find_first_of(" \t\r\n:@\"'\\") == std::string_view::npos) return;
+  scope.warn(fmt::format("a proxy string must quote or escape the id {}", cited(id)));
+}
+
+[[nodiscard]] std::string expand_proxy_options(const descriptor_scope& scope, std::string_view given) {
+  std::string options{without_blanks_around(scope.text(given, "proxy-options"))};
+  if (const auto parsed = parse_proxy_options(options); !parsed) scope.refuse(parsed.error().message);
+  return options;
+}
+
+[[nodiscard]] Ice::Identity expand_identity(const descriptor_scope& scope, const Ice::Identity& given) {
+  Ice::Identity id{scope.required(given.name, "identity", variables::use::id),
+                   scope.text(given.category, "identity", variables::use::id)};
+  // A variable may hold a whole identity, with its category.
+  const auto slash = id.name.find('/');
+  if (slash == std::string::npos || !given.category.empty() || given.name.find('/') != std::string::npos) return id;
+  if (slash + 1 == id.name.size() || slash != id.name.rfind('/')) {
+    scope.refuse_value("identity", cited(id.name) + " is neither `name' nor `category/name'");
+    return id;
+  }
+  return {id.name.substr(slash + 1), id.name.substr(0, slash)};
+}
+
+[[nodiscard]] IceGrid::ObjectDescriptorSeq expand_objects(const descriptor_scope& owner,
+                                                          const IceGrid::ObjectDescriptorSeq& given,
+                                                          std::string_view default_options) {
+  IceGrid::ObjectDescriptorSeq out;
+  for (const auto& object : given) {
+    if (!owner.spend(sizeof object + object.id.name.size() + object.id.category.size())) break;
+    const descriptor_scope scope{owner, "object", identity_for_message(object.id)};
+    auto id = expand_identity(scope, object.id);
+    if (id.name.empty()) continue;
+    warn_if_quotes_needed(owner, identity_for_message(id));
+    out.push_back({std::move(id), scope.text(object.type, "type"),
+                   expand_proxy_options(scope, object.proxyOptions.empty() ? default_options : object.proxyOptions)});
+  }
+  return out;
+}
+
+[[nodiscard]] std::string default_proxy_options(const std::string& adapter, const property_index& properties,
+                                                std::int32_t ice_version) {
+  if (const auto options = properties[adapter + ".ProxyOptions"]; !options.empty()) return std::string{options};
+  auto encoding = properties["Ice.Default.EncodingVersion"];
+  if (encoding.empty()) encoding = ice_version != 0 && ice_version < 30500 ? "1.0" : "1.1";  // Ice 3.5 brought 1.1
+  return fmt::format("-e {}", encoding);
+}
+
+void expand_policy(const descriptor_scope& scope, const IceGrid::LoadBalancingPolicy& policy,
+                   replica_group_entry& entry) {
+  const auto count = parse_integer(scope.integer(policy.nReplicas, "n-replicas")).value_or(1);
+  if (count < 0) scope.refuse_value("n-replicas", fmt::format("`{}' is not a number from 0 on", count));
+  entry.n_replicas = std::max(0, count);
+  if (dynamic_cast<const IceGrid::RoundRobinLoadBalancingPolicy*>(&policy) != nullptr) {
+    entry.policy = load_balancing::round_robin;
+  } else if (dynamic_cast<const IceGrid::OrderedLoadBalancingPolicy*>(&policy) != nullptr) {
+    entry.policy = load_balancing::ordered;
+  } else if (const auto* adaptive = dynamic_cast<const IceGrid::AdaptiveLoadBalancingPolicy*>(&policy)) {
+    entry.policy = load_balancing::adaptive;
+    entry.load_sample = scope.text(adaptive->loadSample, "load-sample");
+    const auto& minutes = entry.load_sample;
+    if (!minutes.empty() && minutes != "1" && minutes != "5" && minutes != "15") {
+      scope.refuse_value("load-sample", cited(minutes) + " (allowed values are 1, 5 or 15)");
+    }
+  }
+}
+
+}  // namespace
+
+IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& communicator, const IceGrid::AdapterDescriptor& given,
+                                          const property_index& properties, std::int32_t ice_version) {
+  IceGrid::AdapterDescriptor out{};
+  out.name = communicator.required(given.name, "adapter name");
+  const descriptor_scope scope{communicator, "adapter", out.name};
+  const auto options = default_proxy_options(out.name, properties, ice_version);
+  if (!scope.spend(sizeof out + options.size())) return out;
+  out.description = scope.description(given.description);
+  out.id = scope.required(given.id, "id", variables::use::id);
+  warn_if_quotes_needed(scope, out.id);
+  out.replicaGroupId = scope.text(given.replicaGroupId, "replica-group", variables::use::id);
+  out.priority = scope.integer(given.priority, "priority");
+  out.registerProcess = given.registerProcess;
+  out.serverLifetime = given.serverLifetime;
+  out.objects = expand_objects(scope, given.objects, options);
+  out.allocatables = expand_objects(scope, given.allocatables, options);
+  return out;
+}
+
+replica_group_entry expand_group(const descriptor_scope& application, const IceGrid::ReplicaGroupDescriptor& given) {
+  replica_group_entry entry;
+  entry.id = without_escapes(application.required(given.id, "replica group id", variables::use::id));
+  if (entry.id.empty()) return entry;
+  const descriptor_scope scope{application, "replica group", entry.id};
+  warn_if_quotes_needed(scope, entry.id);
+  if (given.loadBalancing) {
+    expand_policy(scope, *given.loadBalancing, entry);
+  } else {
+    scope.refuse("load balancing is not set");
+  }
+  const auto options = expand_proxy_options(scope, given.proxyOptions);
+  entry.proxy_options = without_escapes(options);
+  entry.filter = without_escapes(scope.text(given.filter, "filter"));
+  if (!entry.filter.empty()) {
+    scope.warn(fmt::format("the filter {} is not implemented, so all members are eligible", cited(entry.filter)));
+  }
+  entry.description = without_escapes(scope.description(given.description));
+  entry.objects = entries_of(expand_objects(scope, given.objects, options));
+  return entry;
+}
+
+std::vector<object_entry> entries_of(const IceGrid::ObjectDescriptorSeq& objects) {
+  std::vector<object_entry> entries;
+  entries.reserve(objects.size());
+  for (const auto& object : objects) {
+    entries.push_back({{without_escapes(object.id.name), without_escapes(object.id.category)},
+                       without_escapes(object.type),
+                       without_escapes(object.proxyOptions)});
+  }
+  return entries;
+}
+
+std::string identity_for_message(const Ice::Identity& id) {
+  return id.category.empty() ? id.name : id.category + "/" + id.name;
+}
+
+}  // namespace muster::descriptor

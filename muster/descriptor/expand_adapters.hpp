@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "muster/descriptor/communicators.hpp"
+#include "muster/descriptor/contents.hpp"
+#include "muster/descriptor/scope.hpp"
+
+/// The first pass over adapters, replica groups and their objects. A result with an empty id is invalid.
+namespace muster::descriptor {
+
+/// `properties` are those of the adapter's communicator; with `ice_version` they give the default proxy options.
+[[nodiscard]] IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& communicator,
+                                                        const IceGrid::AdapterDescriptor& given,
+                                                        const property_index& properties, std::int32_t ice_version);
+
+[[nodiscard]] replica_group_entry expand_group(const descriptor_scope& application,
+                                               const IceGrid::ReplicaGroupDescriptor& given);
+
+/// The entries of objects that have had their first pass.
+[[nodiscard]] std::vector<object_entry> entries_of(const IceGrid::ObjectDescriptorSeq& objects);
+
+/// `category/name`, for messages.
+[[nodiscard]] std::string identity_for_message(const Ice::Identity& id);
+
+}  // namespace muster::descriptor

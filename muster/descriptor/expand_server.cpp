@@ -1,0 +1,204 @@
+#include "muster/descriptor/expand_server.hpp"
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "muster/descriptor/communicators.hpp"
+#include "muster/descriptor/expand_adapters.hpp"
+#include "muster/descriptor/templates.hpp"
+#include "muster/descriptor/values.hpp"
+
+namespace muster::descriptor {
+
+namespace {
+
+// File names have up to 255 bytes, and the node adds prefixes and suffixes.
+constexpr std::size_t directory_name_bytes_max = 230;
+
+/// Expands a name that the node gives to a file or directory.
+[[nodiscard]] std::string expand_directory_name(const descriptor_scope& scope, std::string_view given,
+                                                std::string_view attribute) {
+  auto name = scope.required(given, attribute, variables::use::id);
+  const auto is_forbidden = [](char byte) { return byte == '/' || static_cast<unsigned char>(byte) < ' '; };
+  if (name == "." || name == ".." || name.size() > directory_name_bytes_max ||
+      std::ranges::any_of(name, is_forbidden)) {
+    scope.refuse_value(attribute, fmt::format("{} cannot name a directory (allowed are up to {} bytes without `/' and "
+                                              "control characters, other than `.' and `..')",
+                                              cited(name), directory_name_bytes_max));
+  }
+  return name;
+}
+
+[[nodiscard]] IceGrid::DbEnvDescriptor expand_database(const descriptor_scope& communicator,
+                                                       const IceGrid::DbEnvDescriptor& given) {
+  const auto name = expand_directory_name(communicator, given.name, "dbenv name");
+  const descriptor_scope scope{communicator, "dbenv", name};
+  scope.warn("Ice 3.8 has no dbenv; the server still gets its directory and its property");
+  return {name, scope.description(given.description), scope.text(given.dbHome, "home"),
+          scope.properties(given.properties)};
+}
+
+void check_endpoints(const descriptor_scope& communicator, const IceGrid::CommunicatorDescriptor& expanded) {
+  const property_index properties{expanded.propertySet.properties};
+  for (const auto& adapter : expanded.adapters) {
+    if (!properties[adapter.name + ".Endpoints"].empty()) continue;
+    descriptor_scope{communicator, "adapter", adapter.name}.refuse_value("endpoints", "empty string");
+  }
+}
+
+/// Expands the body of one server, whose parameters are set in its scope.
+class server_expansion {
+ public:
+  server_expansion(descriptor_scope& scope, const IceGrid::ServerDescriptor& given) : scope_{scope}, given_{given} {}
+
+  [[nodiscard]] expanded_server run(const std::string& id, const IceGrid::ServerInstanceDescriptor& instance) && {
+    if (id.empty() || !scope_.spend(sizeof(IceGrid::IceBoxDescriptor))) return {};
+    scope_.rename("server", id);
+    scope_.names().define("server", id);
+    const bool is_box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(&given_) != nullptr;
+    const auto box = is_box ? std::make_shared<IceGrid::IceBoxDescriptor>() : nullptr;
+    out_.server = is_box ? box : std::make_shared<IceGrid::ServerDescriptor>();
+    out_.server->id = id;
+    out_.is_from_template = !instance._cpp_template.empty();
+    expand_process(*out_.server);
+    expand_communicator(scope_, given_, *out_.server);
+    scope_.flatten(instance.propertySet, out_.server->propertySet.properties);
+    check_endpoints(scope_, *out_.server);
+    for (const auto& [service, set] : instance.servicePropertySets) {
+      scope_.flatten(set, service_properties_[scope_.text(service, "service")]);
+    }
+    if (box) expand_services(*box);
+    for (const auto& [service, unused] : service_properties_) {
+      scope_.refuse(fmt::format("there are properties for the service {}, but no such service", cited(service)));
+    }
+    return std::move(out_);
+  }
+
+ private:
+  void expand_process(IceGrid::ServerDescriptor& out) {
+    out.activation = scope_.text(given_.activation, "activation");
+    const auto mode = parse_activation(out.activation);
+    if (!mode) {
+      scope_.refuse_value("activation",
+                          cited(out.activation) + " (allowed values are manual, on-demand, always or session)");
+    }
+    if (mode == activation_mode::session) scope_.names().defer_session_id();
+    out.iceVersion = scope_.text(given_.iceVersion, "ice-version");
+    const auto number = parse_ice_version(out.iceVersion);
+    if (!number) scope_.refuse_value("ice-version", cited(out.iceVersion) + " is not a version such as 3.6 or 3.7.8");
+    ice_version_ = number.value_or(0);
+    out.exe = scope_.required(given_.exe, "executable");
+    out.pwd = scope_.text(given_.pwd, "pwd");
+    out.user = scope_.text(given_.user, "user");
+    out.options = scope_.texts(given_.options, "option");
+    out.envs = scope_.texts(given_.envs, "env");
+    out.activationTimeout = expand_timeout(given_.activationTimeout, "activation-timeout");
+    out.deactivationTimeout = expand_timeout(given_.deactivationTimeout, "deactivation-timeout");
+    out.applicationDistrib = given_.applicationDistrib;
+    out.distrib = expand_distribution(scope_, given_.distrib);
+    out.allocatable = given_.allocatable;
+  }
+
+  [[nodiscard]] std::string expand_timeout(std::string_view given, std::string_view attribute) const {
+    auto seconds = scope_.integer(given, attribute);
+    if (seconds.starts_with('-')) {
+      scope_.warn(fmt::format("`{}' is negative, so the node's default applies", attribute));
+    }
+    return seconds;
+  }
+
+  void expand_communicator(const descriptor_scope& scope, const IceGrid::CommunicatorDescriptor& given,
+                           IceGrid::CommunicatorDescriptor& out) const {
+    out.description = scope.description(given.description);
+    scope.flatten(given.propertySet, out.propertySet.properties);
+    const property_index properties{out.propertySet.properties};
+    for (const auto& adapter : given.adapters) {
+      if (!scope.spend(0)) return;
+      auto expanded = expand_adapter(scope, adapter, properties, ice_version_);
+      if (!expanded.id.empty()) out.adapters.push_back(std::move(expanded));
+    }
+    for (const auto& database : given.dbEnvs) out.dbEnvs.push_back(expand_database(scope, database));
+    for (const auto& path : given.logs) out.logs.push_back(scope.required(path, "log path"));
+  }
+
+  void expand_services(IceGrid::IceBoxDescriptor& box) {
+    std::set<std::string> seen;
+    for (const auto& instance : services_of(given_)) {
+      if (!scope_.spend(sizeof instance + sizeof(IceGrid::ServiceDescriptor))) return;
+      auto service = expand_service(instance);
+      if (!service) continue;
+      if (!seen.insert(service->name).second) scope_.refuse(fmt::format("duplicate service {}", cited(service->name)));
+      if (!instance.descriptor) out_.services_from_templates.insert(service.get());
+      box.services.emplace_back().descriptor = std::move(service);
+    }
+  }
+
+  [[nodiscard]] std::shared_ptr<IceGrid::ServiceDescriptor> expand_service(
+      const IceGrid::ServiceInstanceDescriptor& instance) {
+    if (instance._cpp_template.empty() == (instance.descriptor == nullptr)) {
+      scope_.refuse("a service needs either a template or a descriptor");
+    }
+    descriptor_scope scope{scope_, "instance of", instance._cpp_template};
+    const auto* given = instance.descriptor ? instance.descriptor.get() : bind_template(scope, instance);
+    if (given == nullptr) return nullptr;
+    auto out = std::make_shared<IceGrid::ServiceDescriptor>();
+    out->name = expand_directory_name(instance.descriptor ? scope_ : scope, given->name, "service name");
+    scope.rename("service", out->name);
+    scope.names().define("service", out->name);
+    out->entry = scope.required(given->entry, "entry");
+    expand_communicator(scope, *given, *out);
+    auto& properties = out->propertySet.properties;
+    scope.flatten(instance.propertySet, properties);
+    if (const auto added = service_properties_.extract(out->name)) {
+      properties.insert(properties.end(), added.mapped().begin(), added.mapped().end());
+    }
+    check_endpoints(scope, *out);
+    return out;
+  }
+
+  descriptor_scope& scope_;
+  const IceGrid::ServerDescriptor& given_;
+  std::int32_t ice_version_{0};
+  std::map<std::string, IceGrid::PropertyDescriptorSeq> service_properties_;  // of the instance; each is taken once
+  expanded_server out_;
+};
+
+}  // namespace
+
+expanded_server expand_server(const descriptor_scope& node, const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
+  if (!server) {
+    node.refuse("a server describes nothing");
+    return {};
+  }
+  descriptor_scope scope{node, "server", server->id};
+  return server_expansion{scope, *server}.run(expand_directory_name(node, server->id, "server id"), {});
+}
+
+expanded_server expand_server(const descriptor_scope& node, const IceGrid::ServerInstanceDescriptor& instance) {
+  descriptor_scope scope{node, "instance of", instance._cpp_template};
+  const auto* body = bind_template(scope, instance);
+  if (body == nullptr) return {};
+  return server_expansion{scope, *body}.run(expand_directory_name(scope, body->id, "server id"), instance);
+}
+
+std::string server_id(const descriptor_scope& node, const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
+  return server ? without_escapes(node.text(server->id, "server id", variables::use::id)) : "";
+}
+
+std::string server_id(const descriptor_scope& node, const IceGrid::ServerInstanceDescriptor& instance) {
+  descriptor_scope scope{node, "instance of", instance._cpp_template};
+  const auto* body = bind_template(scope, instance);
+  return body != nullptr ? without_escapes(scope.text(body->id, "server id", variables::use::id)) : "";
+}
+
+IceGrid::DistributionDescriptor expand_distribution(const descriptor_scope& scope,
+                                                    const IceGrid::DistributionDescriptor& given) {
+  IceGrid::DistributionDescriptor out{scope.text(given.icepatch, "icepatch"),
+                                      scope.texts(given.directories, "directory")};
+  if (!out.icepatch.empty()) scope.warn("`distrib' is kept, but files are not distributed: put them on the nodes");
+  return out;
+}
+
+}  // namespace muster::descriptor

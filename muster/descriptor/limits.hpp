@@ -1,0 +1,33 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+
+/// The bounds of an expansion. docs/descriptors.md states them for users.
+namespace muster::descriptor {
+
+constexpr std::size_t nesting_max = 30;    ///< of variables, and of property sets
+constexpr std::size_t sentences_max = 20;  ///< problems, and warnings, of one application
+constexpr std::size_t text_bytes_max = std::size_t{4} << 20U;
+constexpr std::size_t server_bytes_max = std::size_t{4} << 20U;
+constexpr std::size_t application_bytes_max = std::size_t{128} << 20U;
+
+/// The work that an expansion may still do, counted in bytes. It bounds both time and memory.
+class work_budget {
+ public:
+  explicit work_budget(std::size_t bytes_max) noexcept : left_{bytes_max} {}
+
+  /// Counts one step that handles `size` bytes. False if the budget is spent.
+  bool spend(std::size_t size) noexcept {
+    left_ -= std::min(left_, size + step_bytes);
+    return left_ != 0;
+  }
+  [[nodiscard]] std::size_t left() const noexcept { return left_; }
+
+ private:
+  static constexpr std::size_t step_bytes = 32;  // even an empty string takes time and memory
+
+  std::size_t left_;
+};
+
+}  // namespace muster::descriptor

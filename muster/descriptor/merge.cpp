@@ -1,0 +1,64 @@
+#include "muster/descriptor/merge.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace muster::descriptor {
+
+namespace {
+
+/// Updates a dictionary: first removes entries, then replaces and adds others.
+template <typename Dictionary>
+void update_dictionary(Dictionary& dictionary, const Dictionary& given, const std::vector<std::string>& removed) {
+  for (const auto& name : removed) dictionary.erase(name);
+  for (const auto& [name, value] : given) dictionary.insert_or_assign(name, value);
+}
+
+void merge_node(IceGrid::NodeDescriptor& node, const IceGrid::NodeUpdateDescriptor& update) {
+  if (update.description) node.description = update.description->value;
+  if (update.loadFactor) node.loadFactor = update.loadFactor->value;
+  update_dictionary(node.variables, update.variables, update.removeVariables);
+  update_dictionary(node.propertySets, update.propertySets, update.removePropertySets);
+}
+
+/// Refuses to remove entries from a node that the application does not have, because the node's name is probably wrong.
+result<void> check_removals(std::string_view application, const IceGrid::NodeUpdateDescriptor& update) {
+  const char* entries = !update.removeServers.empty()        ? "servers"
+                        : !update.removeVariables.empty()    ? "variables"
+                        : !update.removePropertySets.empty() ? "property sets"
+                                                             : nullptr;
+  if (entries == nullptr) return {};
+  return fail(errc::invalid_argument,
+              "application `{}': can't remove {} from node `{}': the application has no such node", application,
+              entries, update.name);
+}
+
+}  // namespace
+
+result<IceGrid::ApplicationDescriptor> merge_update(const IceGrid::ApplicationDescriptor& before,
+                                                    const IceGrid::ApplicationUpdateDescriptor& update,
+                                                    const server_merge& merge_servers) {
+  auto after = before;
+  if (update.description) after.description = update.description->value;
+  if (update.distrib) after.distrib = update.distrib->value;
+  update_dictionary(after.variables, update.variables, update.removeVariables);
+  update_dictionary(after.propertySets, update.propertySets, update.removePropertySets);
+  update_dictionary(after.serverTemplates, update.serverTemplates, update.removeServerTemplates);
+  update_dictionary(after.serviceTemplates, update.serviceTemplates, update.removeServiceTemplates);
+
+  for (const auto& name : update.removeNodes) after.nodes.erase(name);
+  for (const auto& node : update.nodes) {
+    const auto there = before.nodes.find(node.name);
+    if (there == before.nodes.end()) {
+      if (auto possible = check_removals(before.name, node); !possible) return fail(possible.error());
+    } else {
+      after.nodes.insert(*there);  // a node that is both removed and updated remains
+    }
+    auto& merged = after.nodes[node.name];
+    merge_node(merged, node);
+    merge_servers(after, merged, node);
+  }
+  return after;
+}
+
+}  // namespace muster::descriptor

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include <IceGrid/Descriptor.h>
+
+#include "muster/base/result.hpp"
+
+/// The steps that `apply_update` and `replay_update` share. The two differ in how they name servers and groups.
+namespace muster::descriptor {
+
+/// Updates the servers of `node`. Its other members, and the variables and templates of `after`, are already updated.
+using server_merge = std::function<void(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
+                                        const IceGrid::NodeUpdateDescriptor& update)>;
+
+/// Applies all of an update but its replica groups.
+[[nodiscard]] result<IceGrid::ApplicationDescriptor> merge_update(const IceGrid::ApplicationDescriptor& before,
+                                                                  const IceGrid::ApplicationUpdateDescriptor& update,
+                                                                  const server_merge& merge_servers);
+
+/// Removes the unwanted elements, and puts the given ones first.
+template <typename Sequence, typename Predicate>
+void merge_sequence(Sequence& sequence, const Sequence& given, const Predicate& is_unwanted) {
+  std::erase_if(sequence, is_unwanted);
+  sequence.insert(sequence.begin(), given.begin(), given.end());
+}
+
+}  // namespace muster::descriptor

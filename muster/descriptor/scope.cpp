@@ -1,0 +1,210 @@
+#include "muster/descriptor/scope.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "muster/descriptor/values.hpp"
+
+namespace muster::descriptor {
+
+namespace {
+
+constexpr std::size_t sentence_cost_bytes = 512;
+
+/// Most values have no variables, and need no substitution.
+[[nodiscard]] bool is_plain_text(std::string_view value) noexcept {
+  return value.size() < text_bytes_max && value.find('$') == std::string_view::npos;
+}
+
+}  // namespace
+
+descriptor_scope::descriptor_scope(const IceGrid::ApplicationDescriptor& application, findings& found)
+    : application_{application}, found_{found}, kind_{"application"}, cited_name_{cited(application.name)} {
+  names_.define("application", application.name);
+  names_.define("application.distrib", "${node.data}/distrib/${application}");
+  names_.define("server.distrib", "${node.data}/servers/${server}/distrib");
+  names_.define("server.data", "${node.data}/servers/${server}/data");
+  names_.define("service.data", "${node.data}/servers/${server}/data_${service}");
+  define_variables(application.variables);
+}
+
+descriptor_scope::descriptor_scope(const descriptor_scope& application, const std::string& name,
+                                   const IceGrid::NodeDescriptor& node)
+    : descriptor_scope{application, "node", name} {
+  names_.define("node", name);
+  define_variables(node.variables);
+}
+
+descriptor_scope::descriptor_scope(const descriptor_scope& outer, std::string_view kind, std::string_view name)
+    : application_{outer.application_},
+      found_{outer.found_},
+      outer_{&outer},
+      kind_{kind},
+      cited_name_{cited(name)},
+      names_{outer.names_} {}
+
+void descriptor_scope::define_variables(const IceGrid::StringStringDict& given) {
+  for (const auto& [name, value] : given) {
+    if (!spend(name.size() + value.size())) return;
+    if (name.empty()) refuse("empty variable name");
+    if (is_predefined(name)) {
+      refuse(fmt::format("invalid variable {}: reserved variable name", cited(name)));
+    } else {
+      names_.define(name, value);
+    }
+  }
+  const auto checked = names_.check_nesting(found_.budget);
+  if (spend(0) && !checked) refuse(checked.error().message);
+}
+
+void descriptor_scope::rename(std::string_view kind, std::string_view name) {
+  kind_ = kind;
+  cited_name_ = cited(name);
+}
+
+std::string descriptor_scope::place() const {
+  return fmt::format("{}{} {}: ", outer_ != nullptr ? outer_->place() : "", kind_, cited_name_);
+}
+
+void descriptor_scope::refuse(std::string_view reason) const {
+  if (found_.is_abandoned) return;
+  found_.budget.spend(sentence_cost_bytes);
+  if (found_.recent_problem.empty()) found_.recent_problem = place().append(reason);
+  if (found_.problems.size() < sentences_max) found_.problems.push_back(place().append(reason));
+}
+
+void descriptor_scope::refuse_value(std::string_view attribute, std::string_view reason) const {
+  refuse(fmt::format("invalid value for attribute `{}': {}", attribute, reason));
+}
+
+void descriptor_scope::warn(std::string_view reason) const {
+  if (found_.warnings.size() < sentences_max) {
+    found_.warnings.push_back(place().append(reason));
+  } else if (found_.warnings.size() == sentences_max) {
+    found_.warnings.push_back(fmt::format("application {}: further warnings are left out", cited(application_.name)));
+  }
+}
+
+bool descriptor_scope::spend(std::size_t size) const {
+  if (found_.budget.spend(size)) return true;
+  if (!found_.is_abandoned) {
+    refuse(fmt::format("the application expands to more than {} MiB", application_bytes_max >> 20U));
+  }
+  found_.is_abandoned = true;
+  return false;
+}
+
+std::optional<std::string> descriptor_scope::substitute(std::string_view value, std::string_view attribute,
+                                                        variables::use as) const {
+  if (found_.is_abandoned) return std::nullopt;
+  if (is_plain_text(value)) return spend(value.size()) ? std::optional<std::string>{value} : std::nullopt;
+  auto expanded = names_.substitute(value, found_.budget, as);
+  if (expanded) return std::move(*expanded);
+  if (spend(0)) refuse_value(attribute, fmt::format("{}: {}", cited(value), expanded.error().message));
+  return std::nullopt;
+}
+
+std::string descriptor_scope::text(std::string_view value, std::string_view attribute, variables::use as) const {
+  return substitute(value, attribute, as).value_or("");
+}
+
+std::string descriptor_scope::description(std::string_view value) const {
+  if (value.find("${") != std::string_view::npos) return text(value, "description");
+  return std::string{spend(value.size()) ? value : std::string_view{}};
+}
+
+std::string descriptor_scope::required(std::string_view value, std::string_view attribute, variables::use as) const {
+  auto expanded = substitute(value, attribute, as);
+  if (expanded && expanded->empty()) {
+    refuse_value(attribute, value.empty() ? "empty string" : cited(value) + " expands to an empty string");
+  }
+  return std::move(expanded).value_or("");
+}
+
+std::string descriptor_scope::integer(std::string_view value, std::string_view attribute) const {
+  const auto expanded = text(value, attribute);
+  if (expanded.empty()) return {};
+  if (const auto number = parse_integer(expanded)) return std::to_string(*number);
+  refuse_value(attribute, cited(expanded) + " is not an integer of 32 bits");
+  return {};
+}
+
+std::vector<std::string> descriptor_scope::texts(const std::vector<std::string>& values,
+                                                 std::string_view attribute) const {
+  std::vector<std::string> out;
+  out.reserve(values.size());
+  for (const auto& value : values) out.push_back(text(value, attribute));
+  return out;
+}
+
+IceGrid::PropertyDescriptorSeq descriptor_scope::properties(const IceGrid::PropertyDescriptorSeq& given) const {
+  IceGrid::PropertyDescriptorSeq out;
+  out.reserve(given.size());
+  for (const auto& entry : given) {
+    if (is_plain_text(entry.name) && is_plain_text(entry.value)) {
+      if (spend(entry.name.size()) && spend(entry.value.size())) out.push_back(entry);
+      continue;
+    }
+    const descriptor_scope inner{*this, "property", entry.name};
+    out.push_back({inner.text(entry.name, "name"), inner.text(entry.value, "value")});
+  }
+  return out;
+}
+
+void descriptor_scope::define_property_sets(const IceGrid::PropertySetDescriptorDict& sets) {
+  for (const auto& [name, set] : sets) {
+    const descriptor_scope inner{*this, "property set", name};
+    property_sets_[name] = {inner.texts(set.references, "refid"), inner.properties(set.properties)};
+  }
+  for (const auto& [name, set] : sets) {
+    std::vector<std::string_view> path;
+    IceGrid::PropertyDescriptorSeq unused;
+    if (!append_property_set(name, path, unused)) return;
+  }
+}
+
+void descriptor_scope::flatten(const IceGrid::PropertySetDescriptor& set, IceGrid::PropertyDescriptorSeq& out) const {
+  for (const auto& reference : set.references) {
+    std::vector<std::string_view> path;
+    append_property_set(text(reference, "refid"), path, out);
+  }
+  for (auto& entry : properties(set.properties)) out.push_back(std::move(entry));
+}
+
+const IceGrid::PropertySetDescriptor* descriptor_scope::find_property_set(const std::string& name) const {
+  if (const auto found = property_sets_.find(name); found != property_sets_.end()) return &found->second;
+  return outer_ != nullptr ? outer_->find_property_set(name) : nullptr;
+}
+
+bool descriptor_scope::append_property_set(const std::string& name, std::vector<std::string_view>& path,
+                                           IceGrid::PropertyDescriptorSeq& out) const {
+  if (!spend(name.size() + path.size() * sizeof(std::string_view))) return false;
+  const auto* set = find_property_set(name);
+  if (set == nullptr) {
+    const auto user = path.empty() ? "" : fmt::format("property set {}: ", cited(path.back()));
+    refuse(fmt::format("{}unknown property set {}", user, cited(name)));
+    return false;
+  }
+  if (auto step = std::ranges::find(path, name); step != path.end()) {
+    std::string cycle;
+    for (; step != path.end(); ++step) cycle += cited(*step) + " -> ";
+    refuse(fmt::format("property sets refer to themselves: {}{}", cycle, cited(name)));
+    return false;
+  }
+  if (path.size() == nesting_max) {
+    refuse(fmt::format("property set {} nests more than {} sets deep", cited(path.front()), nesting_max));
+    return false;
+  }
+  path.emplace_back(name);
+  for (const auto& reference : set->references) {
+    if (!append_property_set(reference, path, out)) return false;
+  }
+  path.pop_back();
+  for (const auto& entry : set->properties) {
+    if (!spend(sizeof entry + entry.name.size() + entry.value.size())) return false;
+    out.push_back(entry);
+  }
+  return true;
+}
+
+}  // namespace muster::descriptor

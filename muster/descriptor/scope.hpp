@@ -1,0 +1,88 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <IceGrid/Descriptor.h>
+
+#include "muster/descriptor/limits.hpp"
+#include "muster/descriptor/variables.hpp"
+
+namespace muster::descriptor {
+
+/// The state that all scopes of one expansion share.
+struct findings {
+  work_budget budget{application_bytes_max};
+  std::vector<std::string> problems{};
+  std::vector<std::string> warnings{};
+  std::string recent_problem{};  ///< the first one since this member was cleared
+  bool is_abandoned{false};      ///< the budget is spent, and `problems` says so
+};
+
+/// A place in an application (the application itself, a node, a server, an adapter and so on), with the variables and
+/// property sets that are visible there. The outer scope must outlive it.
+///
+/// No function fails: it records the problem with its place, and returns an empty value. So the expansion continues,
+/// and finds the valid entries of an invalid application.
+class descriptor_scope {
+ public:
+  descriptor_scope(const IceGrid::ApplicationDescriptor& application, findings& found);
+  descriptor_scope(const descriptor_scope& application, const std::string& name, const IceGrid::NodeDescriptor& node);
+  /// `kind` must be a literal.
+  descriptor_scope(const descriptor_scope& outer, std::string_view kind, std::string_view name);
+  descriptor_scope(const descriptor_scope&) = delete;
+  descriptor_scope& operator=(const descriptor_scope&) = delete;
+  ~descriptor_scope() = default;
+
+  [[nodiscard]] const IceGrid::ApplicationDescriptor& application() const noexcept { return application_; }
+  [[nodiscard]] variables& names() noexcept { return names_; }
+  /// Changes how messages name this place, once its id is known.
+  void rename(std::string_view kind, std::string_view name);
+
+  void refuse(std::string_view reason) const;
+  void refuse_value(std::string_view attribute, std::string_view reason) const;
+  void warn(std::string_view reason) const;
+  /// Counts work on `size` bytes. False if the expansion has to end.
+  [[nodiscard]] bool spend(std::size_t size) const;
+
+  // These functions return the first pass over the value of an attribute.
+  [[nodiscard]] std::string text(std::string_view value, std::string_view attribute,
+                                 variables::use as = variables::use::text) const;
+  [[nodiscard]] std::string required(std::string_view value, std::string_view attribute,
+                                     variables::use as = variables::use::text) const;
+  /// An integer in its shortest form, or empty.
+  [[nodiscard]] std::string integer(std::string_view value, std::string_view attribute) const;
+  /// A description without variables may be longer than other values.
+  [[nodiscard]] std::string description(std::string_view value) const;
+  [[nodiscard]] std::vector<std::string> texts(const std::vector<std::string>& values,
+                                               std::string_view attribute) const;
+  [[nodiscard]] IceGrid::PropertyDescriptorSeq properties(const IceGrid::PropertyDescriptorSeq& given) const;
+
+  /// Defines named property sets. They use the variables of this scope, not those of the server that refers to them.
+  void define_property_sets(const IceGrid::PropertySetDescriptorDict& sets);
+  /// Appends the properties of the sets that `set` refers to, in order, and then its own.
+  void flatten(const IceGrid::PropertySetDescriptor& set, IceGrid::PropertyDescriptorSeq& out) const;
+
+ private:
+  void define_variables(const IceGrid::StringStringDict& given);
+  [[nodiscard]] std::string place() const;
+  [[nodiscard]] std::optional<std::string> substitute(std::string_view value, std::string_view attribute,
+                                                      variables::use as) const;
+  [[nodiscard]] const IceGrid::PropertySetDescriptor* find_property_set(const std::string& name) const;
+  /// False after a problem. `path` holds the sets that are being appended.
+  bool append_property_set(const std::string& name, std::vector<std::string_view>& path,
+                           IceGrid::PropertyDescriptorSeq& out) const;
+
+  const IceGrid::ApplicationDescriptor& application_;
+  findings& found_;
+  const descriptor_scope* outer_{nullptr};
+  std::string_view kind_;
+  std::string cited_name_;
+  variables names_;
+  IceGrid::PropertySetDescriptorDict property_sets_;
+};
+
+}  // namespace muster::descriptor

@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+/// These types travel between replicas and nodes, member by member: docs/protocols/nodes.md.
+namespace muster::descriptor {
+
+/// A node's machine: the values of the variables `${node.*}`, and what `Admin::getNodeInfo` answers.
+struct node_facts {
+  std::string name{};
+  std::string os{};
+  std::string hostname{};
+  std::string release{};
+  std::string version{};
+  std::string machine{};
+  std::string data_directory{};  ///< absolute
+  std::int32_t processors{1};
+  std::int32_t processor_sockets{1};
+
+  friend bool operator==(const node_facts&, const node_facts&) = default;
+};
+
+enum class activation_mode : std::uint8_t { manual, on_demand, always, session };
+
+/// Not escaped. A name that begins with `#` and has no value is a comment line.
+struct property {
+  std::string name{};
+  std::string value{};
+
+  friend bool operator==(const property&, const property&) = default;
+};
+
+/// The configuration of a server or of one of its IceBox services.
+struct communicator_plan {
+  std::string service{};               ///< empty for the server itself
+  std::vector<property> properties{};  ///< of two with the same name, the later one counts
+
+  friend bool operator==(const communicator_plan&, const communicator_plan&) = default;
+};
+
+struct adapter_plan {
+  std::string id{};
+  std::string name{};
+  std::string replica_group{};
+  bool has_server_lifetime{true};
+
+  friend bool operator==(const adapter_plan&, const adapter_plan&) = default;
+};
+
+/// A `dbenv` whose directory the node makes, as `dbs/<name>`.
+struct database_plan {
+  std::string name{};
+  std::vector<property> properties{};  ///< for its file DB_CONFIG
+
+  friend bool operator==(const database_plan&, const database_plan&) = default;
+};
+
+/// The client session that has allocated a server.
+struct server_owner {
+  std::string session{};        ///< the value of `${session.id}`: the session's user
+  std::uint64_t allocation{0};  ///< new with each allocation, so that each gets its own process; 0: no owner
+};
+
+/// All that a node needs to run one server. Templates, variables and property sets are expanded.
+struct server_plan {
+  std::string id{};
+  std::string application{};
+  std::string executable{};
+  std::vector<std::string> options{};
+  std::vector<std::string> environment{};  ///< `NAME=value`; the node expands `$NAME`
+  std::string working_directory{};
+  std::string user{};
+  activation_mode activation{activation_mode::manual};
+  std::int32_t activation_timeout_s{0};    ///< 0: the node's WaitTime
+  std::int32_t deactivation_timeout_s{0};  ///< 0: the node's WaitTime
+  std::int32_t ice_version{0};             ///< 30603 for 3.6.3; 0: that of the node
+  bool registers_process{true};
+  std::vector<adapter_plan> adapters{};            ///< those with an id, of the server and its services
+  std::vector<communicator_plan> communicators{};  ///< the server first, then its services
+  std::vector<database_plan> databases{};
+  std::vector<std::string> logs{};
+  std::uint64_t allocation{0};  ///< see `server_owner`; only with session activation
+
+  friend bool operator==(const server_plan&, const server_plan&) = default;
+};
+
+/// Whether a running server must stop for this change. Changed properties are delivered to the running server, except
+/// for the endpoints of its adapters and the entry points of its services, which Ice reads only once.
+[[nodiscard]] bool needs_restart(const server_plan& before, const server_plan& after);
+
+}  // namespace muster::descriptor

@@ -1,0 +1,83 @@
+#include "muster/descriptor/templates.hpp"
+
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "muster/descriptor/values.hpp"
+
+namespace muster::descriptor {
+
+namespace {
+
+template <typename Body>
+void check_definitions(const descriptor_scope& application, std::string_view kind,
+                       const IceGrid::TemplateDescriptorDict& templates) {
+  for (const auto& [name, definition] : templates) {
+    const descriptor_scope scope{application, kind, name};
+    if (name.empty()) scope.refuse_value("id", "empty string");
+    if (dynamic_cast<const Body*>(definition.descriptor.get()) == nullptr) {
+      scope.refuse("its body is missing or of another kind");
+    }
+    std::set<std::string_view> seen;
+    for (const auto& parameter : definition.parameters) {
+      if (!seen.insert(parameter).second) scope.refuse(fmt::format("duplicate parameter {}", cited(parameter)));
+    }
+  }
+}
+
+/// Values and defaults see the scope around the instance, but not each other.
+[[nodiscard]] variables::values parameters_of(const descriptor_scope& scope,
+                                              const IceGrid::TemplateDescriptor& definition,
+                                              const IceGrid::StringStringDict& given) {
+  variables::values parameters;
+  for (const auto& name : definition.parameters) {
+    if (!scope.spend(name.size())) break;
+    const descriptor_scope inner{scope, "parameter", name};
+    if (is_predefined(name)) inner.refuse("reserved variable name");
+    const auto& source = given.contains(name) ? given : definition.parameterDefaults;
+    if (const auto value = source.find(name); value != source.end()) {
+      parameters.emplace(name, inner.text(value->second, "value"));
+    } else {
+      inner.refuse("it has no value and no default");
+    }
+  }
+  for (const auto& [name, value] : given) {
+    if (!scope.spend(name.size())) break;
+    if (!parameters.contains(name)) scope.refuse(fmt::format("unknown parameter {}", cited(name)));
+  }
+  return parameters;
+}
+
+template <typename Body, typename Instance>
+[[nodiscard]] const Body* bind_instance(descriptor_scope& scope, std::string_view kind,
+                                        const IceGrid::TemplateDescriptorDict& templates, const Instance& instance) {
+  if (!scope.spend(instance._cpp_template.size())) return nullptr;
+  const auto found = templates.find(instance._cpp_template);
+  if (found == templates.end()) {
+    scope.refuse(fmt::format("unknown {} template {}", kind, cited(instance._cpp_template)));
+    return nullptr;
+  }
+  scope.names().set_parameters(parameters_of(scope, found->second, instance.parameterValues));
+  return dynamic_cast<const Body*>(found->second.descriptor.get());
+}
+
+}  // namespace
+
+void check_templates(const descriptor_scope& application) {
+  const auto& given = application.application();
+  check_definitions<IceGrid::ServerDescriptor>(application, "server template", given.serverTemplates);
+  check_definitions<IceGrid::ServiceDescriptor>(application, "service template", given.serviceTemplates);
+}
+
+const IceGrid::ServerDescriptor* bind_template(descriptor_scope& scope,
+                                               const IceGrid::ServerInstanceDescriptor& instance) {
+  return bind_instance<IceGrid::ServerDescriptor>(scope, "server", scope.application().serverTemplates, instance);
+}
+
+const IceGrid::ServiceDescriptor* bind_template(descriptor_scope& scope,
+                                                const IceGrid::ServiceInstanceDescriptor& instance) {
+  return bind_instance<IceGrid::ServiceDescriptor>(scope, "service", scope.application().serviceTemplates, instance);
+}
+
+}  // namespace muster::descriptor

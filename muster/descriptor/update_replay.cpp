@@ -1,0 +1,112 @@
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "muster/descriptor/merge.hpp"
+#include "muster/descriptor/update.hpp"
+
+// The rules in this file are part of the format of the log. They must not change, even where they differ from Ice's.
+namespace muster::descriptor {
+
+namespace {
+
+/// Variables as a logged update reads them. The first definition of a name in a scope counts.
+class logged_variables {
+ public:
+  explicit logged_variables(const logged_variables* outer) noexcept : outer_{outer} {}
+
+  void define(const IceGrid::StringStringDict& values) { own_.insert(values.begin(), values.end()); }
+
+  [[nodiscard]] std::optional<std::string> substitute(std::string_view text) const {
+    std::string out;
+    std::size_t budget = (1U << 20U) + text.size();
+    if (!append(out, text, 0, budget)) return std::nullopt;
+    return out;
+  }
+
+ private:
+  [[nodiscard]] const std::string* find(const std::string& name) const {
+    if (const auto found = own_.find(name); found != own_.end()) return &found->second;
+    return outer_ != nullptr ? outer_->find(name) : nullptr;
+  }
+
+  [[nodiscard]] bool append(std::string& out, std::string_view text, std::size_t depth, std::size_t& budget) const {
+    if (depth == 32 || budget <= text.size()) return false;
+    budget -= text.size() + 1;
+    for (auto dollar = text.find("${"); dollar != std::string_view::npos; dollar = text.find("${")) {
+      out.append(text.substr(0, dollar));
+      if (dollar != 0 && text[dollar - 1] == '$') {
+        out += '{';
+        text.remove_prefix(dollar + 2);
+        continue;
+      }
+      const auto close = text.find('}', dollar);
+      if (close == std::string_view::npos) return false;
+      const auto* value = find(std::string{text.substr(dollar + 2, close - dollar - 2)});
+      if (value == nullptr || !append(out, *value, depth + 1, budget)) return false;
+      text.remove_prefix(close + 1);
+    }
+    out.append(text);
+    return true;
+  }
+
+  const logged_variables* outer_;
+  IceGrid::StringStringDict own_;
+};
+
+[[nodiscard]] logged_variables logged_scope(const logged_variables* outer, const std::string& kind,
+                                            const std::string& name, const IceGrid::StringStringDict& values) {
+  logged_variables scope{outer};
+  scope.define({{kind, name}});
+  scope.define(values);
+  return scope;
+}
+
+[[nodiscard]] std::optional<std::string> logged_id(const IceGrid::ApplicationDescriptor& application,
+                                                   const logged_variables& node,
+                                                   const IceGrid::ServerInstanceDescriptor& instance) {
+  const auto found = application.serverTemplates.find(instance._cpp_template);
+  if (found == application.serverTemplates.end()) return std::nullopt;
+  const auto* server = dynamic_cast<const IceGrid::ServerDescriptor*>(found->second.descriptor.get());
+  if (server == nullptr) return std::nullopt;
+  logged_variables scope{&node};
+  for (const auto& [name, value] : instance.parameterValues) {
+    if (const auto resolved = node.substitute(value)) scope.define({{name, *resolved}});
+  }
+  scope.define(found->second.parameterDefaults);
+  return scope.substitute(server->id);
+}
+
+/// Old and new entries alike are named by the updated variables. An entry without a name remains.
+void replay_servers(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
+                    const IceGrid::NodeUpdateDescriptor& update) {
+  const auto outer = logged_scope(nullptr, "application", after.name, after.variables);
+  const auto scope = logged_scope(&outer, "node", update.name, node.variables);
+  const auto id_of = [&](const auto& server) { return server ? scope.substitute(server->id) : std::nullopt; };
+  std::set<std::optional<std::string>> unwanted(update.removeServers.begin(), update.removeServers.end());
+  for (const auto& server : update.servers) unwanted.insert(id_of(server));
+  for (const auto& instance : update.serverInstances) unwanted.insert(logged_id(after, scope, instance));
+  unwanted.erase(std::nullopt);
+  merge_sequence(node.servers, update.servers, [&](const auto& server) { return unwanted.contains(id_of(server)); });
+  merge_sequence(node.serverInstances, update.serverInstances,
+                 [&](const auto& instance) { return unwanted.contains(logged_id(after, scope, instance)); });
+}
+
+}  // namespace
+
+result<IceGrid::ApplicationDescriptor> replay_update(const IceGrid::ApplicationDescriptor& before,
+                                                     const IceGrid::ApplicationUpdateDescriptor& update) {
+  auto after = merge_update(before, update, replay_servers);
+  if (!after) return after;
+  const auto scope = logged_scope(nullptr, "application", after->name, after->variables);
+  std::set<std::optional<std::string>> unwanted(update.removeReplicaGroups.begin(), update.removeReplicaGroups.end());
+  for (const auto& group : update.replicaGroups) unwanted.insert(scope.substitute(group.id));
+  unwanted.erase(std::nullopt);
+  merge_sequence(after->replicaGroups, update.replicaGroups,
+                 [&](const auto& group) { return unwanted.contains(scope.substitute(group.id)); });
+  return after;
+}
+
+}  // namespace muster::descriptor

@@ -1,0 +1,153 @@
+#include "muster/descriptor/xml/document.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+
+// Expat declares its bounds for entities only with this macro.
+#define XML_DTD 1
+#include <expat.h>
+
+#include "muster/base/invariant.hpp"
+#include "muster/base/utf8.hpp"
+#include "muster/descriptor/xml/bounds.hpp"
+
+namespace muster::descriptor::xml {
+namespace {
+
+// The parser gets this line first. Without `standalone` it would silently drop undefined entities from a file that
+// names an external DTD.
+constexpr std::string_view own_declaration = "<?xml version='1.0' standalone='yes'?>\n";
+
+/// Names the usual causes of expat's "invalid token". `rest` begins with the character that expat refused.
+std::string explain_invalid_token(std::string_view before, std::string_view rest) {
+  const std::size_t last_mark = before.find_last_of("&;<>\"' \t\r\n");
+  if (last_mark != std::string_view::npos && before[last_mark] == '&') return "write the character & as &amp;";
+  if (before.ends_with("--")) return "a comment must not contain two hyphens in a row";
+  if (before.ends_with('=')) return "the value of an attribute must be in straight quotes, \" or '";
+  if (rest.starts_with('<') || before.ends_with('<')) {
+    return "unexpected <; close the quote or tag before it, or write the character as &lt;";
+  }
+  if (rest.starts_with("\xC2\xA0")) return "a no-break space (U+00A0) is not allowed here; use an ordinary space";
+  if (const auto byte = static_cast<unsigned char>(rest.empty() ? ' ' : rest.front()); byte < ' ') {
+    return fmt::format("the control character U+{:04X} is not allowed here", byte);
+  }
+  return fmt::format("this is not well-formed XML: unexpected '{}'", rest.substr(0, utf8_length(rest)));
+}
+
+/// Builds the tree from expat's callbacks, and stops expat at the first exceeded bound.
+class tree_builder {
+ public:
+  tree_builder(std::string_view file, std::string_view text) : file_{file}, text_{text} {
+    MUSTER_INVARIANT(parser_ != nullptr, "there is memory for an XML parser");
+    XML_SetUserData(parser_.get(), this);
+    XML_SetElementHandler(
+        parser_.get(), [](void* self, const char* name, const char** values) { of(self).open(name, values); },
+        [](void* self, const char*) { of(self).close(); });
+    XML_SetCharacterDataHandler(parser_.get(), [](void* self, const char* part, int size) {
+      of(self).append({part, static_cast<std::size_t>(size)});
+    });
+    XML_SetEntityDeclHandler(parser_.get(), [](void* self, auto...) { of(self).count_declaration(); });
+    XML_SetAttlistDeclHandler(parser_.get(), [](void* self, auto...) { of(self).count_declaration(); });
+    XML_SetExternalEntityRefHandler(parser_.get(), [](auto...) -> int { return XML_STATUS_ERROR; });
+    XML_SetBillionLaughsAttackProtectionActivationThreshold(parser_.get(), entity_bytes_max);
+    XML_SetBillionLaughsAttackProtectionMaximumAmplification(parser_.get(), float{entity_factor_max});
+  }
+
+  [[nodiscard]] result<document> build() {
+    const std::string input = fmt::format("{}{}", own_declaration, text_);
+    if (XML_Parse(parser_.get(), input.data(), static_cast<int>(input.size()), XML_TRUE) == XML_STATUS_OK) {
+      return document{std::move(open_.front().children.front()), tree_bytes_};
+    }
+    return fail(error{errc::invalid_argument, refusal_ ? *refusal_ : located(file_, here(), explain_error())});
+  }
+
+ private:
+  static tree_builder& of(void* self) { return *static_cast<tree_builder*>(self); }
+
+  [[nodiscard]] position here() const {
+    return {XML_GetCurrentLineNumber(parser_.get()) - 1, XML_GetCurrentColumnNumber(parser_.get()) + 1};
+  }
+
+  void refuse(std::string_view sentence) {
+    if (refusal_) return;
+    refusal_ = located(file_, here(), sentence);
+    XML_StopParser(parser_.get(), XML_FALSE);
+  }
+
+  /// Counts memory. False if the file is refused.
+  bool charge(std::size_t size) {
+    tree_bytes_ += size;
+    if (tree_bytes_ > tree_bytes_max) {
+      refuse(fmt::format("the elements of the file need more than {} MiB of memory", tree_bytes_max / mebibyte));
+    }
+    return !refusal_;
+  }
+
+  void count_declaration() {
+    if (++declarations_ > declarations_max) {
+      refuse(fmt::format("the DOCTYPE declares more than {} entities and attributes", declarations_max));
+    }
+  }
+
+  void open(std::string_view name, const char** values) {
+    if (open_.size() > depth_max) refuse(fmt::format("elements are nested more than {} deep", depth_max));
+    if (!charge(sizeof(element) + name.size())) return;
+    open_.push_back({.at = here(), .name = std::string{name}});
+    for (; *values != nullptr; values += 2) {
+      const auto& added = open_.back().attributes.emplace_back(values[0], values[1]);
+      if (!charge(sizeof(added) + added.first.size() + added.second.size())) return;
+    }
+  }
+
+  void close() {
+    if (refusal_) return;  // a stopped expat still reports the end of an empty element
+    element closed = std::move(open_.back());
+    open_.pop_back();
+    open_.back().children.push_back(std::move(closed));
+  }
+
+  void append(std::string_view part) {
+    auto& siblings = open_.back().children;
+    const bool begins = siblings.empty() || !siblings.back().name.empty();
+    if (!charge(part.size() + (begins ? sizeof(element) : 0))) return;
+    if (begins) siblings.push_back({.at = here()});
+    siblings.back().text += part;
+  }
+
+  [[nodiscard]] std::string explain_error() const {
+    const auto index = XML_GetCurrentByteIndex(parser_.get()) - std::ssize(own_declaration);
+    const std::string_view before = text_.substr(0, static_cast<std::size_t>(std::max<XML_Index>(index, 0)));
+    const std::string innermost = fmt::format("<{}> of line {}", excerpt(open_.back().name), open_.back().at.line);
+    switch (const XML_Error code = XML_GetErrorCode(parser_.get())) {
+      case XML_ERROR_NO_ELEMENTS:
+        if (open_.size() == 1) return "the file has no element; a descriptor begins with <icegrid>";
+        return fmt::format("the file ends before {} is closed", innermost);
+      case XML_ERROR_TAG_MISMATCH: return fmt::format("this end tag does not match {}", innermost);
+      case XML_ERROR_INVALID_TOKEN: return explain_invalid_token(before, text_.substr(before.size()));
+      case XML_ERROR_UNDEFINED_ENTITY:
+        return "an entity is not defined; XML has only &amp; &lt; &gt; &quot; &apos; and numbers such as &#233;";
+      case XML_ERROR_EXTERNAL_ENTITY_HANDLING: return "external entities are not read; use <include file=\"...\"/>";
+      case XML_ERROR_AMPLIFICATION_LIMIT_BREACH:
+        return fmt::format("entities grow the file to more than {} MiB and {} times its size",
+                           entity_bytes_max / mebibyte, entity_factor_max);
+      default: return fmt::format("this is not well-formed XML: {}", XML_ErrorString(code));
+    }
+  }
+
+  std::string_view file_;
+  std::string_view text_;
+  const std::unique_ptr<XML_ParserStruct, void (*)(XML_Parser)> parser_{XML_ParserCreate("UTF-8"), XML_ParserFree};
+  std::vector<element> open_{element{}};  ///< a parent for the root, and then the elements that are not closed yet
+  std::size_t tree_bytes_{};
+  std::size_t declarations_{};
+  std::optional<std::string> refusal_;
+};
+
+}  // namespace
+
+result<document> parse_document(std::string_view file, std::string_view text) {
+  return tree_builder{file, text}.build();
+}
+
+}  // namespace muster::descriptor::xml

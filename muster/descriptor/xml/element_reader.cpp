@@ -1,0 +1,84 @@
+#include "muster/descriptor/xml/element_reader.hpp"
+
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
+namespace muster::descriptor::xml {
+namespace {
+
+/// Editors add these attributes to find a schema.
+bool names_schema(std::string_view attribute) {
+  return attribute == "xmlns" || attribute.starts_with("xmlns:") || attribute.starts_with("xsi:");
+}
+
+}  // namespace
+
+bool element_reader::knows(std::string_view attribute) const {
+  return std::find(known_.begin(), known_.end(), attribute) != known_.end();
+}
+
+const std::string* element_reader::find(std::string_view attribute) {
+  if (!knows(attribute)) known_.push_back(attribute);
+  for (const auto& [key, value] : element_.attributes) {
+    if (key == attribute) return &value;
+  }
+  return nullptr;
+}
+
+std::string element_reader::required(const char* attribute) {
+  const std::string* value = find(attribute);
+  if (!value) {
+    refuse("<{}> needs the attribute '{}'", name(), attribute);
+    return {};
+  }
+  if (value->empty()) refuse("the attribute '{}' of <{}> must not be empty", attribute, name());
+  return *value;
+}
+
+std::string element_reader::optional(const char* attribute, std::string_view fallback) {
+  const std::string* value = find(attribute);
+  return value ? *value : std::string{fallback};
+}
+
+bool element_reader::boolean(const char* attribute, bool fallback) {
+  const std::string* value = find(attribute);
+  if (!value) return fallback;
+  if (*value != "true" && *value != "false") {
+    refuse("the attribute '{}' of <{}> is '{}'; allowed are true and false", attribute, name(), excerpt(*value));
+  }
+  return *value == "true";
+}
+
+std::map<std::string, std::string> element_reader::other_attributes() {
+  takes_any_attribute_ = true;
+  std::map<std::string, std::string> others;
+  for (const auto& [key, value] : element_.attributes) {
+    if (!knows(key)) others.emplace(key, value);
+  }
+  return others;
+}
+
+void element_reader::check_attributes() {
+  if (takes_any_attribute_) return;
+  for (const auto& [key, value] : element_.attributes) {
+    if (knows(key) || names_schema(key)) continue;
+    if (known_.empty()) return refuse("<{}> takes no attribute here, but has '{}'", name(), excerpt(key));
+    return refuse("<{}> takes no attribute '{}' here; allowed: {}", name(), excerpt(key), fmt::join(known_, ", "));
+  }
+}
+
+void element_reader::read_children(scope inside) {
+  check_attributes();
+  inside.parent = name();
+  pass_.visit_children(element_, inside);
+}
+
+std::string element_reader::read_text(scope inside) {
+  std::string text;
+  inside.text = &text;
+  read_children(inside);
+  return text;
+}
+
+}  // namespace muster::descriptor::xml

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "muster/descriptor/xml/traversal.hpp"
+
+namespace muster::descriptor::xml {
+
+/// Gives a rule the attributes and the content of one element. A rule first asks for every attribute that it knows, and
+/// then reads the content once; at that point any other attribute is an error. Errors go to the traversal, and the
+/// functions then return an empty value.
+class element_reader {
+ public:
+  element_reader(traversal& pass, const element& source) : pass_{pass}, element_{source} {}
+
+  [[nodiscard]] const std::string& name() const { return element_.name; }
+  [[nodiscard]] position at() const { return element_.at; }
+  [[nodiscard]] traversal& pass() const { return pass_; }
+
+  [[nodiscard]] bool has(const char* attribute) { return find(attribute) != nullptr; }
+  /// The attribute must be present and not empty.
+  [[nodiscard]] std::string required(const char* attribute);
+  [[nodiscard]] std::string optional(const char* attribute, std::string_view fallback = {});
+  [[nodiscard]] bool boolean(const char* attribute, bool fallback);
+  /// All attributes that were not asked for so far.
+  [[nodiscard]] std::map<std::string, std::string> other_attributes();
+  /// Refuses attributes that were not asked for. Reading the content calls it.
+  void check_attributes();
+
+  void read_children(scope inside);
+  /// The content as text, with all its white space.
+  [[nodiscard]] std::string read_text(scope inside);
+
+  template <typename... Args>
+  void refuse(fmt::format_string<Args...> sentence, Args&&... args) {
+    pass_.refuse(at(), fmt::format(sentence, std::forward<Args>(args)...));
+  }
+
+ private:
+  [[nodiscard]] const std::string* find(std::string_view attribute);
+  [[nodiscard]] bool knows(std::string_view attribute) const;
+
+  traversal& pass_;
+  const element& element_;
+  std::vector<std::string_view> known_;
+  bool takes_any_attribute_{};
+};
+
+}  // namespace muster::descriptor::xml

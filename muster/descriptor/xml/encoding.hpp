@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/result.hpp"
+
+namespace muster::descriptor::xml {
+
+/// Converts the content of an XML file to UTF-8. The first bytes decide for UTF-16, UTF-32 and UTF-8 with a byte order
+/// mark, because editors do not change the XML declaration when they save in another encoding. Otherwise the
+/// declaration decides, which may follow comments and empty lines. The default is UTF-8.
+///
+/// In the result, spaces replace the declaration, so lines and columns stay as they were. `invalid_argument` gives the
+/// position of the first byte that is not valid in the encoding.
+[[nodiscard]] result<std::string> decode_text(std::string_view file, std::string_view content,
+                                              std::vector<std::string>& warnings);
+
+}  // namespace muster::descriptor::xml

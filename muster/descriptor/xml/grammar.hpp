@@ -1,0 +1,45 @@
+#pragma once
+
+#include "muster/descriptor/xml/element_reader.hpp"
+#include "muster/descriptor/xml/scope.hpp"
+
+namespace muster::descriptor::xml {
+
+/// Checks that the element is known and allowed in this scope, and calls its rule.
+void read_element(element_reader& reader, const scope& inside);
+
+/// A rule adds one element, with its content, to the descriptors of the scope. It relies on its condition in
+/// grammar.cpp. It gets a copy of the scope, which it extends for its children.
+namespace rules {
+
+// application_rules.cpp
+void application(element_reader& reader, scope inside);
+void node(element_reader& reader, scope inside);
+void variable(element_reader& reader, scope inside);
+void description(element_reader& reader, scope inside);
+void replica_group(element_reader& reader, scope inside);
+void load_balancing(element_reader& reader, scope inside);
+void any_template(element_reader& reader, scope inside);
+void parameter(element_reader& reader, scope inside);
+void distribution(element_reader& reader, scope inside);
+void directory(element_reader& reader, scope inside);
+
+// server_rules.cpp
+void server(element_reader& reader, scope inside);
+void service(element_reader& reader, scope inside);
+void server_instance(element_reader& reader, scope inside);
+void service_instance(element_reader& reader, scope inside);
+void option(element_reader& reader, scope inside);
+void environment(element_reader& reader, scope inside);
+
+// communicator_rules.cpp
+void adapter(element_reader& reader, scope inside);
+void object(element_reader& reader, scope inside);
+void log(element_reader& reader, scope inside);
+void property(element_reader& reader, scope inside);
+void property_set(element_reader& reader, scope inside);
+void database(element_reader& reader, scope inside);
+void database_property(element_reader& reader, scope inside);
+
+}  // namespace rules
+}  // namespace muster::descriptor::xml

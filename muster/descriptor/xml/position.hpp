@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace muster::descriptor::xml {
+
+/// A place in a file. Both numbers begin at 1; a column is one character.
+struct position {
+  std::size_t line{1};
+  std::size_t column{1};
+};
+
+/// The position of the character that follows `text`, which is UTF-8 and begins at `start`.
+[[nodiscard]] position position_after(std::string_view text, position start = {});
+
+/// `file:line:column: sentence`, the form that editors understand.
+[[nodiscard]] std::string located(std::string_view file, position at, std::string_view sentence);
+
+/// The beginning of `text`, short enough to be quoted in a message of one line.
+[[nodiscard]] std::string excerpt(std::string_view text);
+
+/// The characters that XML calls white space.
+inline constexpr std::string_view white_space = " \t\r\n";
+
+}  // namespace muster::descriptor::xml

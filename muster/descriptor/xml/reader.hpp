@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <IceGrid/Descriptor.h>
+
+#include "muster/base/result.hpp"
+#include "muster/descriptor/xml/source_map.hpp"
+
+namespace muster::descriptor::xml {
+
+struct source_file {
+  std::string identity;  ///< the same for all paths to one file, so that a cycle of includes is found
+  std::string content;
+};
+
+/// Reads a file of at most `bytes_max`. The message of an error names the path.
+using file_source = std::function<result<source_file>(const std::string& path, std::size_t bytes_max)>;
+
+struct options {
+  /// The `<target>` elements to read, by `name` or by `application[.node[.server[.service]]].name`.
+  std::vector<std::string> targets{};
+  /// Become variables of the application. The files' variables with these names are ignored, in nodes too.
+  std::map<std::string, std::string> variables{};
+  /// Called for `import-default-templates="true"`. Without this function the attribute has no effect.
+  std::function<result<IceGrid::ApplicationDescriptor>()> default_templates{};
+};
+
+/// Sorts the words that follow a file on a command line: `name=value` is a variable, any other word is a target.
+[[nodiscard]] options options_from(std::span<const std::string> words);
+
+struct loaded_application {
+  IceGrid::ApplicationDescriptor descriptor;
+  std::vector<std::string> warnings;  ///< each begins with the name of a file
+  source_map sources;
+};
+
+/// Reads an application in the XML format of IceGrid 3.7 (Ice manual, "IceGrid XML Reference"), with the same result as
+/// `icegridadmin`. Variables and templates are not expanded, and the result is not validated. Any input is safe; see
+/// bounds.hpp.
+///
+/// If `path` cannot be read, the error is that of `files`. Every other error is `invalid_argument` and begins with
+/// `file:line:column`.
+[[nodiscard]] result<loaded_application> read_application(const std::string& path, const file_source& files,
+                                                          const options& chosen = {});
+
+}  // namespace muster::descriptor::xml

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/descriptor/xml/document.hpp"
+#include "muster/descriptor/xml/reader.hpp"
+#include "muster/descriptor/xml/scope.hpp"
+
+namespace muster::descriptor::xml {
+
+class element_reader;
+
+/// One pass over the files of an application. It follows includes, selects targets, and gives every other element to
+/// its rule in the grammar. It keeps the first error and visits nothing after it, so a rule need not check each step.
+class traversal {
+ public:
+  traversal(const file_source& files, const options& chosen) : files_{files}, chosen_{chosen} {}
+
+  /// Call it once.
+  [[nodiscard]] result<loaded_application> read(const std::string& path);
+
+  void visit_children(const element& parent, const scope& inside);
+  /// `at` is a position in the file that is being visited.
+  void refuse(position at, std::string_view sentence);
+  void warn(position at, std::string_view sentence);
+  void note_part(position at, const application_part& part) { sources_.add(part, open_files_.back().path, at); }
+
+  [[nodiscard]] const options& chosen() const { return chosen_; }
+  /// The descriptor to fill. Null from the second call on.
+  [[nodiscard]] IceGrid::ApplicationDescriptor* begin_application();
+
+ private:
+  struct open_file {
+    std::string path;
+    std::string identity;
+    std::set<std::string> targets;  ///< selected for this file and for those that it includes
+    position included_at{};         ///< in the file before it
+    std::size_t target_bytes{};     ///< of all includes that lead to it
+  };
+
+  void visit_file(open_file file, std::string_view content, const scope& inside);
+  void visit_document(const document& parsed, const scope& inside);
+  void visit_element(const element& visited, const scope& inside);
+  void visit_text(const element& text, const scope& inside);
+  void include(element_reader& reader, const scope& inside);
+  [[nodiscard]] bool selects_target(const std::string& name, const scope& inside);
+  void keep_error(std::string message);
+
+  const file_source& files_;
+  const options& chosen_;
+  std::vector<open_file> open_files_;          ///< each includes the next
+  std::map<std::string, document> documents_;  ///< by identity, so that a file is parsed once
+  std::set<std::string> used_targets_;
+  std::size_t file_bytes_{};
+  std::size_t tree_bytes_{};
+  std::size_t includes_{};
+  std::size_t depth_{};
+  std::optional<IceGrid::ApplicationDescriptor> application_;
+  std::vector<std::string> warnings_;
+  source_map sources_;
+  std::optional<error> error_;
+};
+
+}  // namespace muster::descriptor::xml

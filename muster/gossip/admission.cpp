@@ -1,0 +1,97 @@
+// Decides which updates to accept: only those about the current incarnation of a known member.
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "muster/gossip/replicator_state.hpp"
+
+namespace muster::gossip {
+
+bool replicator::state::admits(const origin_id& from, const origin_id& origin, version at) {
+  if (is_self(origin.node)) {
+    check_own_identity(from, origin, at, false);
+    return false;
+  }
+  if (members_.contains(origin)) return true;
+  ++counters_.origins_refused;
+  return false;
+}
+
+void replicator::state::check_own_identity(const origin_id& from, const origin_id& mentioned, version at,
+                                           bool is_forgotten) {
+  std::optional<forgotten_reason> why;
+  if (is_forgotten) {
+    if (mentioned.life >= self_.life) why = forgotten_reason::forgotten;
+  } else if (mentioned.life > self_.life) {
+    why = forgotten_reason::superseded;
+  } else if (mentioned.life == self_.life && at > version_of(self_)) {
+    why = forgotten_reason::impostor;
+  }
+  if (!why || mentioned.life <= refused_above_) return;
+  refused_above_ = mentioned.life;
+  forgotten_self_ = gossip::forgotten_self{*why, from, refused_above_};
+  events_.push_back({event_kind::forgotten_self, self_,
+                     fmt::format("{} says that {} is {}: this node needs an incarnation above {}", from, mentioned,
+                                 to_string(*why), refused_above_)});
+}
+
+void replicator::state::supersede(const origin_id& older, const origin_id& by, instant now) {
+  const origin_record* const known = table_.find(older.node);
+  report(event_kind::origin_superseded, older,
+         fmt::format("{} replaced {}, whose {} registrations were dropped", by, older,
+                     known == nullptr ? 0 : known->held.count),
+         now);
+  drop_origin(older.node);
+}
+
+void replicator::state::stop_reminding(const origin_id& origin) {
+  const auto found = refused_members_.find(origin.node);
+  if (found != refused_members_.end() && found->second <= origin.life) refused_members_.erase(found);
+}
+
+void replicator::state::remind_refused_members(instant now) {
+  for (const auto& [node, life] : std::map{refused_members_}) {
+    const origin_id origin{node, life};
+    if (members_.is_forgotten(origin)) {
+      send(origin, forgotten{members_.forgotten_of(node)});
+    } else {
+      refused_members_.erase(node);
+      handle_member_up(origin, now);
+    }
+  }
+}
+
+void replicator::state::drop_origin(const node_id& node) {
+  table_.drop(node);
+  frozen_.drop(node);
+  assemblies_.drop(node);
+  asked_.erase(node);
+  std::erase_if(to_relay_, [&](const pending_relay& pending) { return pending.part.origin.node == node; });
+}
+
+version replicator::state::version_of(const origin_id& origin) const {
+  const origin_record* const known = table_.find(origin.node);
+  return known != nullptr && known->id == origin ? known->now.at : version{0};
+}
+
+void replicator::state::report(event_kind kind, const origin_id& about, std::string sentence, instant now) {
+  constexpr duration quiet{std::chrono::minutes{1}};
+  constexpr std::size_t remembered_max = 1024;
+  if (reported_at_.size() >= remembered_max) {
+    std::erase_if(reported_at_, [&](const auto& entry) { return entry.second + quiet <= now; });
+  }
+  const auto [last, is_first] = reported_at_.try_emplace(std::pair{kind, about.node}, now);
+  if (!is_first && last->second + quiet > now) return;
+  last->second = now;
+  events_.push_back({kind, about, std::move(sentence)});
+}
+
+void replicator::state::malformed(const origin_id& from, std::string_view text, instant now) {
+  ++counters_.messages_dropped;
+  report(event_kind::malformed, from, fmt::format("{} sent {}; it was dropped", from, text), now);
+}
+
+}  // namespace muster::gossip

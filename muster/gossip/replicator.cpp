@@ -1,0 +1,318 @@
+#include "muster/gossip/replicator.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "muster/gossip/replicator_state.hpp"
+
+namespace muster::gossip {
+
+replicator::state::state(const options& options, origin_id self, prng& random, instant now)
+    : options_{options},
+      self_{std::move(self)},
+      random_{random},
+      table_{options_},
+      frozen_{options_},
+      assemblies_{options_} {
+  table_.open(self_);
+  // A random offset keeps nodes that start together from comparing together.
+  next_comparison_ =
+      now +
+      duration{static_cast<duration::rep>(random_.below(static_cast<std::uint64_t>(options_.gossip_interval.count())))};
+}
+
+// --- this node's registrations ---
+
+result<bool> replicator::state::add(const shared_text& key, const entry& entry) {
+  if (key.empty() || entry.path.empty()) {
+    return fail(errc::invalid_argument, "a registration needs a key and a path; the {} is empty",
+                key.empty() ? "key" : "path");
+  }
+  origin_record& own = *table_.find(self_.node);
+  if (table_.holds(own, key.view(), entry)) return false;
+  if (std::string objection = table_.objection_to(own, key.view(), entry); !objection.empty()) {
+    return fail(errc::limit_exceeded, "{}", objection);
+  }
+  operation change{{key, entry}, false};
+  const mark& after = table_.make(own, change);
+  own_news_.push_back({std::move(change), after});
+  return true;
+}
+
+bool replicator::state::remove(const shared_text& key, const entry& entry) {
+  origin_record& own = *table_.find(self_.node);
+  if (!table_.holds(own, key.view(), entry)) return false;
+  operation change{{key, entry}, true};
+  const mark& after = table_.make(own, change);
+  own_news_.push_back({std::move(change), after});
+  return true;
+}
+
+std::size_t replicator::state::remove_oldest(std::size_t most) {
+  const origin_record& own = *table_.find(self_.node);
+  for (; most > 0 && own.held.count > 0; --most) {
+    const registration_table::slot& oldest = table_.registrations().at(own.held.first);
+    (void)remove(shared_text{oldest.key}, entry{oldest.entry});
+  }
+  return own.held.count;
+}
+
+result<void> replicator::state::reincarnate(incarnation next) {
+  const incarnation above = std::max(self_.life, refused_above_);
+  if (next <= above) {
+    return fail(errc::invalid_argument, "the next incarnation of {} is {}; it must be above {}", self_.node, next,
+                above);
+  }
+  std::vector<registration> kept;
+  table_.registrations().for_each_of(table_.find(self_.node)->held, [&](const registration_table::slot& slot) {
+    kept.push_back({slot.key, slot.entry});
+  });
+  drop_origin(self_.node);
+  self_.life = next;
+  own_news_.clear();
+  forgotten_self_.reset();
+  // Otherwise a node that removed all others during a long split would force each of them to rejoin too.
+  members_.clear_forgotten();
+  refused_members_.clear();
+  origin_record& own = table_.open(self_);
+  for (registration& registration : kept) {
+    operation change{std::move(registration), false};
+    const mark& after = table_.make(own, change);
+    own_news_.push_back({std::move(change), after});
+  }
+  return {};
+}
+
+// --- members ---
+
+void replicator::state::handle_member_up(const origin_id& origin, instant now) {
+  if (is_self(origin.node)) {
+    check_own_identity(origin, origin, version{0}, false);
+    return;
+  }
+  if (members_.is_forgotten(origin)) {
+    send(origin, forgotten{members_.forgotten_of(origin.node)});
+    refused_members_.insert_or_assign(origin.node, origin.life);
+    report(event_kind::forgotten_came_back, origin,
+           fmt::format("{} was announced as a member, and was forgotten before: it is told to take a new incarnation",
+                       origin),
+           now);
+    return;
+  }
+  refused_members_.erase(origin.node);
+  const std::optional<incarnation> present = members_.incarnation_of(origin.node);
+  if (present && *present > origin.life) return;
+  if (present && *present < origin.life) {
+    const origin_id older{origin.node, *present};
+    supersede(older, origin, now);
+    assemblies_.drop_from(older);
+    members_.forget(older, now, now + options_.forgotten_horizon, options_.forgotten_max);
+  }
+  const bool was_up = members_.is_up(origin);
+  members_.set_up(origin);
+  if (was_up) return;
+  if (members_.up_count() <= options_.push_peers_max) greet(origin);
+  if (members_.up_count() == 1) compare_with(origin);
+}
+
+void replicator::state::greet(const origin_id& origin) { send(origin, greeting{table_.find(self_.node)->now, true}); }
+
+void replicator::state::handle_member_unreachable(const origin_id& origin) {
+  members_.set_unreachable(origin);
+  stop_reminding(origin);
+  assemblies_.drop_from(origin);
+}
+
+void replicator::state::forget(const origin_id& origin, instant now) {
+  if (is_self(origin.node)) {
+    check_own_identity(origin, origin, version{0}, true);
+    return;
+  }
+  members_.forget(origin, now, now + options_.forgotten_horizon, options_.forgotten_max);
+  stop_reminding(origin);
+  const std::optional<incarnation> present = members_.incarnation_of(origin.node);
+  if (!present || *present > origin.life) return;
+  const origin_record* const known = table_.find(origin.node);
+  report(event_kind::origin_forgotten, origin,
+         fmt::format("{} was removed, and its {} registrations were dropped", origin,
+                     known == nullptr ? 0 : known->held.count),
+         now);
+  drop_origin(origin.node);
+  assemblies_.drop_from({origin.node, *present});
+  members_.remove(origin.node);
+}
+
+void replicator::state::drop_member(const origin_id& origin) {
+  stop_reminding(origin);
+  if (members_.contains(origin)) {
+    drop_origin(origin.node);
+    assemblies_.drop_from(origin);
+    members_.remove(origin.node);
+  }
+}
+
+// --- messages and time ---
+
+void replicator::state::handle_message(const origin_id& from, const message& content, instant now) {
+  ++counters_.messages_received;
+  if (!members_.contains(from)) {
+    // Two nodes may have forgotten each other. Answering a refusal with a refusal would loop, and ignoring it would
+    // keep them apart.
+    if (const auto* const refused = std::get_if<forgotten>(&content)) {
+      handle(from, *refused, now);
+      return;
+    }
+    ++counters_.messages_dropped;
+    if (members_.is_forgotten(from)) {
+      send(from, forgotten{members_.forgotten_of(from.node)});
+      report(event_kind::forgotten_came_back, from,
+             fmt::format("{} sent a message, and was forgotten before: it is told to take a new incarnation", from),
+             now);
+    }
+    return;
+  }
+  std::visit([&](const auto& item) { handle(from, item, now); }, content);
+}
+
+void replicator::state::handle_tick(instant now) {
+  std::vector<assemblies::given_up> given_up;
+  for (assemblies::request& request : assemblies_.ask_again(now, given_up)) {
+    send(request.to, std::move(request.message));
+  }
+  for (const assemblies::given_up& transfer : given_up) {
+    report(event_kind::transfer_failed, transfer.origin,
+           fmt::format("the registrations of {} stopped coming from {}", transfer.origin, transfer.source), now);
+  }
+  if (now < next_comparison_) return;
+  members_.expire(now);
+  frozen_.expire(now);
+  std::erase_if(asked_, [&](const auto& entry) { return entry.second <= now; });
+  remind_refused_members(now);
+  heal(now);
+  if (const auto peer = members_.pick(1, random_, self_, self_); !peer.empty()) compare_with(peer.front());
+  // 10% jitter keeps the nodes out of lockstep.
+  const auto interval = static_cast<std::uint64_t>(options_.gossip_interval.count());
+  next_comparison_ =
+      now + duration{static_cast<duration::rep>(interval - interval / 10 + random_.below(interval / 5 + 1))};
+}
+
+void replicator::state::set_gossip_interval(duration wanted, instant now) {
+  options_.gossip_interval = wanted;
+  next_comparison_ = std::min(next_comparison_, now + wanted);
+}
+
+instant replicator::state::next_deadline() const { return std::min(next_comparison_, assemblies_.next_deadline()); }
+
+ready replicator::state::poll_ready() {
+  ready out;
+  out.changes = table_.changes().take();
+  // Send updates before greetings, so that a greeting triggers no needless request.
+  push_own(out);
+  relay(out);
+  std::ranges::move(std::exchange(sent_, {}), std::back_inserter(out.messages));
+  open_answer_bytes_ = 0;
+  for (auto& [to, lines] : std::exchange(wants_, {})) {
+    constexpr std::size_t lines_in_a_message_max = 256;
+    for (std::size_t i = 0; i < lines.size(); i += lines_in_a_message_max) {
+      const std::size_t end = std::min(lines.size(), i + lines_in_a_message_max);
+      out.messages.push_back(
+          {{to},
+           want{{lines.begin() + static_cast<std::ptrdiff_t>(i), lines.begin() + static_cast<std::ptrdiff_t>(end)}}});
+    }
+  }
+  out.forgotten_self = std::exchange(forgotten_self_, std::nullopt);
+  out.events = std::exchange(events_, {});
+  return out;
+}
+
+gossip::counters replicator::state::counted() const {
+  gossip::counters out = counters_;
+  out.registrations_left_out = table_.left_out_total();
+  return out;
+}
+
+// --- the public interface ---
+
+result<std::unique_ptr<replicator>> replicator::make(const options& options, origin_id self, prng& random,
+                                                     instant now) {
+  if (auto sound = options.check(); !sound) return fail(std::move(sound).error());
+  if (self.node.value().empty() || self.node.value().size() > options.node_bytes_max) {
+    return fail(errc::invalid_argument, "the node's name has {} bytes; allowed are 1 to {}", self.node.value().size(),
+                options.node_bytes_max);
+  }
+  if (self.life == incarnation{0}) {
+    return fail(errc::invalid_argument, "the incarnation of {} is 0; it must be at least 1", self.node);
+  }
+  return std::unique_ptr<replicator>{new replicator{std::make_unique<state>(options, std::move(self), random, now)}};
+}
+
+replicator::replicator(std::unique_ptr<state> inner) noexcept : state_{std::move(inner)} {}
+replicator::~replicator() = default;
+
+result<bool> replicator::add(const shared_text& key, const entry& entry) { return state_->add(key, entry); }
+bool replicator::remove(const shared_text& key, const entry& entry) { return state_->remove(key, entry); }
+std::size_t replicator::remove_oldest(std::size_t most) { return state_->remove_oldest(most); }
+result<void> replicator::reincarnate(incarnation next) { return state_->reincarnate(next); }
+
+void replicator::handle_member_up(const origin_id& origin, instant now) { state_->handle_member_up(origin, now); }
+void replicator::greet(const origin_id& origin) { state_->greet(origin); }
+
+void replicator::handle_member_unreachable(const origin_id& origin) { state_->handle_member_unreachable(origin); }
+void replicator::forget(const origin_id& origin, instant now) { state_->forget(origin, now); }
+void replicator::drop_member(const origin_id& origin) { state_->drop_member(origin); }
+
+void replicator::handle_message(const origin_id& from, const message& content, instant now) {
+  state_->handle_message(from, content, now);
+}
+void replicator::handle_tick(instant now) { state_->handle_tick(now); }
+void replicator::set_gossip_interval(duration wanted, instant now) { state_->set_gossip_interval(wanted, now); }
+instant replicator::next_deadline() const { return state_->next_deadline(); }
+ready replicator::poll_ready() { return state_->poll_ready(); }
+
+const origin_id& replicator::self() const noexcept { return state_->self(); }
+
+void replicator::for_each_entry(std::string_view key,
+                                const std::function<void(const origin_id&, const entry&)>& visit) const {
+  const origin_table& table = state_->table();
+  table.registrations().for_each_of_key(
+      key, [&](const registration_table::slot& slot) { visit(table.owner_of(slot).id, slot.entry); });
+}
+
+std::size_t replicator::entry_count(std::string_view key) const {
+  return state_->table().registrations().count_of(key);
+}
+
+void replicator::for_each_key(const std::function<void(const shared_text&, std::size_t)>& visit) const {
+  state_->table().registrations().for_each_key(visit);
+}
+
+std::size_t replicator::key_count() const noexcept { return state_->table().registrations().key_count(); }
+std::size_t replicator::registration_count() const noexcept { return state_->table().registrations().size(); }
+
+void replicator::for_each_registration(const node_id& node,
+                                       const std::function<void(const shared_text&, const entry&)>& visit) const {
+  if (const origin_record* const origin = state_->table().find(node)) {
+    state_->table().registrations().for_each_of(
+        origin->held, [&](const registration_table::slot& slot) { visit(slot.key, slot.entry); });
+  }
+}
+
+std::optional<origin_status> replicator::status_of(const node_id& node) const {
+  const origin_record* const item = state_->table().find(node);
+  return item == nullptr || item->now.at == version{0}
+             ? std::nullopt
+             : std::optional{origin_status{item->id, item->now.at, item->held.count, item->complete}};
+}
+
+void replicator::for_each_origin(const std::function<void(const origin_status&)>& visit) const {
+  for (const origin_record* const item : state_->table().between(place{0}, place{~std::uint64_t{0}})) {
+    if (item->now.at > version{0}) visit({item->id, item->now.at, item->held.count, item->complete});
+  }
+}
+
+std::uint64_t replicator::root_hash() const noexcept { return state_->table().root_hash(); }
+gossip::counters replicator::counters() const { return state_->counted(); }
+
+}  // namespace muster::gossip

@@ -1,0 +1,136 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/base/result.hpp"
+#include "muster/gossip/identity.hpp"
+#include "muster/gossip/messages.hpp"
+#include "muster/gossip/options.hpp"
+#include "muster/gossip/ready.hpp"
+
+namespace muster::gossip {
+
+/// Totals since the start.
+struct counters {
+  std::uint64_t messages_received{0};
+  std::uint64_t messages_dropped{0};        ///< from non-members, or malformed
+  std::uint64_t origins_refused{0};         ///< parts about an unknown or forgotten origin
+  std::uint64_t operations_applied{0};      ///< of other origins, one by one
+  std::uint64_t wholes_installed{0};        ///< of other origins, all registrations at once
+  std::uint64_t gaps_seen{0};               ///< operations that arrived before their predecessors
+  std::uint64_t comparisons_begun{0};       ///< roots sent
+  std::uint64_t comparisons_different{0};   ///< roots received that differ
+  std::uint64_t registrations_left_out{0};  ///< over a bound
+};
+
+/// The local state of one origin's registrations.
+struct origin_status {
+  origin_id origin;
+  version at;
+  std::size_t registrations{0};
+  bool complete{true};  ///< false: some were left out over a bound
+};
+
+/// Replicates the registrations of a cluster on one node. A sans-IO object owned by one strand.
+///
+/// It stores the registrations of all members, pushes local changes to peers, and repairs losses. Inputs are `add`,
+/// `remove` and `handle_*`; `poll_ready` returns the effects as data. After any number of inputs (a *turn*) the driver
+/// runs:
+///
+///     auto effects = gossip.poll_ready();
+///     show(effects.changes); send(effects.messages); ...
+///     wake_at(gossip.next_deadline());   // then handle_tick
+///
+/// Trust: `from` is the member that the transport authenticated; the driver passes in only messages of members. Members
+/// may relay each other's registrations unless `options::taken_from` forbids it. Registrations are accepted only for
+/// the exact incarnation passed to `handle_member_up`.
+///
+/// Invariants:
+/// - an origin's version never decreases, and its visible registrations are those of that version (except any over a
+///   local bound; see `origin_status::complete`);
+/// - forgotten, superseded and unknown incarnations have no visible registrations;
+/// - a local change is visible here at once, and goes out with the next `poll_ready`.
+class replicator {
+ public:
+  /// `self` is this node, with a higher incarnation than any earlier run. `random` must outlive the result. Fails with
+  /// `invalid_argument` for bad options, an empty or too long name, or incarnation 0.
+  [[nodiscard]] static result<std::unique_ptr<replicator>> make(const options& options, origin_id self, prng& random,
+                                                                instant now);
+  ~replicator();
+  replicator(const replicator&) = delete;
+  replicator& operator=(const replicator&) = delete;
+
+  // --- this node's registrations ---
+
+  /// Returns false if the registration already exists. Fails with `limit_exceeded` (naming the bound) or
+  /// `invalid_argument` (empty key or path), and then changes nothing.
+  [[nodiscard]] result<bool> add(const shared_text& key, const entry& entry);
+  [[nodiscard]] result<bool> add(std::string_view key, const entry& entry) { return add(shared_text{key}, entry); }
+  /// Returns false if the registration does not exist.
+  bool remove(const shared_text& key, const entry& entry);
+  bool remove(std::string_view key, const entry& entry) { return remove(shared_text{key}, entry); }
+  /// Removes up to `most` of the oldest registrations. Returns how many are left.
+  std::size_t remove_oldest(std::size_t most);
+  /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Also
+  /// clears the forgotten members, because this node was removed and they were not. Fails with `invalid_argument`
+  /// unless `next` exceeds the current incarnation and `forgotten_self::above`.
+  [[nodiscard]] result<void> reincarnate(incarnation next);
+
+  // --- members, as reported by the driver ---
+
+  /// Starts sending changes to the member. A higher incarnation replaces the known one at once; a lower one is ignored.
+  /// A forgotten one is refused with a `forgotten` message.
+  void handle_member_up(const origin_id& origin, instant now);
+  /// Sends the member a greeting behind all local changes. The member requests any that it lacks, and greets back.
+  void greet(const origin_id& origin);
+  /// Stops sending to the member until it is up again. Its registrations stay.
+  void handle_member_unreachable(const origin_id& origin);
+  /// Drops a removed member's registrations, and refuses this and earlier incarnations for `forgotten_horizon`.
+  void forget(const origin_id& origin, instant now);
+  /// Drops the member and its registrations. Unlike after `forget`, the same incarnation may return.
+  void drop_member(const origin_id& origin);
+
+  // --- messages and time ---
+
+  void handle_message(const origin_id& from, const message& content, instant now);
+  void handle_tick(instant now);
+  /// Sets the time between comparisons. The value must pass `options::check`.
+  void set_gossip_interval(duration wanted, instant now);
+  /// When `handle_tick` is due; `instant_never` if only an input can change anything.
+  [[nodiscard]] instant next_deadline() const;
+  [[nodiscard]] ready poll_ready();
+
+  // --- reads, including changes that `poll_ready` has not reported yet ---
+
+  [[nodiscard]] const origin_id& self() const noexcept;
+  /// Visits the registrations under a key, in no particular order and in time linear in their number.
+  void for_each_entry(std::string_view key, const std::function<void(const origin_id&, const entry&)>& visit) const;
+  [[nodiscard]] std::size_t entry_count(std::string_view key) const;
+  void for_each_key(const std::function<void(const shared_text& key, std::size_t entries)>& visit) const;
+  [[nodiscard]] std::size_t key_count() const noexcept;
+  [[nodiscard]] std::size_t registration_count() const noexcept;
+  /// Visits a node's registrations; oldest first if they arrived as single operations.
+  void for_each_registration(const node_id& node,
+                             const std::function<void(const shared_text&, const entry&)>& visit) const;
+  [[nodiscard]] std::optional<origin_status> status_of(const node_id& node) const;
+  /// All origins that have made an operation.
+  void for_each_origin(const std::function<void(const origin_status&)>& visit) const;
+  /// Equal on two nodes exactly when they know the same versions of the same origins (barring hash collisions).
+  [[nodiscard]] std::uint64_t root_hash() const noexcept;
+  [[nodiscard]] gossip::counters counters() const;
+
+ private:
+  class state;
+  explicit replicator(std::unique_ptr<state> inner) noexcept;
+
+  std::unique_ptr<state> state_;
+};
+
+}  // namespace muster::gossip

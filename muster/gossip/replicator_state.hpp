@@ -1,0 +1,147 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/gossip/assemblies.hpp"
+#include "muster/gossip/frozen_origins.hpp"
+#include "muster/gossip/members.hpp"
+#include "muster/gossip/origin_table.hpp"
+#include "muster/gossip/replicator.hpp"
+
+namespace muster::gossip {
+
+/// The state and logic behind `replicator`. Inputs change the tables at once and queue their output; `poll_ready` turns
+/// the queues into messages.
+class replicator::state {
+ public:
+  state(const options& options, origin_id self, prng& random, instant now);
+
+  // replicator.cpp: own registrations, members, effects
+  result<bool> add(const shared_text& key, const entry& entry);
+  bool remove(const shared_text& key, const entry& entry);
+  std::size_t remove_oldest(std::size_t most);
+  result<void> reincarnate(incarnation next);
+  void handle_member_up(const origin_id& origin, instant now);
+  void greet(const origin_id& origin);
+  void handle_member_unreachable(const origin_id& origin);
+  void forget(const origin_id& origin, instant now);
+  void drop_member(const origin_id& origin);
+  void handle_message(const origin_id& from, const message& content, instant now);
+  void handle_tick(instant now);
+  void set_gossip_interval(duration wanted, instant now);
+  [[nodiscard]] instant next_deadline() const;
+  [[nodiscard]] ready poll_ready();
+
+  // reads
+  [[nodiscard]] const origin_id& self() const noexcept { return self_; }
+  [[nodiscard]] const origin_table& table() const noexcept { return table_; }
+  [[nodiscard]] gossip::counters counted() const;
+
+ private:
+  // updates.cpp: applying and relaying updates, chunked transfers
+  void handle(const origin_id& from, const update& update, instant now);
+  void handle(const origin_id& from, const chunk& chunk, instant now);
+  void handle(const origin_id& from, const want_chunks& message, instant now);
+  void take(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
+  void install_whole(const origin_id& from, const origin_id& origin, const mark& at,
+                     const std::vector<registration>& content, instant now);
+  void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
+  void push_own(ready& out);
+  void relay(ready& out);
+  /// The hop count for epidemic spreading. Also caps the hop counts of incoming updates.
+  [[nodiscard]] std::uint8_t hops_needed() const;
+
+  // repair.cpp: comparing, asking, answering
+  void handle(const origin_id& from, const root& message, instant now);
+  void handle(const origin_id& from, const buckets& message, instant now);
+  void handle(const origin_id& from, const digest& digest, instant now);
+  void handle(const origin_id& from, const greeting& message, instant now);
+  void handle(const origin_id& from, const want& message, instant now);
+  void handle(const origin_id& from, const forgotten& message, instant now);
+  void compare_with(const origin_id& peer);
+  void send_digests(const origin_id& to, place first, place last, instant now);
+  /// Requests the origin's operations after `have`, unless a recent request is pending.
+  void ask(const origin_id& from, const origin_id& origin, version have, instant now);
+  /// `from` knows this version of the origin. If it is newer than ours, requests it from a trusted source.
+  void request_if_newer(const origin_id& from, const origin_id& origin, version at, instant now);
+  /// Sends `to` the operations that it lacks, within the budget. With `origin_only`, sends only the version of another
+  /// origin.
+  void offer(const origin_id& to, const origin_record& origin, version have, std::size_t& budget_bytes, instant now);
+  /// Sends the operations after `have`, or the whole origin, within the budget.
+  void send_missing(const origin_id& to, const origin_record& origin, version have, std::size_t& budget_bytes,
+                    instant now);
+  void answer(const origin_id& to, origin_update part, std::size_t part_bytes);
+  /// Requests incomplete origins again if they would fit now.
+  void heal(instant now);
+
+  // admission.cpp: which updates are accepted
+  //
+  // Whether to accept updates about this origin. An update about this node itself goes to `check_own_identity`.
+  [[nodiscard]] bool admits(const origin_id& from, const origin_id& origin, version at);
+  /// Whether `from` is a trusted source for this origin's registrations.
+  [[nodiscard]] bool is_trusted_source(const origin_id& from, const origin_id& origin) const {
+    return options_.taken_from == news_source::any_member || from == origin;
+  }
+  /// A peer mentioned this node's name. Reports `forgotten_self` if this incarnation can no longer be used.
+  void check_own_identity(const origin_id& from, const origin_id& mentioned, version at, bool is_forgotten);
+  void supersede(const origin_id& older, const origin_id& by, instant now);
+  /// Repeats `forgotten` to refused members, and accepts those whose horizon has passed.
+  void remind_refused_members(instant now);
+  /// Stops the reminders to a refused member that is no longer up.
+  void stop_reminding(const origin_id& origin);
+  void drop_origin(const node_id& node);
+  [[nodiscard]] bool is_self(const node_id& node) const noexcept { return node == self_.node; }
+  [[nodiscard]] version version_of(const origin_id& origin) const;
+  /// Reports an event, at most once a minute per kind and origin.
+  void report(event_kind kind, const origin_id& about, std::string sentence, instant now);
+  void malformed(const origin_id& from, std::string_view text, instant now);
+
+  void send(const origin_id& to, message content) {
+    sent_.push_back({{to}, std::move(content)});
+    open_answer_bytes_ = 0;
+  }
+
+  options options_;
+  origin_id self_;
+  prng& random_;
+  members members_;
+  origin_table table_;
+  frozen_origins frozen_;
+  assemblies assemblies_;
+  gossip::counters counters_;
+  incarnation refused_above_{};  ///< this node's next incarnation must exceed it
+  instant next_comparison_;
+  /// Members that are up but forgotten here. They get a reminder with each comparison: the first notice may be lost,
+  /// and two nodes that forgot each other exchange nothing else.
+  std::map<node_id, incarnation> refused_members_;
+  /// The expiry of the pending request for each origin.
+  std::map<node_id, instant> asked_;
+  std::map<node_id, instant> to_heal_;  ///< incomplete origins, and when to try
+  std::map<std::pair<event_kind, node_id>, instant> reported_at_;
+
+  // Output for the next `poll_ready`.
+  struct own_operation {
+    gossip::operation operation;
+    mark after;
+  };
+  struct pending_relay {
+    origin_update part;
+    std::uint8_t hops;
+    origin_id from;
+  };
+  std::vector<own_operation> own_news_;
+  std::vector<pending_relay> to_relay_;
+  std::map<origin_id, std::vector<wanted>> wants_;
+  std::vector<outgoing> sent_;
+  std::size_t open_answer_bytes_{0};  ///< of the last of `sent_`, if it is an answer that may grow
+  std::optional<gossip::forgotten_self> forgotten_self_;
+  std::vector<event> events_;
+};
+
+}  // namespace muster::gossip

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "muster/descriptor/server_plan.hpp"
+
+namespace muster::grid_node {
+
+/// The properties that a node adds to those of its servers.
+struct configuration {
+  using property_map = std::map<std::string, std::string, std::less<>>;
+
+  std::string default_locator{};   ///< for communicators without an Ice.Default.Locator of their own
+  property_map discovery{};        ///< likewise: the plug-in IceLocatorDiscovery and its settings
+  property_map overrides{};        ///< for all communicators; they replace the descriptor's values
+  std::string output_directory{};  ///< absolute; for servers without an Ice.StdOut or Ice.StdErr of their own
+  bool redirects_error_to_output{false};
+};
+
+/// Appends the node's properties to the communicators of the plan.
+[[nodiscard]] descriptor::server_plan configure(descriptor::server_plan plan, const configuration& added);
+
+/// The value that the communicator will see; empty if the property is not set.
+[[nodiscard]] std::string_view property_value(const descriptor::communicator_plan& communicator, std::string_view name);
+
+/// Escapes a value for a configuration file or an argument `--Name=value`.
+[[nodiscard]] std::string escaped_value(std::string_view value);
+
+/// The content of a communicator's configuration file. Ice before 3.3 knows no escapes, so it gets none. The format
+/// cannot express a line break within a property; each one becomes a space.
+[[nodiscard]] std::string configuration_text(const descriptor::communicator_plan& communicator,
+                                             std::int32_t ice_version);
+
+/// The content of a database's file DB_CONFIG.
+[[nodiscard]] std::string configuration_text(const descriptor::database_plan& database);
+
+}  // namespace muster::grid_node

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "muster/base/prng.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid_node/options.hpp"
+#include "muster/grid_node/ready.hpp"
+
+namespace muster::grid_node {
+
+/// A replica's request that is not answered yet.
+struct caller {
+  link_id link;
+  std::uint64_t request{0};
+};
+
+/// The state that the parts of one node share. `node` owns it, and sets `now` with each input.
+struct context {
+  const options settings;
+  prng& random;
+  instant now{};
+  bool is_stopping{false};
+  ready effects{};
+  std::vector<outgoing> answers{};  ///< sent after the report of this turn
+  std::uint64_t last_ticket{0};
+
+  void answer(const caller& asking, const result<void>& outcome) {
+    node_protocol::reply reply{asking.request};
+    if (!outcome) reply.failure = outcome.error();
+    answers.push_back({asking.link, std::move(reply)});
+  }
+};
+
+}  // namespace muster::grid_node

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "muster/base/error.hpp"
+#include "muster/descriptor/server_plan.hpp"
+
+/// What the node asks of its machine, and what the machine tells it, as data. The host performs the actions of one
+/// server in their order, and reports its events in their order.
+namespace muster::grid_node {
+
+using shared_plan = std::shared_ptr<const descriptor::server_plan>;
+
+/// Makes the server's directories and writes its configuration files. Deletes no data.
+struct install_server {
+  shared_plan plan;
+};
+
+/// Deletes the server's directory, or the data of one service.
+struct erase_data {
+  std::string service;  ///< empty: the whole server
+};
+
+/// Stores durably whether an administrator has disabled the server.
+struct store_enabled {
+  bool is_enabled{true};
+};
+
+/// Starts the server's process.
+struct spawn_process {
+  shared_plan plan;
+};
+
+/// Sends a signal to the server's process, if it has one. `invalid_argument` if there is no such signal.
+struct signal_process {
+  std::string signal;  ///< "SIGTERM", "TERM" or "15"
+};
+
+/// The host answers each action with one `action_done`.
+struct host_action {
+  std::string server;
+  std::uint64_t ticket{0};
+  std::variant<install_server, erase_data, store_enabled, spawn_process, signal_process> content;
+};
+
+struct action_done {
+  std::string server;
+  std::uint64_t ticket{0};
+  std::optional<error> failure{};
+  std::int32_t pid{0};  ///< after `spawn_process`
+};
+
+/// Comes after the `action_done` that gave the pid.
+struct process_ended {
+  std::string server;
+  bool has_failed{false};  ///< an exit code other than 0, or a signal that means a crash
+  std::string cause{};     ///< "exit code 3", "signal SIGSEGV"
+};
+
+/// A server's directory, as the node finds it at its start.
+struct found_server {
+  std::string id;
+  bool is_enabled{true};
+  /// A process that an earlier node started and that still runs; or 0. The host watches it like a child of its own.
+  std::int32_t pid{0};
+  std::int32_t deactivation_timeout_s{0};  ///< of the plan that this process was started with
+};
+
+}  // namespace muster::grid_node

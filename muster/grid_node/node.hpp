@@ -1,0 +1,105 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/grid_node/context.hpp"
+#include "muster/grid_node/replica_sessions.hpp"
+#include "muster/grid_node/server.hpp"
+
+namespace muster::grid_node {
+
+/// The core of a node: it runs the servers that a replica assigns to it, and reports their state to all replicas.
+/// Sans-IO, and owned by one strand. The driver passes inputs to `handle_*`, and calls `poll_ready` after them and at
+/// `next_deadline`.
+class node {
+ public:
+  node(options settings, const std::vector<found_server>& found, prng& random, instant now);
+  node(const node&) = delete;
+  node& operator=(const node&) = delete;
+
+  /// A search has found a replica with these internal endpoints.
+  void handle_found(const catalog::encoded_proxy& internal, instant now);
+  void handle_connected(link_id link, instant now);
+  void handle_message(link_id link, node_protocol::to_node message, instant now);
+  /// The link has closed, or could not be opened.
+  void handle_closed(link_id link, const std::string& reason, instant now);
+  /// The load that the next `hello` and `pong` report.
+  void handle_load(const node_protocol::load_averages& load) noexcept { load_ = load; }
+
+  void handle_action_done(const action_done& done, instant now);
+  void handle_call_done(const call_done& done, instant now);
+  void handle_process_ended(const process_ended& ended, instant now);
+  void handle_inspected(outgoing reply, instant now);
+
+  /// Stops all servers, reports that, and closes the links. It waits for no replica.
+  void handle_stop(instant now);
+
+  [[nodiscard]] ready poll_ready(instant now);
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+  /// The node has carried out its first assignment.
+  [[nodiscard]] bool has_servers() const noexcept { return has_servers_; }
+  /// The process may end once the driver has performed the last effects.
+  [[nodiscard]] bool has_stopped() const noexcept { return has_stopped_; }
+  /// Why the node stops; empty if it was asked to.
+  [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
+  /// All servers, as the last `poll_ready` has reported them.
+  [[nodiscard]] std::vector<node_protocol::server_status> statuses() const;
+
+ private:
+  struct entry {
+    entry(const found_server& found, context& shared) : life{found, shared} {}
+
+    server life;
+    instant deadline{instant_never};  ///< as in `deadlines_`
+    std::optional<node_protocol::server_status> reported;
+  };
+
+  struct unfinished_assignment {
+    link_id link;
+    node_protocol::applied answer;
+    std::set<std::string> unsettled;
+  };
+
+  void receive(link_id link, const node_protocol::refusal& message);
+  void receive(link_id link, const node_protocol::welcome& message);
+  void receive(link_id link, const node_protocol::replica_status& message);
+  void receive(link_id link, const node_protocol::ping& message);
+  void receive(link_id link, node_protocol::assignment& message);
+  void receive(link_id link, const node_protocol::request& message);
+
+  template <typename Command>
+  void execute(const Command& command, const caller& asking);
+  void execute(const node_protocol::register_adapter& command, const caller& asking);
+  void execute(const node_protocol::inspect& command, const caller& asking);
+  void execute(const node_protocol::ping_node& command, const caller& asking);
+  void execute(const node_protocol::shut_down_node& command, const caller& asking);
+
+  template <typename Input>
+  void pass_to_server(const Input& input, instant now);
+  void advance(const std::string& id);
+  void settle_assignments();
+  void report();
+
+  context shared_;
+  replica_sessions sessions_;
+  node_protocol::load_averages load_{};
+
+  std::map<std::string, entry> servers_;
+  std::set<std::pair<instant, std::string>> deadlines_;
+  std::set<std::string> advanced_;  ///< the servers that may have changed in this turn
+  std::vector<unfinished_assignment> assignments_;
+  std::set<std::string> found_;    ///< the servers' directories at the start, until the first assignment
+  std::vector<link_id> informed_;  ///< the links that have had their first report
+
+  bool has_servers_{false};
+  bool has_stopped_{false};
+  std::string failure_;
+};
+
+}  // namespace muster::grid_node

@@ -1,0 +1,84 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "muster/base/event.hpp"
+#include "muster/grid_node/host.hpp"
+#include "muster/node_protocol/messages.hpp"
+
+namespace muster::grid_node {
+
+using node_protocol::link_id;
+
+/// Calls `Ice::Process::shutdown`.
+struct shut_down_process {
+  catalog::encoded_proxy process;
+  duration timeout{};
+};
+
+/// Calls `Ice::PropertiesAdmin::setProperties` on a facet of the process object.
+struct set_properties {
+  catalog::encoded_proxy process;
+  std::string facet;
+  std::map<std::string, std::string> changes;  ///< an empty value removes the property
+};
+
+/// Finds the account of a descriptor's user, which may be empty.
+struct map_user {
+  std::string user;
+};
+
+/// The driver answers each call with one `call_done`, within a bound.
+struct remote_call {
+  std::string server;
+  std::uint64_t ticket{0};
+  std::variant<shut_down_process, set_properties, map_user> content;
+};
+
+struct call_done {
+  std::string server;
+  std::uint64_t ticket{0};
+  std::optional<error> failure{};
+  std::string account{};  ///< after `map_user`
+};
+
+/// The driver passes the reply to `node::handle_inspected`.
+struct inspection_job {
+  link_id link;
+  std::uint64_t request{0};
+  node_protocol::inspection content;
+  shared_plan server{};              ///< null: the node itself
+  catalog::encoded_proxy process{};  ///< not null for a call to a server
+};
+
+/// Opens a connection. The driver answers with `node::handle_connected` or `node::handle_closed`.
+struct new_link {
+  link_id link;
+  catalog::encoded_proxy replica;
+};
+
+struct outgoing {
+  link_id link;
+  node_protocol::to_replica message;
+};
+
+/// The effects of a turn. The driver performs them in the order of the members.
+struct ready {
+  std::vector<event> events;
+  std::vector<host_action> actions;
+  std::vector<outgoing> messages;
+  /// After the messages, so that replicas stop giving out a server's endpoints before the server is asked to stop.
+  std::vector<remote_call> calls;
+  std::vector<inspection_job> inspections;
+  std::vector<link_id> closed_links;  ///< to close after their messages
+  std::vector<new_link> new_links;
+  /// Ask the locators for their replicas, and pass each to `node::handle_found`.
+  bool wants_search{false};
+};
+
+}  // namespace muster::grid_node

@@ -1,0 +1,259 @@
+#include "muster/grid_node/replica_sessions.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace muster::grid_node {
+namespace {
+
+constexpr duration retry_delay_first = std::chrono::milliseconds{40};
+/// Less than the time for which a restarted replica holds requests for its nodes.
+constexpr duration retry_delay_max = std::chrono::seconds{1};
+/// A master announces each active replica, so a search finds only slaves that do not reach it.
+constexpr duration search_delay_with_master = std::chrono::seconds{15};
+constexpr duration retry_delay_after_refusal = std::chrono::seconds{5};
+constexpr duration handshake_timeout = std::chrono::seconds{5};
+/// At the start a slave may answer before the master does, with servers that are out of date.
+constexpr duration wait_for_master = std::chrono::milliseconds{500};
+constexpr duration warn_without_session = std::chrono::seconds{2};
+constexpr std::size_t replicas_max = 1024;
+
+std::string endpoints_of(const catalog::encoded_proxy& proxy) { return catalog::endpoints_text(proxy.view()); }
+
+}  // namespace
+
+replica_sessions::replica_sessions(context& shared)
+    : shared_{shared},
+      searches_{retry_delay_first},
+      search_at_{shared.now},
+      warn_at_{shared.now + warn_without_session} {}
+
+// --- Inputs ---
+
+void replica_sessions::handle_found(const catalog::encoded_proxy& internal) {
+  if (auto* peer = learn(internal)) peer->is_found = true;
+}
+
+void replica_sessions::handle_closed(link_id link, const std::string& reason) {
+  if (has(link)) close(at(link), reason);
+}
+
+void replica_sessions::handle_traffic(link_id link) {
+  auto& peer = at(link);
+  if (!peer.is_open) return;
+  peer.deadline = peer.session_timeout == duration{} ? instant_never : shared_.now + peer.session_timeout;
+}
+
+void replica_sessions::handle(link_id link, const node_protocol::refusal& message) {
+  auto& peer = at(link);
+  close(peer, message.reason.message);
+  if (message.reason.code != errc::unavailable) peer.deadline = shared_.now + retry_delay_after_refusal;
+}
+
+void replica_sessions::handle(link_id link, const node_protocol::welcome& message) {
+  auto& peer = at(link);
+  if (message.version < node_protocol::version_oldest || message.version > node_protocol::version_newest) {
+    return close(peer, fmt::format("it chose version {} of the protocol, which this node lacks", message.version));
+  }
+  peer.is_open = true;
+  peer.name = message.replica;
+  peer.session_timeout = message.session_timeout;
+  peer.retries.reset();
+  peer.logged_failure.clear();
+  warn_at_.reset();
+  if (!awaits_master_until_) awaits_master_until_ = shared_.now + wait_for_master;
+  shared_.effects.events.push_back(event{severity::info, "session_opened"}.with("replica", peer.name));
+  handle_traffic(link);
+  handle(link, message.status);
+}
+
+void replica_sessions::handle(link_id link, const node_protocol::replica_status& message) {
+  const auto before = std::exchange(at(link).status, message);
+  for (const auto& listed : message.replicas) {
+    if (std::ranges::find(before.replicas, listed) != before.replicas.end()) continue;
+    // The replica has just become active, so earlier failures say nothing about it.
+    if (auto* peer = learn(listed.internal); peer != nullptr && !peer->link) {
+      peer->retries.reset();
+      peer->deadline = shared_.now;
+      search_soon();  // The search remembers its client endpoints, which outlast a restart.
+    }
+  }
+}
+
+void replica_sessions::handle(link_id link, const node_protocol::ping& message) { at(link).status.at = message.at; }
+
+bool replica_sessions::accept(link_id link, const node_protocol::assignment& message) {
+  auto& peer = at(link);
+  peer.status.at = message.at;
+  if (link != source_) return false;
+  if (!may_be_source(peer)) {
+    shared_.effects.messages.push_back({link, node_protocol::subscription{false}});
+    source_.reset();
+    return false;
+  }
+  if (awaits_complete_ && !message.is_complete) return false;
+  awaits_complete_ = false;
+  if (applied_ && applied_->database != message.at.database) latest_term_ = 0;
+  latest_term_ = std::max(latest_term_, message.at.term);
+  applied_ = message.at;
+  if (shared_.settings.traces_replicas) {
+    shared_.effects.events.push_back(event{severity::info, "servers_assigned"}
+                                         .with("replica", peer.name)
+                                         .with("serial", message.at.serial)
+                                         .with("servers", message.servers.size()));
+  }
+  return true;
+}
+
+bool replica_sessions::may_remove(link_id link) const {
+  const auto& status = find(link)->status;
+  return status.is_master && status.at.term >= latest_term_;
+}
+
+// --- Links ---
+
+void replica_sessions::advance() {
+  for (auto next = replicas_.begin(); next != replicas_.end();) {
+    const auto present = next++;
+    auto& [endpoints, peer] = *present;
+    if (shared_.now < peer.deadline) continue;
+    if (peer.link) {
+      close(peer, peer.is_open ? "it has fallen silent" : "it does not answer, or its version supports no nodes");
+    } else if (is_worth_trying(endpoints, peer)) {
+      peer.is_found = peer.is_just_lost = false;
+      peer.link = link_id{++last_link_};
+      peer.deadline = shared_.now + handshake_timeout;
+      shared_.effects.new_links.push_back({*peer.link, peer.internal});
+    } else {
+      replicas_.erase(present);
+    }
+  }
+  search_if_due();
+  choose_source();
+}
+
+void replica_sessions::close(replica& peer, const std::string& reason) {
+  if (peer.is_open) {
+    shared_.effects.events.push_back(
+        event{severity::warning, "session_lost"}.with("replica", peer.name).with("message", reason));
+    peer.is_just_lost = true;
+    search_soon();
+  } else if (std::exchange(peer.logged_failure, reason) != reason) {
+    shared_.effects.events.push_back(event{severity::warning, "session_failed"}
+                                         .with("endpoints", endpoints_of(peer.internal))
+                                         .with("message", reason));
+  }
+  if (source_ == peer.link) source_.reset();
+  shared_.effects.closed_links.push_back(*std::exchange(peer.link, std::nullopt));
+  peer.is_open = false;
+  peer.status = {};
+  peer.deadline = shared_.now + peer.retries.next(retry_delay_max, shared_.random);
+}
+
+void replica_sessions::close_all() {
+  for (const auto& [endpoints, peer] : std::exchange(replicas_, {})) {
+    if (peer.link) shared_.effects.closed_links.push_back(*peer.link);
+  }
+}
+
+void replica_sessions::search_soon() {
+  searches_.reset();
+  search_at_ = std::min(search_at_, shared_.now + retry_delay_first);
+}
+
+void replica_sessions::search_if_due() {
+  if (shared_.now < search_at_) return;
+  const bool has_master = source_ && at(*source_).status.is_master;
+  shared_.effects.wants_search = true;
+  search_at_ = shared_.now + searches_.next(has_master ? search_delay_with_master : retry_delay_max, shared_.random);
+  if (!warn_at_ || shared_.now < *warn_at_) return;
+  warn_at_.reset();
+  shared_.effects.events.push_back(event{severity::warning, "no_replica"}.with(
+      "message", "the node has no session yet and keeps trying; check Ice.Default.Locator and that a registry runs"));
+}
+
+// --- The source ---
+
+bool replica_sessions::may_be_source(const replica& peer) const {
+  if (!peer.is_open) return false;
+  const auto& own = peer.status.at;
+  if (peer.status.is_master) {
+    // A master may have a restored or a new database. But a later term shows that another has taken its place.
+    return std::ranges::none_of(replicas_, [&](const auto& entry) {
+      const auto& other = entry.second.status.at;
+      return other.database == own.database && other.term > own.term;
+    });
+  }
+  if (applied_) {
+    return own.database == applied_->database &&
+           std::tie(own.term, own.serial) >= std::tie(applied_->term, applied_->serial);
+  }
+  const auto is_connecting = [](const auto& entry) { return entry.second.link && !entry.second.is_open; };
+  return peer.link == source_ || shared_.now >= awaits_master_until_ || std::ranges::none_of(replicas_, is_connecting);
+}
+
+void replica_sessions::choose_source() {
+  const auto rank = [&](const replica& peer) {
+    const auto& own = peer.status.at;
+    const bool has_same_database = applied_ && own.database == applied_->database;
+    return std::tuple{peer.status.is_master, has_same_database, own.term, own.serial, peer.link == source_};
+  };
+  const replica* best = nullptr;
+  for (const auto& [endpoints, peer] : replicas_) {
+    if (may_be_source(peer) && (best == nullptr || rank(peer) > rank(*best))) best = &peer;
+  }
+  const auto chosen = best != nullptr ? best->link : std::nullopt;
+  if (chosen == source_) return;
+  if (source_) shared_.effects.messages.push_back({*source_, node_protocol::subscription{false}});
+  if (chosen) shared_.effects.messages.push_back({*chosen, node_protocol::subscription{true}});
+  source_ = chosen;
+  awaits_complete_ = true;
+}
+
+// --- State ---
+
+instant replica_sessions::next_deadline() const noexcept {
+  auto next = search_at_;
+  if (awaits_master_until_ > shared_.now) next = std::min(next, *awaits_master_until_);
+  for (const auto& [endpoints, peer] : replicas_) next = std::min(next, peer.deadline);
+  return next;
+}
+
+std::vector<link_id> replica_sessions::open_links() const {
+  std::vector<link_id> links;
+  for (const auto& [endpoints, peer] : replicas_) {
+    if (peer.is_open) links.push_back(*peer.link);
+  }
+  return links;
+}
+
+const replica_sessions::replica* replica_sessions::find(link_id link) const {
+  const auto found = std::ranges::find_if(replicas_, [&](const auto& entry) { return entry.second.link == link; });
+  return found == replicas_.end() ? nullptr : &found->second;
+}
+
+replica_sessions::replica& replica_sessions::at(link_id link) { return *const_cast<replica*>(find(link)); }
+
+replica_sessions::replica* replica_sessions::learn(const catalog::encoded_proxy& internal) {
+  const auto endpoints = endpoints_of(internal);
+  if (const auto known = replicas_.find(endpoints); known != replicas_.end()) return &known->second;
+  if (!internal.has_endpoints() || replicas_.size() >= replicas_max) return nullptr;
+  return &replicas_.emplace(endpoints, replica{internal, backoff{retry_delay_first}}).first->second;
+}
+
+bool replica_sessions::is_worth_trying(const std::string& endpoints, const replica& peer) const {
+  // Perhaps only the connection has ended. But former endpoints may lead to a replica that has a session at its present
+  // ones, and each of the two links would replace the other forever.
+  const auto has_its_name = [&](const auto& entry) { return entry.second.is_open && entry.second.name == peer.name; };
+  return peer.is_found || is_listed(endpoints) || (peer.is_just_lost && std::ranges::none_of(replicas_, has_its_name));
+}
+
+bool replica_sessions::is_listed(const std::string& endpoints) const {
+  return std::ranges::any_of(replicas_, [&](const auto& entry) {
+    return std::ranges::any_of(entry.second.status.replicas,
+                               [&](const auto& listed) { return endpoints_of(listed.internal) == endpoints; });
+  });
+}
+
+}  // namespace muster::grid_node

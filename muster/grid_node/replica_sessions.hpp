@@ -1,0 +1,90 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/grid_node/backoff.hpp"
+#include "muster/grid_node/context.hpp"
+
+namespace muster::grid_node {
+
+/// A node's sessions: it finds the replicas, keeps one link to each, and chooses the *source*, the replica that assigns
+/// it its servers. docs/protocols/nodes.md has the rules.
+class replica_sessions {
+ public:
+  explicit replica_sessions(context& shared);
+
+  /// A locator has named these internal endpoints.
+  void handle_found(const catalog::encoded_proxy& internal);
+  void handle_closed(link_id link, const std::string& reason);
+
+  // The functions below take only links for which `has` is true.
+  [[nodiscard]] bool has(link_id link) const { return find(link) != nullptr; }
+  /// Any message shows that the replica is alive.
+  void handle_traffic(link_id link);
+  void handle(link_id link, const node_protocol::refusal& message);
+  void handle(link_id link, const node_protocol::welcome& message);
+  void handle(link_id link, const node_protocol::replica_status& message);
+  void handle(link_id link, const node_protocol::ping& message);
+  /// Whether the node is to carry out this assignment. If so, its position becomes the node's.
+  [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
+  /// Whether this source may have data deleted. A master of an earlier term than the node has followed may be a
+  /// restored one, which assigns servers. But it may also be a deposed one, with removals that its successor has
+  /// undone.
+  [[nodiscard]] bool may_remove(link_id link) const;
+  /// The replica has sent `welcome`.
+  [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
+
+  /// Opens and closes links, searches, and subscribes. To be called at the end of each turn.
+  void advance();
+  [[nodiscard]] instant next_deadline() const noexcept;
+  void close_all();
+
+  [[nodiscard]] std::vector<link_id> open_links() const;
+  [[nodiscard]] bool has_assignment() const noexcept { return applied_.has_value(); }
+
+ private:
+  struct replica {
+    catalog::encoded_proxy internal;
+    backoff retries;
+    bool is_found{false};      ///< by a search, since the last attempt
+    bool is_just_lost{false};  ///< the last attempt led to a session, which has ended
+    std::optional<link_id> link{};
+    instant deadline{};  ///< with a link: when it has been silent too long. Without: the next attempt.
+    bool is_open{false};
+    std::string name{};
+    duration session_timeout{};
+    node_protocol::replica_status status{};
+    std::string logged_failure{};  ///< the same failure is logged only once
+  };
+
+  [[nodiscard]] const replica* find(link_id link) const;
+  [[nodiscard]] replica& at(link_id link);
+  /// Null if the proxy has no endpoints, or if the node knows too many replicas.
+  replica* learn(const catalog::encoded_proxy& internal);
+  [[nodiscard]] bool is_worth_trying(const std::string& endpoints, const replica& peer) const;
+  [[nodiscard]] bool is_listed(const std::string& endpoints) const;
+  void close(replica& peer, const std::string& reason);
+  void search_soon();
+  void search_if_due();
+  [[nodiscard]] bool may_be_source(const replica& peer) const;
+  void choose_source();
+
+  context& shared_;
+  std::map<std::string, replica> replicas_;  ///< by the text of their internal endpoints
+  std::uint64_t last_link_{0};
+  backoff searches_;
+  instant search_at_;
+  std::optional<instant> warn_at_;  ///< if there is still no session then
+
+  std::optional<link_id> source_;
+  bool awaits_complete_{false};  ///< the source's partial assignments belong to an earlier subscription
+  std::optional<node_protocol::position> applied_;
+  std::uint64_t latest_term_{0};  ///< of all assignments from the database of `applied_`
+  std::optional<instant> awaits_master_until_;
+};
+
+}  // namespace muster::grid_node

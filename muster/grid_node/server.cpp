@@ -1,0 +1,385 @@
+#include "muster/grid_node/server.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "muster/base/duration_text.hpp"
+#include "muster/grid_node/property_changes.hpp"
+
+namespace muster::grid_node {
+namespace {
+
+using descriptor::activation_mode;
+
+constexpr duration restart_delay_first = std::chrono::milliseconds{500};
+constexpr duration restart_delay_max = std::chrono::seconds{30};
+/// A process that has run so long was not part of a crash loop.
+constexpr duration stable_run = std::chrono::seconds{10};
+/// Longer than a replica holds a request for a node that it does not reach.
+constexpr duration registration_delay_max = std::chrono::seconds{10};
+
+std::string_view name_of(node_protocol::server_state state) {
+  using enum node_protocol::server_state;
+  switch (state) {
+    case inactive: return "inactive";
+    case activating: return "activating";
+    case activation_timed_out: return "activation-timed-out";
+    case active: return "active";
+    case deactivating: return "deactivating";
+    case destroying: return "destroying";
+    case destroyed: return "destroyed";
+  }
+  return {};
+}
+
+}  // namespace
+
+server::server(const found_server& found, context& shared)
+    : id_{found.id}, shared_{shared}, is_disabled_{!found.is_enabled}, pid_{found.pid}, restarts_{restart_delay_first} {
+  if (pid_ == 0) return;
+  log(severity::warning, "server_left_over")
+      .with("pid", pid_)
+      .with("message", "an earlier node process started this server; it is stopped before it can start again");
+  deactivation_timeout_ = timeout(found.deactivation_timeout_s);
+  begin_deactivation();
+  ask_process_to_end();
+}
+
+void server::assign(shared_plan plan) {
+  if (plan && wanted_ && *plan == *wanted_) return;
+  const bool is_other_server = !plan || !wanted_ || descriptor::needs_restart(*wanted_, *plan);
+  wanted_ = std::move(plan);
+  // The new plan may have removed the cause of earlier failures.
+  disabled_until_.reset();
+  restart_at_.reset();
+  restarts_.reset();
+  if (!is_other_server) return;
+  if (running_) is_outdated_ = true;
+  if (runs() && has_mode(activation_mode::manual) && stop_waiters_.empty()) is_start_requested_ = true;
+  adapters_.clear();
+  if (wanted_) return;
+  installed_.reset();
+  install_failure_.clear();
+}
+
+void server::remove_data(std::string service) {
+  removed_data_.insert(std::move(service));
+  if (running_) is_outdated_ = true;
+}
+
+// --- The next step ---
+
+void server::advance() {
+  expire();
+  // The endpoints of a process that the node did not start must not keep clients from starting the server.
+  if (state_ == state::inactive && starts_on_demand() && is_enabled()) adapters_.clear();
+  stop_if_due();
+  if (is_start_requested_) {
+    if (const auto allowed = may_start(); !allowed) fail_start(allowed.error());
+  }
+  if (step_ == step::none && state_ != state::deactivating) take_next_step();
+}
+
+void server::expire() {
+  const auto now = shared_.now;
+  if (restart_at_ && now >= *restart_at_) restart_at_.reset();
+  if (disabled_until_ && now >= *disabled_until_) {
+    disabled_until_.reset();
+    log(severity::info, "server_enabled");
+  }
+  if (now >= terminate_at_) ask_process_to_end();
+  if (now < deadline_) return;
+  deadline_ = instant_never;
+  if (state_ == state::deactivating) {
+    log(severity::warning, "server_killed")
+        .with("pid", pid_)
+        .with("message", "the server did not stop within " + to_duration_text(deactivation_timeout_));
+    ask_host(signal_process{"SIGKILL"});
+    return;
+  }
+  const auto missing = std::ranges::find_if(running_->adapters, [&](const auto& adapter) {
+    return adapter.has_server_lifetime && !adapters_.contains(adapter.id);
+  });
+  const auto sentence =
+      fmt::format("the activation timed out: the server did not register {} within {}",
+                  missing == running_->adapters.end() ? "its process object" : "adapter '" + missing->id + "'",
+                  to_duration_text(timeout(running_->activation_timeout_s)));
+  log(severity::warning, "server_activation_timed_out").with("message", sentence);
+  enter(state::activation_timed_out);
+  fail_start({errc::timed_out, sentence});
+}
+
+void server::stop_if_due() {
+  const bool must_stop = is_outdated_ || shared_.is_stopping || !stop_waiters_.empty();
+  if (must_stop && std::exchange(ends_unasked_, false)) ask_process_to_end();
+  if (!must_stop || !runs() || step_ == step::spawning) return;
+  // Callers that wait for this process get the next one.
+  if (!start_waiters_.empty()) is_start_requested_ = true;
+  // A server that is still starting gets time to register its process object, and then to end by it.
+  if (state_ == state::activating && running_->registers_process && process_.is_null()) {
+    terminate_at_ = std::min(deadline_, shared_.now + deactivation_timeout_ / 2);
+  } else {
+    ask_process_to_end();
+  }
+  begin_deactivation();
+}
+
+void server::take_next_step() {
+  if (!removed_data_.empty()) {
+    auto service = std::move(removed_data_.extract(removed_data_.begin()).value());
+    log(severity::info, "server_data_erased").with("service", service);
+    installed_.reset();
+    step_ = service.empty() ? step::erasing_all : step::erasing;
+    step_ticket_ = ask_host(erase_data{std::move(service)});
+    return;
+  }
+  if (!wanted_ || shared_.is_stopping) return;
+  // A failed installation is tried again with each start.
+  if (installed_ != wanted_ || (!install_failure_.empty() && wants_start())) {
+    installed_ = with_account_ = wanted_;
+    install_failure_.clear();
+    if (!shared_.settings.maps_users) return install(wanted_->user);
+    step_ = step::mapping;
+    step_ticket_ = call(map_user{wanted_->user});
+  } else if (wants_start()) {
+    spawn();
+  } else if (state_ == state::active && running_ != wanted_ && deliveries_.empty()) {
+    deliver_properties();
+  }
+}
+
+void server::install(const std::string& account) {
+  if (account != with_account_->user) {
+    auto plan = std::make_shared<descriptor::server_plan>(*with_account_);
+    plan->user = account;
+    with_account_ = std::move(plan);
+  }
+  step_ = step::installing;
+  step_ticket_ = ask_host(install_server{with_account_});
+}
+
+void server::fail_install(const error& cause) {
+  if (!wanted_ || installed_ != wanted_) return;  // The plan has changed meanwhile.
+  install_failure_ = cause.message;
+  log(severity::error, "server_not_installed").with("message", cause.message);
+  if (state_ != state::inactive) return;
+  fail_start({errc::unavailable, cause.message});
+  delay_restart();
+}
+
+void server::spawn() {
+  is_start_requested_ = false;
+  restart_at_.reset();
+  running_ = wanted_;
+  deactivation_timeout_ = timeout(running_->deactivation_timeout_s);
+  adapters_.clear();
+  seen_adapters_.clear();
+  started_ = shared_.now;
+  enter(state::activating);
+  step_ = step::spawning;
+  step_ticket_ = ask_host(spawn_process{with_account_});
+}
+
+void server::finish_spawn(const action_done& done) {
+  if (done.failure) {
+    log(severity::error, "server_start_failed").with("message", done.failure->message);
+    fail_start({errc::unavailable, done.failure->message});
+    disable_after_failure();
+    become_inactive();
+    return;
+  }
+  pid_ = done.pid;
+  log(severity::info, "server_started").with("pid", pid_);
+  deadline_ = shared_.now + timeout(running_->activation_timeout_s);
+  check_activation();  // The server's registrations may have overtaken the host's answer.
+}
+
+void server::check_activation() {
+  if (pid_ == 0 || state_ == state::active || !runs() || is_outdated_ || !stop_waiters_.empty()) return;
+  if (running_->registers_process && process_.is_null()) return;
+  for (const auto& adapter : running_->adapters) {
+    if (adapter.has_server_lifetime && !adapters_.contains(adapter.id)) return;
+  }
+  deadline_ = instant_never;
+  enter(state::active);
+  for (const auto& [asking, adapter] : std::exchange(start_waiters_, {})) {
+    if (adapter.empty()) {
+      shared_.answer(asking, {});
+    } else {
+      shared_.answer(asking, fail(errc::unavailable, "the server has started without adapter '{}'", adapter));
+    }
+  }
+}
+
+void server::deliver_properties() {
+  auto changes = property_changes(*running_, *wanted_);
+  running_ = wanted_;
+  if (changes.empty()) return;
+  if (process_.is_null()) {
+    log(severity::warning, "properties_not_delivered")
+        .with("message", "the server has no process object; restart it to give it the changed properties");
+    return;
+  }
+  for (auto& [facet, values] : changes) deliveries_.insert(call(set_properties{process_, facet, std::move(values)}));
+}
+
+// --- Stopping ---
+
+void server::begin_deactivation() {
+  adapters_.clear();
+  deadline_ = shared_.now + deactivation_timeout_;
+  enter(state::deactivating);
+}
+
+void server::ask_process_to_end() {
+  terminate_at_ = instant_never;
+  if (process_.is_null()) {
+    ask_host(signal_process{"SIGTERM"});
+  } else {
+    shutdown_ticket_ = call(shut_down_process{process_, deactivation_timeout_});
+  }
+}
+
+void server::become_inactive() {
+  if (!stop_waiters_.empty() || shared_.now - started_ >= stable_run) restarts_.reset();
+  if (running_ && !is_outdated_) delay_restart();
+  running_.reset();
+  is_outdated_ = ends_unasked_ = false;
+  pid_ = 0;
+  process_ = {};
+  adapters_.clear();
+  deliveries_.clear();
+  shutdown_ticket_ = 0;
+  deadline_ = terminate_at_ = instant_never;
+  enter(state::inactive);
+  for (const auto& asking : std::exchange(stop_waiters_, {})) shared_.answer(asking, {});
+}
+
+void server::fail_start(const error& cause) {
+  is_start_requested_ = false;
+  for (const auto& waiter : std::exchange(start_waiters_, {})) shared_.answer(waiter.asking, fail(cause));
+}
+
+void server::disable_after_failure() {
+  const auto period = shared_.settings.disable_on_failure;
+  if (period == duration{} || !is_enabled() || !running_ || is_outdated_) return;
+  disabled_until_ = period < duration{} ? instant_never : shared_.now + period;
+  log(severity::warning, "server_disabled").with("message", may_start().error().message);
+}
+
+void server::delay_restart() {
+  if (has_mode(activation_mode::always)) restart_at_ = shared_.now + restarts_.next(restart_delay_max, shared_.random);
+}
+
+// --- What has happened ---
+
+void server::handle(const action_done& done) {
+  if (const auto waiter = host_waiters_.extract(done.ticket)) {
+    const auto& [asking, enables] = waiter.mapped();
+    if (enables && !done.failure) set_enabled(*enables);
+    return shared_.answer(asking, done.failure ? fail(*done.failure) : result<void>{});
+  }
+  const auto finished = done.ticket == step_ticket_ ? std::exchange(step_, step::none) : step::none;
+  if (finished == step::spawning) return finish_spawn(done);
+  // The mark of a disabled server goes with its directory, in the order of the host's actions.
+  if (finished == step::erasing_all && !done.failure) is_disabled_ = false;
+  if (!done.failure) return;
+  if (finished == step::installing) return fail_install(*done.failure);
+  log(severity::error, finished != step::none ? "server_data_not_erased" : "server_not_signalled")
+      .with("message", done.failure->message);
+}
+
+void server::handle(const call_done& done) {
+  if (done.ticket == step_ticket_) {
+    step_ = step::none;
+    return done.failure ? fail_install(*done.failure) : install(done.account);
+  }
+  const bool is_delivery = deliveries_.erase(done.ticket) != 0;
+  if (!done.failure) return;
+  if (done.ticket == shutdown_ticket_) ask_host(signal_process{"SIGTERM"});
+  if (is_delivery) {
+    log(severity::warning, "properties_not_delivered")
+        .with("message", done.failure->message + "; restart the server to give it the changed properties");
+  }
+}
+
+void server::handle(const process_ended& ended) {
+  const bool is_expected = state_ == state::deactivating;
+  log(is_expected && !ended.has_failed ? severity::info : severity::warning, "server_ended")
+      .with("pid", pid_)
+      .with("cause", ended.cause);
+  if (!is_expected) fail_start({errc::unavailable, "the server terminated unexpectedly with " + ended.cause});
+  // A process that ends well and unasked may be a script that has left the server in the background.
+  expects_late_until_ = shared_.now + (is_expected || ended.has_failed ? registration_delay_max : duration{});
+  if (ended.has_failed) disable_after_failure();
+  become_inactive();
+}
+
+// --- State ---
+
+instant server::next_deadline() const noexcept {
+  return std::min(
+      {deadline_, terminate_at_, restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never)});
+}
+
+node_protocol::server_status server::status() const {
+  node_protocol::server_status now{.id = id_, .state = state_, .pid = pid_, .is_enabled = is_enabled()};
+  if (!wanted_) {
+    now.state = is_at_rest() ? state::destroyed : state::destroying;
+    return now;
+  }
+  now.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
+  now.activation_timeout = timeout(wanted_->activation_timeout_s);
+  now.deactivation_timeout = pid_ != 0 ? deactivation_timeout_ : timeout(wanted_->deactivation_timeout_s);
+  for (const auto& [id, proxy] : adapters_) now.adapters.push_back({id, proxy});
+  return now;
+}
+
+bool server::is_settled() const noexcept {
+  const bool changes_files = step_ != step::none && step_ != step::spawning;
+  return installed_ == wanted_ && !changes_files && !is_outdated_ && removed_data_.empty() && deliveries_.empty();
+}
+
+bool server::is_at_rest() const noexcept {
+  const bool host_is_busy = (step_ != step::none && step_ != step::mapping) || !host_waiters_.empty();
+  return state_ == state::inactive && !host_is_busy && removed_data_.empty();
+}
+
+bool server::has_mode(activation_mode mode) const noexcept { return wanted_ && wanted_->activation == mode; }
+
+bool server::starts_on_demand() const noexcept {
+  if (has_mode(activation_mode::session)) return wanted_->allocation != 0;
+  return has_mode(activation_mode::on_demand) || has_mode(activation_mode::always);
+}
+
+bool server::wants_start() const noexcept {
+  if (state_ != state::inactive || !is_enabled()) return false;
+  return is_start_requested_ || (has_mode(activation_mode::always) && !restart_at_);
+}
+
+duration server::timeout(std::int32_t seconds) const noexcept {
+  return seconds > 0 ? std::chrono::seconds{seconds} : shared_.settings.wait_time;
+}
+
+// --- Effects ---
+
+void server::enter(state next) {
+  state_ = next;
+  if (shared_.settings.traces_servers) log(severity::info, "server_state_changed").with("state", name_of(next));
+}
+
+std::uint64_t server::ask_host(decltype(host_action::content) action) {
+  shared_.effects.actions.push_back({id_, ++shared_.last_ticket, std::move(action)});
+  return shared_.last_ticket;
+}
+
+std::uint64_t server::call(decltype(remote_call::content) content) {
+  shared_.effects.calls.push_back({id_, ++shared_.last_ticket, std::move(content)});
+  return shared_.last_ticket;
+}
+
+event& server::log(severity level, std::string_view name) {
+  return shared_.effects.events.emplace_back(level, name).with("server", id_);
+}
+
+}  // namespace muster::grid_node

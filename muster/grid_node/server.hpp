@@ -1,0 +1,153 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/grid_node/backoff.hpp"
+#include "muster/grid_node/context.hpp"
+
+namespace muster::grid_node {
+
+/// The life of one server. Inputs record what is wanted and what has happened; `advance` then takes the next step
+/// towards what is wanted. There is one step at a time, in this order:
+///
+///     stop the process -> erase removed data -> map the user -> install -> start, or deliver properties
+///
+/// So a server never has two processes, and its data is never erased while it runs. server.cpp has the steps,
+/// server_commands.cpp the requests of replicas.
+class server {
+ public:
+  /// Stops the process that an earlier node has left, if there is one.
+  server(const found_server& found, context& shared);
+
+  /// Sets what the server should be. Null: it stops, and its data stays.
+  void assign(shared_plan plan);
+  /// Erases the data of a service, or with an empty name all of the server's.
+  void remove_data(std::string service);
+
+  // Only for an assigned server. Each caller gets one answer.
+  void handle(const node_protocol::activate_adapter& command, const caller& asking);
+  void handle(const node_protocol::start_server& command, const caller& asking);
+  void handle(const node_protocol::stop_server& command, const caller& asking);
+  void handle(const node_protocol::signal_server& command, const caller& asking);
+  void handle(const node_protocol::inspect& command, const caller& asking);
+  void handle(const node_protocol::enable_server& command, const caller& asking);
+  void handle(const node_protocol::register_adapter& command, const caller& asking);
+  void handle(const node_protocol::register_process& command, const caller& asking);
+
+  void handle(const action_done& done);
+  void handle(const call_done& done);
+  void handle(const process_ended& ended);
+
+  /// To be called after each input, and at `next_deadline`.
+  void advance();
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+  [[nodiscard]] node_protocol::server_status status() const;
+  [[nodiscard]] bool is_assigned() const noexcept { return wanted_ != nullptr; }
+  [[nodiscard]] bool runs_with_adapter(const std::string& id) const {
+    return is_assigned() && runs() && find_adapter(id) != nullptr;
+  }
+  /// The last `assign` and `remove_data` have taken effect, or `install_failure` says why not.
+  [[nodiscard]] bool is_settled() const noexcept;
+  [[nodiscard]] const std::string& install_failure() const noexcept { return install_failure_; }
+  /// The server has no process, and the host does nothing for it.
+  [[nodiscard]] bool is_at_rest() const noexcept;
+
+ private:
+  using state = node_protocol::server_state;
+  enum class step : std::uint8_t { none, erasing, erasing_all, mapping, installing, spawning };
+
+  struct start_waiter {
+    caller asking;
+    std::string adapter;  ///< empty: waits until the server is active
+  };
+
+  /// A request that is answered when the host has done its action.
+  struct host_waiter {
+    caller asking;
+    std::optional<bool> enables{};
+  };
+
+  void expire();
+  void stop_if_due();
+  void take_next_step();
+  void install(const std::string& account);
+  void fail_install(const error& cause);
+  void spawn();
+  void finish_spawn(const action_done& done);
+  void check_activation();
+  void deliver_properties();
+  void begin_deactivation();
+  void ask_process_to_end();
+  void become_inactive();
+  void fail_start(const error& cause);
+  void disable_after_failure();
+  void delay_restart();
+  void set_enabled(bool is_enabled);
+  void enter(state next);
+
+  void wait_for_start(start_waiter waiter);
+  [[nodiscard]] result<void> may_start() const;
+  [[nodiscard]] result<void> set_adapter(const node_protocol::register_adapter& command);
+  [[nodiscard]] const descriptor::adapter_plan* find_adapter(const std::string& id) const;
+
+  [[nodiscard]] bool is_enabled() const noexcept { return !is_disabled_ && !disabled_until_; }
+  [[nodiscard]] bool has_mode(descriptor::activation_mode mode) const noexcept;
+  [[nodiscard]] bool starts_on_demand() const noexcept;
+  [[nodiscard]] bool wants_start() const noexcept;
+  /// The server has a process, or is getting one, that has not begun to stop.
+  [[nodiscard]] bool runs() const noexcept { return state_ != state::inactive && state_ != state::deactivating; }
+  [[nodiscard]] duration timeout(std::int32_t seconds) const noexcept;
+
+  std::uint64_t ask_host(decltype(host_action::content) action);
+  std::uint64_t call(decltype(remote_call::content) content);
+  event& log(severity level, std::string_view name);
+
+  const std::string id_;
+  context& shared_;
+
+  // What is wanted.
+  shared_plan wanted_;
+  std::set<std::string> removed_data_;     ///< by service
+  bool is_disabled_{false};                ///< by an administrator
+  std::optional<instant> disabled_until_;  ///< after a failure
+  bool is_start_requested_{false};
+  std::vector<start_waiter> start_waiters_;
+  std::vector<caller> stop_waiters_;
+  std::map<std::uint64_t, host_waiter> host_waiters_;  ///< by ticket
+
+  // The files.
+  step step_{step::none};
+  std::uint64_t step_ticket_{0};
+  shared_plan installed_;     ///< the plan of the last installation that has begun
+  shared_plan with_account_;  ///< the same, with the account in place of the user
+  std::string install_failure_;
+
+  // The process.
+  state state_{state::inactive};  ///< never `destroying` or `destroyed`
+  shared_plan running_;           ///< the plan whose properties the process has; null for an earlier node's
+  bool is_outdated_{false};       ///< the process must stop, because of `wanted_` or `removed_data_`
+  bool ends_unasked_{false};      ///< it has deactivated an adapter of server lifetime, but may not mean to end
+  std::int32_t pid_{0};
+  catalog::encoded_proxy process_;
+  std::map<std::string, catalog::encoded_proxy> adapters_;
+  std::set<std::string> seen_adapters_;  ///< all that the last process has registered
+  instant expects_late_until_{};         ///< its other registrations may still be on their way
+  std::set<std::uint64_t> deliveries_;   ///< the tickets of unanswered `set_properties`
+  std::uint64_t shutdown_ticket_{0};
+  duration deactivation_timeout_{};
+  instant started_{};
+  instant deadline_{instant_never};      ///< of the activation or the deactivation
+  instant terminate_at_{instant_never};  ///< a stop waits until then for the process object to register
+
+  backoff restarts_;
+  std::optional<instant> restart_at_;  ///< an `always` server waits until then
+};
+
+}  // namespace muster::grid_node

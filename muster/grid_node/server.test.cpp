@@ -1,0 +1,294 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "muster/grid_node/property_changes.hpp"
+#include "muster/grid_node/test_node.hpp"
+
+namespace muster::grid_node {
+namespace {
+
+using namespace std::chrono_literals;
+using namespace node_protocol;
+using descriptor::activation_mode;
+using testing::HasSubstr;
+
+TEST(activation, many_callers_share_one_process_and_are_answered_when_the_adapter_registers) {
+  test_node grid;
+  grid.assign(test_plan());
+  const auto first = grid.ask(activate_adapter{"s", "a"});
+  const auto second = grid.ask(activate_adapter{"s", "a"});
+  const auto start = grid.ask(start_server{"s"});
+  EXPECT_EQ(grid.steps(), "install spawn");
+  EXPECT_EQ(grid.outcome(first), "waits");
+  grid.ask(register_adapter{"s", "a", proxy_at(101)});
+  EXPECT_EQ(grid.outcome(first), "done");
+  EXPECT_EQ(grid.outcome(second), "done");
+  EXPECT_EQ(grid.outcome(start), "waits");
+  grid.ask(register_process{"s", proxy_at(100)});
+  EXPECT_EQ(grid.outcome(start), "done");
+  EXPECT_EQ(grid.reported().state, server_state::active);
+}
+
+TEST(activation, a_timeout_names_the_missing_adapter_and_the_server_may_still_become_active) {
+  test_node grid;
+  grid.assign(test_plan());
+  const auto start = grid.ask(start_server{"s"});
+  grid.pass(10s);
+  EXPECT_THAT(grid.outcome(start), HasSubstr("adapter 'a' within 10s"));
+  EXPECT_EQ(grid.reported().state, server_state::activation_timed_out);
+  grid.register_server();
+  EXPECT_EQ(grid.reported().state, server_state::active);
+}
+
+TEST(activation, a_client_starts_neither_a_manual_nor_a_disabled_server) {
+  test_node grid{{}, {{.id = "s", .is_enabled = false}}};
+  grid.assign(test_plan(activation_mode::manual));
+  EXPECT_THAT(grid.outcome(grid.ask(activate_adapter{"s", "a"})), HasSubstr("disabled"));
+  grid.ask(enable_server{"s", true});
+  EXPECT_THAT(grid.outcome(grid.ask(activate_adapter{"s", "a"})), HasSubstr("manual"));
+  EXPECT_EQ(grid.steps(), "install store");
+}
+
+TEST(activation, a_failed_installation_is_reported_and_tried_again_with_each_start) {
+  test_node grid;
+  grid.failing_step = "install";
+  grid.assign(test_plan());
+  EXPECT_EQ(grid.sent<applied>(grid.link).at(0).failures.at(0), "server 's': cannot install");
+  EXPECT_EQ(grid.outcome(grid.ask(start_server{"s"})), "cannot install");
+  grid.failing_step = "spawn";
+  EXPECT_EQ(grid.outcome(grid.ask(start_server{"s"})), "cannot spawn");
+  EXPECT_EQ(grid.steps(), "install install install spawn");
+}
+
+TEST(activation, the_server_runs_under_the_mapped_account) {
+  test_node grid{{.maps_users = true}};
+  grid.assign(test_plan(activation_mode::always));
+  grid.finish_call({}, "daemon");
+  EXPECT_EQ(grid.steps(), "map install spawn:daemon");
+}
+
+TEST(activation, an_always_server_that_crashes_restarts_with_growing_delays) {
+  test_node grid;
+  grid.run(test_plan(activation_mode::always));
+  for (const duration delay : {500ms, 1000ms, 2000ms, 4000ms}) {
+    grid.end_process(1);
+    grid.pass(delay / 2);
+    EXPECT_EQ(grid.steps(), "");
+    grid.pass(delay / 2);
+    EXPECT_EQ(grid.steps(), "spawn");
+  }
+}
+
+TEST(activation, a_failed_server_is_disabled_for_a_time_that_callers_are_told) {
+  test_node grid{{.disable_on_failure = 30s}};
+  grid.run(test_plan());
+  grid.end_process(3);
+  grid.pass(10s);
+  EXPECT_THAT(grid.outcome(grid.ask(activate_adapter{"s", "a"})), HasSubstr("enabled again in 20s"));
+  EXPECT_FALSE(grid.reported().is_enabled);
+  grid.pass(20s);
+  EXPECT_TRUE(grid.reported().is_enabled);
+}
+
+TEST(registration, a_second_process_cannot_take_an_active_adapter_but_a_retry_succeeds) {
+  test_node grid;
+  grid.run(test_plan());
+  EXPECT_THAT(grid.outcome(grid.ask(register_adapter{"s", "a", proxy_at(9)})), HasSubstr("already registered"));
+  EXPECT_EQ(grid.outcome(grid.ask(register_adapter{"s", "a", proxy_at(101)})), "done");
+}
+
+TEST(registration, of_an_ended_process_leaves_no_dead_endpoints) {
+  test_node grid;
+  grid.assign(test_plan());
+  const auto start = grid.ask(start_server{"s"});
+  grid.end_process(3);
+  EXPECT_THAT(grid.outcome(start), HasSubstr("exit code 3"));
+  grid.register_server();
+  EXPECT_TRUE(grid.reported().adapters.empty());
+}
+
+TEST(registration, that_arrives_after_a_manual_server_was_stopped_leaves_no_dead_endpoints) {
+  test_node grid;
+  grid.assign(test_plan(activation_mode::manual));
+  grid.ask(start_server{"s"});
+  grid.ask(stop_server{"s"});
+  grid.end_process();
+  EXPECT_THAT(grid.outcome(grid.ask(register_adapter{"s", "a", proxy_at(101)})), HasSubstr("by hand, wait 10s"));
+  EXPECT_TRUE(grid.reported().adapters.empty());
+  grid.pass(10s);
+  grid.register_server();
+  EXPECT_EQ(grid.reported().adapters.size(), 1U);
+}
+
+TEST(registration, of_a_process_that_is_run_by_hand_need_not_wait_after_the_stop_of_an_active_server) {
+  test_node grid;
+  grid.run(test_plan(activation_mode::manual));
+  grid.ask(stop_server{"s"});
+  grid.end_process();
+  grid.register_server();
+  EXPECT_EQ(grid.reported().adapters.size(), 1U);
+}
+
+TEST(deactivation, a_stop_after_the_server_has_deactivated_an_adapter_does_not_begin_with_sigkill) {
+  test_node grid;
+  grid.run(test_plan());
+  grid.ask(register_adapter{"s", "a", {}});
+  grid.ask(stop_server{"s"});
+  grid.ask(shut_down_node{});
+  grid.pass(20s);
+  EXPECT_EQ(grid.steps(), "shutdown SIGKILL");
+}
+
+TEST(deactivation, the_process_object_gets_the_whole_timeout) {
+  test_node grid;
+  grid.run(test_plan());
+  const auto stop = grid.ask(stop_server{"s"});
+  EXPECT_TRUE(grid.reported().adapters.empty());
+  grid.finish_call();
+  grid.pass(19s);
+  EXPECT_EQ(grid.steps(), "shutdown");
+  grid.pass(1s);
+  EXPECT_EQ(grid.steps(), "SIGKILL");
+  EXPECT_EQ(grid.outcome(stop), "waits");
+  grid.end_process();
+  EXPECT_EQ(grid.outcome(stop), "done");
+}
+
+TEST(deactivation, a_failed_call_leads_to_sigterm_but_never_for_the_next_process) {
+  test_node grid;
+  grid.run(test_plan());
+  grid.ask(stop_server{"s"});
+  grid.finish_call(error{});
+  EXPECT_EQ(grid.steps(), "shutdown SIGTERM");
+  grid.end_process();
+  grid.run(test_plan());
+  grid.ask(stop_server{"s"});
+  grid.end_process();
+  grid.ask(start_server{"s"});
+  grid.finish_call(error{});
+  EXPECT_EQ(grid.steps(), "shutdown spawn");
+}
+
+TEST(deactivation, a_stop_during_the_start_does_not_wait_for_the_whole_timeout) {
+  test_node grid;
+  grid.assign(test_plan());
+  grid.ask(start_server{"s"});
+  grid.ask(stop_server{"s"});
+  grid.register_server();
+  EXPECT_EQ(grid.steps(), "install spawn shutdown");
+  grid.end_process();
+  grid.ask(start_server{"s"});
+  grid.ask(stop_server{"s"});
+  grid.pass(10s);
+  EXPECT_EQ(grid.steps(), "spawn SIGTERM");
+}
+
+TEST(deactivation, a_client_of_a_server_that_ends_by_itself_gets_the_next_process) {
+  test_node grid;
+  grid.run(test_plan());
+  grid.ask(register_adapter{"s", "a", {}});
+  const auto client = grid.ask(activate_adapter{"s", "a"});
+  EXPECT_EQ(grid.steps(), "");
+  grid.end_process();
+  grid.register_server();
+  EXPECT_EQ(grid.outcome(client), "done");
+}
+
+TEST(deactivation, the_process_of_an_earlier_node_ends_before_the_server_starts) {
+  test_node grid{{}, {{.id = "s", .pid = 7}}};
+  grid.assign(test_plan(activation_mode::always));
+  EXPECT_EQ(grid.steps(), "SIGTERM");
+  grid.end_process();
+  EXPECT_EQ(grid.steps(), "install spawn");
+}
+
+TEST(deactivation, a_stopping_node_ends_its_servers_and_reports_before_it_closes_its_links) {
+  test_node grid;
+  grid.run(test_plan(activation_mode::always));
+  grid.ask(shut_down_node{});
+  EXPECT_TRUE(grid.closed_links.empty());
+  grid.end_process();
+  EXPECT_EQ(grid.reported().state, server_state::inactive);
+  EXPECT_EQ(grid.closed_links, std::vector{grid.link});
+  EXPECT_TRUE(grid.core.has_stopped());
+}
+
+TEST(update, changed_properties_reach_the_running_server_before_the_assignment_is_answered) {
+  test_node grid;
+  auto plan = test_plan();
+  grid.run(plan);
+  plan.communicators[0].properties = {{"Size", "2"}};
+  grid.assign(plan);
+  EXPECT_EQ(grid.steps(), "install properties");
+  EXPECT_EQ(std::get<set_properties>(grid.calls.back().content).changes,
+            (std::map<std::string, std::string>{{"Color", ""}, {"Size", "2"}}));
+  EXPECT_EQ(grid.sent<applied>(grid.link).size(), 1U);
+  grid.finish_call();
+  EXPECT_EQ(grid.sent<applied>(grid.link).size(), 2U);
+}
+
+TEST(update, each_service_gets_its_properties_at_the_facet_of_its_communicator) {
+  descriptor::server_plan before{.communicators = {{"", {{"IceBox.UseSharedCommunicator.b", "1"}}}, {"a"}, {"b"}}};
+  auto after = before;
+  after.communicators[1].properties = {{"A", "1"}};
+  after.communicators[2].properties = {{"B", "2"}};
+  EXPECT_EQ(property_changes(before, after),
+            (properties_by_facet{{"IceBox.Service.a.Properties", {{"A", "1"}}},
+                                 {"IceBox.SharedCommunicator.Properties", {{"B", "2"}}}}));
+}
+
+TEST(update, only_a_changed_server_restarts) {
+  test_node grid;
+  auto plan = test_plan(activation_mode::manual);
+  grid.run(plan);
+  grid.assign(plan);
+  EXPECT_EQ(grid.steps(), "");
+  plan.options = {"--new"};
+  grid.assign(plan);
+  grid.end_process();
+  EXPECT_EQ(grid.steps(), "shutdown install spawn");
+}
+
+TEST(data, is_erased_only_after_the_removed_server_has_ended) {
+  test_node grid;
+  grid.run(test_plan());
+  grid.receive(assignment{.removed = {{"s"}}});
+  EXPECT_EQ(grid.steps(), "shutdown");
+  EXPECT_EQ(grid.reported().state, server_state::destroying);
+  grid.end_process();
+  EXPECT_EQ(grid.steps(), "erase:");
+  EXPECT_EQ(grid.reported().state, server_state::destroyed);
+}
+
+TEST(registration, of_a_dead_process_does_not_outlast_the_time_for_which_its_server_is_disabled) {
+  test_node grid{{.disable_on_failure = 30s}};
+  grid.run(test_plan());
+  grid.end_process(3);
+  grid.ask(register_adapter{"s", "a", proxy_at(101)});
+  grid.pass(30s);
+  EXPECT_TRUE(grid.reported().adapters.empty());
+}
+
+TEST(data, takes_the_mark_of_a_disabled_server_with_it_only_if_it_is_erased) {
+  for (const bool is_erased : {true, false}) {
+    test_node grid{{}, {{.id = "s", .is_enabled = false}}};
+    grid.assign(test_plan());
+    grid.failing_step = is_erased ? "" : "erase:";
+    if (is_erased) grid.core.handle_message(grid.link, node_protocol::request{1, enable_server{"s", false}}, grid.now);
+    grid.receive(assignment{.removed = {{"s"}}});
+    grid.assign(test_plan());
+    EXPECT_EQ(grid.reported().is_enabled, is_erased);
+  }
+}
+
+TEST(data, outlasts_an_empty_registry_and_a_slave_that_asks_for_its_removal) {
+  test_node grid;
+  grid.connect(1, {.is_master = false});
+  grid.run(test_plan());
+  grid.receive(assignment{.is_complete = true, .removed = {{"s"}}});
+  grid.end_process();
+  EXPECT_EQ(grid.steps(), "shutdown");
+}
+
+}  // namespace
+}  // namespace muster::grid_node

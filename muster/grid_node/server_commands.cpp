@@ -1,0 +1,164 @@
+#include <algorithm>
+#include <utility>
+
+#include "muster/base/duration_text.hpp"
+#include "muster/grid_node/server.hpp"
+
+namespace muster::grid_node {
+
+void server::handle(const node_protocol::activate_adapter& command, const caller& asking) {
+  if (find_adapter(command.adapter) == nullptr) {
+    shared_.answer(asking, fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter));
+  } else if (const auto allowed = may_start(); !allowed || adapters_.contains(command.adapter)) {
+    shared_.answer(asking, allowed);
+  } else if (state_ == state::active) {
+    shared_.answer(asking, fail(errc::unavailable, "the server runs without adapter '{}'", command.adapter));
+  } else if (!starts_on_demand() && !runs() && !is_start_requested_) {
+    shared_.answer(asking, fail(errc::unavailable, "the server's activation mode is manual; start it by hand"));
+  } else {
+    wait_for_start({asking, command.adapter});
+  }
+}
+
+void server::handle(const node_protocol::start_server& /*command*/, const caller& asking) {
+  // An administrator need not wait until a failed server is enabled again.
+  if (disabled_until_ != instant_never) disabled_until_.reset();
+  if (const auto allowed = may_start(); !allowed) return shared_.answer(asking, allowed);
+  if (state_ == state::active) return shared_.answer(asking, fail(errc::conflict, "the server is already active"));
+  wait_for_start({asking, {}});
+}
+
+void server::wait_for_start(start_waiter waiter) {
+  if (state_ == state::activation_timed_out) {
+    return shared_.answer(waiter.asking,
+                          fail(errc::timed_out, "the server's activation timed out; stop it to try again"));
+  }
+  if (!runs()) is_start_requested_ = true;
+  start_waiters_.push_back(std::move(waiter));
+}
+
+result<void> server::may_start() const {
+  if (!wanted_) return fail(errc::not_found, "the server was removed from node '{}'", shared_.settings.facts.name);
+  if (is_disabled_) return fail(errc::unavailable, "the server is disabled");
+  if (disabled_until_ == instant_never) {
+    return fail(errc::unavailable, "the server is disabled after a failure, until an administrator enables it");
+  }
+  if (disabled_until_) {
+    return fail(errc::unavailable, "the server is disabled after a failure, and is enabled again in {}",
+                to_duration_text(std::chrono::ceil<std::chrono::seconds>(*disabled_until_ - shared_.now)));
+  }
+  if (shared_.is_stopping) return fail(errc::unavailable, "node '{}' is shutting down", shared_.settings.facts.name);
+  if (has_mode(descriptor::activation_mode::session) && wanted_->allocation == 0) {
+    return fail(errc::unavailable, "no session owns the server");
+  }
+  return {};
+}
+
+void server::handle(const node_protocol::stop_server& /*command*/, const caller& asking) {
+  const bool was_to_start = is_start_requested_;
+  fail_start({errc::unavailable, "an administrator stopped the server before it was active"});
+  if (state_ != state::inactive) return stop_waiters_.push_back(asking);
+  adapters_.clear();  // A process that was started by hand may have left them.
+  shared_.answer(asking, was_to_start ? result<void>{} : fail(errc::conflict, "the server is already inactive"));
+}
+
+void server::handle(const node_protocol::signal_server& command, const caller& asking) {
+  host_waiters_[ask_host(signal_process{command.signal})] = {asking};
+}
+
+void server::handle(const node_protocol::inspect& command, const caller& asking) {
+  const bool is_call = std::holds_alternative<node_protocol::facet_call>(command.content);
+  // Files are read with the account's rights, so a user that is not mapped must not pass for an account.
+  const bool lacks_account = shared_.settings.maps_users && (step_ == step::mapping || !install_failure_.empty());
+  if (!with_account_ || (lacks_account && !is_call)) {
+    return shared_.answer(asking, fail(errc::unavailable, "server '{}' is not installed", id_));
+  }
+  if (is_call && process_.is_null()) {
+    return shared_.answer(asking, fail(errc::unavailable, "server '{}' has not registered a process object", id_));
+  }
+  shared_.effects.inspections.push_back({asking.link, asking.request, command.content, with_account_, process_});
+}
+
+void server::handle(const node_protocol::enable_server& command, const caller& asking) {
+  host_waiters_[ask_host(store_enabled{command.is_enabled})] = {asking, command.is_enabled};
+}
+
+void server::set_enabled(bool is_enabled) {
+  is_disabled_ = !is_enabled;
+  disabled_until_.reset();
+  restart_at_.reset();
+  restarts_.reset();
+  log(severity::info, is_enabled ? "server_enabled" : "server_disabled");
+}
+
+void server::handle(const node_protocol::register_adapter& command, const caller& asking) {
+  const auto outcome = set_adapter(command);
+  if (outcome && shared_.settings.traces_adapters) {
+    log(severity::info, command.proxy.is_null() ? "adapter_deactivated" : "adapter_activated")
+        .with("adapter", command.adapter)
+        .with("endpoints", catalog::endpoints_text(command.proxy.view()));
+  }
+  shared_.answer(asking, outcome);
+}
+
+result<void> server::set_adapter(const node_protocol::register_adapter& command) {
+  const auto* adapter = find_adapter(command.adapter);
+  if (adapter != nullptr && state_ != state::inactive) seen_adapters_.insert(adapter->id);
+  if (state_ == state::deactivating || is_outdated_) return {};  // Clients get no endpoints that are about to close.
+  if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter);
+
+  if (command.proxy.is_null()) {
+    // The server ends by itself, for example after Ice.ServerIdleTime.
+    if (adapters_.erase(adapter->id) != 0 && adapter->has_server_lifetime && pid_ != 0) {
+      fail_start({errc::unavailable, fmt::format("the server deactivated adapter '{}' as it started", adapter->id)});
+      begin_deactivation();
+      ends_unasked_ = true;
+    }
+    return {};
+  }
+  // The node cannot see the end of a process that it did not start. Its endpoints would keep clients from starting the
+  // server, and so would the late registration of a process that has ended.
+  if (state_ == state::inactive && starts_on_demand() && is_enabled()) {
+    return fail(errc::not_found,
+                "the node did not start the process that registers adapter '{}'; to run server '{}' by hand, disable "
+                "it or make its activation manual",
+                adapter->id, id_);
+  }
+  if (state_ == state::inactive && shared_.now < expects_late_until_ && !seen_adapters_.contains(adapter->id)) {
+    return fail(errc::not_found,
+                "the registration of adapter '{}' may come from the process that has just ended; to run server '{}' by "
+                "hand, wait {}",
+                adapter->id, id_,
+                to_duration_text(std::chrono::ceil<std::chrono::seconds>(expects_late_until_ - shared_.now)));
+  }
+  auto& registered = adapters_[adapter->id];
+  if (state_ == state::active && !registered.is_null() && registered != command.proxy &&
+      !shared_.settings.allows_endpoints_override) {
+    return fail(errc::already_exists, "process {} has already registered adapter '{}'", pid_, adapter->id);
+  }
+  registered = command.proxy;
+  std::erase_if(start_waiters_, [&](const start_waiter& waiter) {
+    if (waiter.adapter == adapter->id) shared_.answer(waiter.asking, {});
+    return waiter.adapter == adapter->id;
+  });
+  check_activation();
+  return {};
+}
+
+void server::handle(const node_protocol::register_process& command, const caller& asking) {
+  // A second process that uses the configuration of an active server must not take the place of the node's own.
+  if (runs() && (state_ != state::active || process_.is_null())) process_ = command.proxy;
+  if (state_ == state::deactivating && process_.is_null()) {
+    process_ = command.proxy;
+    ask_process_to_end();
+  }
+  check_activation();
+  shared_.answer(asking, {});
+}
+
+const descriptor::adapter_plan* server::find_adapter(const std::string& id) const {
+  const auto found = std::ranges::find(wanted_->adapters, id, &descriptor::adapter_plan::id);
+  return found == wanted_->adapters.end() ? nullptr : &*found;
+}
+
+}  // namespace muster::grid_node

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+
+#include "muster/ice/admin/callback_router.hpp"
+#include "muster/ice/admin/session_host.hpp"
+
+namespace muster::ice {
+
+/// One administrative session's access to servers, nodes and replicas: its right to use the `admin_router`, its route
+/// for callbacks, and its file iterators. All of them last until `close`. Any thread; never blocks.
+class admin_access : public std::enable_shared_from_this<admin_access> {
+ public:
+  using file_reply = std::function<void(const std::shared_ptr<IceGrid::FileIteratorPrx>&)>;
+
+  /// `category` is that of the iterators. It belongs to this session alone, so a Glacier2 filter can name it.
+  /// `on_request` is called for each request to an iterator.
+  admin_access(std::shared_ptr<session_host> host, const registry::requester& session,
+               const session_host::open_request& request, std::string category, owned_object::observer on_request);
+
+  /// The proxy of a process's `Ice.Admin` object, for this session's owner.
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> admin_of(const registry::process_name& process) const;
+  /// Null for a session through Glacier2, which routes callbacks itself.
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> callback_template();
+  void open_file(const registry::process_name& process, const node_protocol::file_read& wanted, file_reply response,
+                 session_host::failed exception);
+  void close();
+
+ private:
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> proxy_of(const Ice::Identity& id) const;
+  /// Throws the exception for the caller.
+  [[nodiscard]] Ice::Identity add_iterator(const registry::process_name& process, node_protocol::file_read first);
+  void remove_iterator(const Ice::Identity& id);
+
+  const std::shared_ptr<session_host> host_;
+  const session::session_id session_;
+  const session_owner owner_;
+  const Ice::ObjectAdapterPtr adapter_;
+  const std::string category_;
+  const owned_object::observer on_request_;
+
+  std::mutex mutex_;
+  bool is_closed_{false};
+  std::string callback_category_;
+  std::shared_ptr<callback_router> callbacks_;  ///< null until the template is asked for
+  std::set<Ice::Identity> iterators_;
+};
+
+}  // namespace muster::ice

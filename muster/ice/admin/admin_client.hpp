@@ -1,0 +1,57 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <Ice/Communicator.h>
+#include <IceGrid/Admin.h>
+
+#include "muster/base/result.hpp"
+
+namespace muster::ice {
+
+/// The client's end of an administrative session with a registry, Muster's or IceGrid's. The destructor ends the
+/// session. All calls block, each within a bound, so they are not for a strand or a dispatch thread.
+///
+/// Errors: `not_found` (no such application), `conflict` (the registry refuses, and the message is its reason),
+/// `locked`, `permission_denied`, `outcome_unknown`, and those of `to_error`.
+class admin_client {
+ public:
+  enum class purpose {
+    changing,  ///< needs the master
+    reading,   ///< prefers the master, and otherwise uses the replica that answers as the locator
+  };
+  enum class restarts { allowed, refused };
+
+  /// Logs in through the communicator's default locator. Its properties `IceGridAdmin.Username`, `.Password`,
+  /// `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`.
+  [[nodiscard]] static result<admin_client> log_in(const Ice::CommunicatorPtr& communicator, purpose wanted);
+
+  admin_client(admin_client&&) noexcept = default;
+  admin_client& operator=(admin_client&&) = delete;
+  ~admin_client();
+
+  /// For operations that have no function here. They throw.
+  [[nodiscard]] const std::shared_ptr<IceGrid::AdminPrx>& proxy() const { return admin_; }
+
+  [[nodiscard]] result<std::vector<std::string>> application_names() const;
+  [[nodiscard]] result<IceGrid::ApplicationInfo> application(const std::string& name) const;
+  /// All applications, the oldest first. As in the registry, the older of two keeps a name that both use.
+  [[nodiscard]] result<std::vector<IceGrid::ApplicationInfo>> applications() const;
+  [[nodiscard]] result<IceGrid::ApplicationDescriptor> default_templates() const;
+  [[nodiscard]] result<IceGrid::ServerState> server_state(const std::string& id) const;
+
+  [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& added) const;
+  /// Replaces the application with this name.
+  [[nodiscard]] result<void> sync(const IceGrid::ApplicationDescriptor& changed, restarts policy) const;
+  [[nodiscard]] result<void> remove(const std::string& name) const;
+
+ private:
+  explicit admin_client(std::shared_ptr<IceGrid::AdminSessionPrx> session) : session_{std::move(session)} {}
+
+  std::shared_ptr<IceGrid::AdminSessionPrx> session_;
+  std::shared_ptr<IceGrid::AdminPrx> admin_;
+};
+
+}  // namespace muster::ice

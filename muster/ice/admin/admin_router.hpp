@@ -1,0 +1,72 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include <Ice/Ice.h>
+
+#include "muster/ice/admin/owned_object.hpp"
+#include "muster/ice/locate/registry_host.hpp"
+#include "muster/registry/administration.hpp"
+
+namespace muster::ice {
+
+/// The category under which a replica serves the `Ice.Admin` objects of servers, of nodes or of replicas.
+[[nodiscard]] std::string admin_category(const std::string& instance, registry::process_kind kind);
+
+/// Passes requests on to the `Ice.Admin` objects of servers, nodes and replicas, for the owners of administrative
+/// sessions. As in IceGrid, every failure is an `Ice::ObjectNotExistException`. Any thread; never blocks.
+class admin_router final : public Ice::BlobjectArrayAsync {
+ public:
+  using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
+
+  admin_router(const open_adapters& open, std::shared_ptr<registry::administration> administration);
+  /// Makes a router and adds it to the adapters that serve administrative sessions.
+  [[nodiscard]] static std::shared_ptr<admin_router> serve(const open_adapters& open,
+                                                           std::shared_ptr<registry::administration> administration);
+
+  /// The owner may use the router until all its sessions are removed.
+  void add_session(const session_owner& owner, const registry::requester& session);
+  void remove_session(const session_owner& owner, session::session_id id);
+
+  void ice_invokeAsync(byte_range parameters, std::function<void(bool, const byte_range&)> response,
+                       std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
+
+ private:
+  /// The unanswered calls of one caller. A router is one caller for all its clients, so the calls to one process that
+  /// hangs must leave room for the others.
+  class waiting_calls {
+   public:
+    /// Throws `Ice::UnknownException` at a limit.
+    void add(const Ice::Identity& target);
+    void remove(const Ice::Identity& target);
+
+   private:
+    std::mutex mutex_;
+    std::map<Ice::Identity, std::size_t> by_target_;
+    std::size_t total_{0};
+  };
+  struct caller {
+    std::map<session::session_id, registry::requester> sessions;  ///< under the mutex
+    waiting_calls waiting;
+  };
+  /// A connection, or a router's certificate.
+  using owner_key = std::pair<Ice::ConnectionPtr, std::string>;
+
+  /// The caller and its session. Throws `Ice::ObjectNotExistException` if it has none.
+  [[nodiscard]] std::pair<std::shared_ptr<caller>, registry::requester> identify(const Ice::Current& current) const;
+
+  const config::registry_settings& settings_;
+  event_log& log_;
+  const std::shared_ptr<registry::administration> administration_;
+  const Ice::ObjectAdapter* const adapter_of_routers_;
+  std::map<std::string, registry::process_kind> kinds_;  ///< by category
+
+  mutable std::mutex mutex_;
+  std::map<owner_key, std::shared_ptr<caller>> callers_;
+};
+
+}  // namespace muster::ice

@@ -1,0 +1,31 @@
+#include "muster/ice/admin/admin_servant.hpp"
+
+#include <utility>
+
+#include "muster/ice/admin/admin_access.hpp"
+#include "muster/ice/admin/admin_exceptions.hpp"
+#include "muster/ice/base/reply_size.hpp"
+
+namespace muster::ice {
+
+void admin_servant::answer_admin(const registry::process_name& process, const proxy_reply& response,
+                                 const failed& exception) const {
+  const auto known = administration().host_of(process);
+  known ? response(access_->admin_of(process)) : exception(to_admin_exception(known.error()));
+}
+
+void admin_servant::on_shell(task work, const failed& exception) const {
+  if (auto posted = host_->shell().try_post(std::move(work)); !posted) {
+    exception(std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, posted.error().message}));
+  }
+}
+
+void admin_servant::answer_names(const session_host& host, const Ice::StringSeq& names, std::string_view operation,
+                                 const reply<Ice::StringSeq>& response) {
+  std::size_t bytes = 0;
+  for (const auto& name : names) bytes += name.size() + (name.size() < 255 ? 1 : 5);
+  note_reply_size(host.communicator(), operation, bytes);
+  response(names);
+}
+
+}  // namespace muster::ice

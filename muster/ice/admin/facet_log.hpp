@@ -1,0 +1,30 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+
+#include <Ice/Logger.h>
+
+#include "muster/base/event.hpp"
+
+namespace muster::ice {
+
+/// Writes events to a log, and shows them in the `Logger` facet of a communicator as well. There an event below a
+/// warning is a trace, with the event's name as its category. Any thread may call it.
+class facet_log final : public event_log {
+ public:
+  explicit facet_log(event_log& log) : log_{log} {}
+
+  /// Takes the logger of a communicator that writes to this log. Pass null before the communicator is destroyed.
+  void show_in(std::shared_ptr<Ice::Logger> logger);
+
+  [[nodiscard]] bool wants(severity level) const noexcept override { return log_.wants(level); }
+  void write(const event& entry) override;
+
+ private:
+  event_log& log_;
+  std::mutex mutex_;
+  std::shared_ptr<Ice::Logger> logger_;
+};
+
+}  // namespace muster::ice

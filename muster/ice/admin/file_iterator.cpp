@@ -1,0 +1,59 @@
+#include "muster/ice/admin/file_iterator.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::ice {
+namespace {
+
+/// The last element is an unfinished line, perhaps an empty one. The first element of the next chunk continues it.
+Ice::StringSeq to_chunk_lines(std::string_view text) {
+  Ice::StringSeq lines;
+  if (text.empty()) return lines;
+  for (auto end = text.find('\n'); end != std::string_view::npos; end = text.find('\n')) {
+    lines.emplace_back(text.substr(0, end));
+    text.remove_prefix(end + 1);
+  }
+  lines.emplace_back(text);
+  return lines;
+}
+
+/// Clients ask for as much as their Ice.MessageSizeMax, and leave it to the registry to make room for the headers.
+std::uint32_t chunk_bytes_for(int size) {
+  constexpr std::uint32_t least_message_bytes = 1024;
+  constexpr std::uint32_t header_bytes = 64;
+  const auto asked = std::min(static_cast<std::uint32_t>(size), node_protocol::chunk_bytes_max);
+  return asked < least_message_bytes ? asked : asked - header_bytes;
+}
+
+}  // namespace
+
+file_iterator::file_iterator(std::shared_ptr<session_host> host, registry::process_name owner,
+                             node_protocol::file_read next, std::function<void()> on_destroy)
+    : host_{std::move(host)}, owner_{std::move(owner)}, on_destroy_{std::move(on_destroy)}, next_{std::move(next)} {}
+
+void file_iterator::readAsync(int size, std::function<void(bool, const Ice::StringSeq&)> response,
+                              session_host::failed exception, const Ice::Current&) {
+  const auto refuse = [exception = std::move(exception)](const std::string& reason) {
+    exception(std::make_exception_ptr(IceGrid::FileNotAvailableException{reason}));
+  };
+  if (std::cmp_less(size, node_protocol::chunk_bytes_min)) {
+    return refuse(fmt::format("cannot read {} bytes; allowed are {} or more", size, node_protocol::chunk_bytes_min));
+  }
+  if (is_reading_.exchange(true)) return refuse("this iterator is still reading; wait for the answer to each read");
+  next_.bytes_max = chunk_bytes_for(size);
+  auto answer = [self = shared_from_this(), response = std::move(response),
+                 refuse](const registry::admin_result<node_protocol::file_chunk>& chunk) {
+    if (chunk) self->next_.from = chunk->next;
+    self->is_reading_ = false;
+    chunk ? response(chunk->is_at_end, to_chunk_lines(chunk->text)) : refuse(chunk.error().cause.message);
+  };
+  host_->administration().read_file(owner_, next_, std::move(answer));
+}
+
+void file_iterator::destroyAsync(std::function<void()> response, session_host::failed, const Ice::Current&) {
+  on_destroy_();
+  response();
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+
+#include <IceGrid/Admin.h>
+
+#include "muster/ice/admin/session_host.hpp"
+
+namespace muster::ice {
+
+/// Reads a file of a server, node or replica, chunk by chunk. It holds only a position, so it outlasts a failed read
+/// and a restart of the file's owner. It takes one `read` at a time.
+class file_iterator final : public IceGrid::FileIterator, public std::enable_shared_from_this<file_iterator> {
+ public:
+  /// `next` has the position of the first read.
+  file_iterator(std::shared_ptr<session_host> host, registry::process_name owner, node_protocol::file_read next,
+                std::function<void()> on_destroy);
+
+  void readAsync(int size, std::function<void(bool, const Ice::StringSeq&)> response, session_host::failed exception,
+                 const Ice::Current& current) override;
+  void destroyAsync(std::function<void()> response, session_host::failed exception,
+                    const Ice::Current& current) override;
+
+ private:
+  const std::shared_ptr<session_host> host_;
+  const registry::process_name owner_;
+  const std::function<void()> on_destroy_;
+  std::atomic<bool> is_reading_{false};
+  node_protocol::file_read next_;  ///< belongs to the read in progress
+};
+
+}  // namespace muster::ice

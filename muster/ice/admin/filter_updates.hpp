@@ -1,0 +1,55 @@
+#pragma once
+
+#include <exception>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <Glacier2/Session.h>
+
+#include "muster/base/executor.hpp"
+#include "muster/session/router_filter.hpp"
+
+namespace muster::ice {
+
+/// Keeps the filters of one session at its Glacier2 router up to date. One call is under way at a time, and changes
+/// that come meanwhile form the next round. It lives on the strand and never waits for the router.
+class filter_updates : public std::enable_shared_from_this<filter_updates> {
+ public:
+  using updated = std::function<void(const result<void>&)>;
+
+  struct ports {
+    executor& strand;
+    std::shared_ptr<Glacier2::SessionControlPrx> control;  ///< its timeout and its locator apply to all calls
+    std::function<session::filter_entries()> allocated;
+    /// Called once, at the first failure. The filters are unknown from then on, so all later updates fail.
+    std::function<void(const error&)> on_failed;
+  };
+
+  filter_updates(ports used, session::filter_entries permanent)
+      : ports_{std::move(used)}, filter_{std::move(permanent)} {}
+
+  /// Calls `done`, which may be empty, once the router has the session's present allocations.
+  void update(updated done);
+
+ private:
+  void begin_round();
+  void advance();
+  void fetch_set(session::filter_kind kind);
+  void send(const session::filter_call& call, const std::shared_ptr<Ice::ObjectPrx>& set);
+  [[nodiscard]] std::function<void(std::exception_ptr)> failure_handler();
+  void fail_all(const std::string& cause);
+
+  const ports ports_;
+  session::router_filter filter_;
+  std::map<session::filter_kind, std::shared_ptr<Ice::ObjectPrx>> sets_;
+  std::vector<session::filter_call> calls_;  ///< the rest of this round; the first one is under way
+  std::vector<updated> this_round_;
+  std::vector<updated> next_round_;
+  bool is_outdated_{false};
+  result<void> health_;
+};
+
+}  // namespace muster::ice

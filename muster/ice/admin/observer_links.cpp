@@ -1,0 +1,86 @@
+#include "muster/ice/admin/observer_links.hpp"
+
+#include <atomic>
+#include <utility>
+
+#include "muster/ice/admin/observer_calls.hpp"
+#include "muster/ice/base/exceptions.hpp"
+
+namespace muster::ice {
+namespace {
+
+/// Starts each call on the shell, so that neither the strand nor a dispatch thread converts a large picture.
+class proxy_observer_link final : public registry::observer_link,
+                                  public std::enable_shared_from_this<proxy_observer_link> {
+ public:
+  proxy_observer_link(const session_host& host, const std::shared_ptr<Ice::ObjectPrx>& observer,
+                      Ice::ConnectionPtr of_session = nullptr)
+      : shell_{host.shell()},
+        connections_{host.connections()},
+        of_session_{std::move(of_session)},
+        observer_{observer->ice_twoway()->ice_invocationTimeout(
+            static_cast<int>(host.settings().sessions.observer_timeout.count()))} {}
+
+  void deliver(observation::notification_list notifications, done finished) override {
+    proceed(std::make_shared<progress>(progress{std::move(notifications), std::move(finished)}));
+  }
+
+  void close() override { is_closed_ = true; }
+
+ private:
+  struct progress {
+    observation::notification_list notifications;
+    done finished;
+    std::size_t next{0};
+  };
+
+  void proceed(const std::shared_ptr<progress>& delivery) {
+    if (delivery->next == delivery->notifications.size()) return delivery->finished({});
+    shell_.post([self = shared_from_this(), delivery] { self->call_next(delivery); });
+  }
+
+  void call_next(const std::shared_ptr<progress>& delivery) {
+    if (is_closed_) return;
+    const auto notification = std::move(delivery->notifications[delivery->next++]);
+    call_observer(
+        observer_, *notification,
+        [self = shared_from_this(), delivery] {
+          self->connections_->handle_answer(self->of_session_);
+          self->proceed(delivery);
+        },
+        [delivery](const std::exception_ptr& why) {
+          delivery->finished(fail(errc::unavailable, "a call to it failed: {}", to_text(why)));
+        });
+  }
+
+  executor& shell_;
+  const std::shared_ptr<connection_watch> connections_;
+  const Ice::ConnectionPtr of_session_;  // null unless the calls use the session's connection
+  const std::shared_ptr<Ice::ObjectPrx> observer_;
+  std::atomic<bool> is_closed_{false};
+};
+
+}  // namespace
+
+registry::observer_registry::links link_observers(const session_host& host,
+                                                  const by_topic<std::shared_ptr<Ice::ObjectPrx>>& observers) {
+  registry::observer_registry::links links;
+  for (std::size_t index = 0; index < links.size(); ++index) {
+    if (!observers[index]) continue;
+    links[index] = std::make_shared<proxy_observer_link>(host, observers[index]->ice_locator(host.locator()));
+  }
+  return links;
+}
+
+registry::observer_registry::links link_observers(const session_host& host, const by_topic<Ice::Identity>& observers,
+                                                  const Ice::Current& current) {
+  registry::observer_registry::links links;
+  for (std::size_t index = 0; index < links.size(); ++index) {
+    if (observers[index].name.empty() || !current.con) continue;
+    const auto proxy = current.con->createProxy(observers[index])->ice_encodingVersion(current.encoding);
+    links[index] = std::make_shared<proxy_observer_link>(host, proxy, current.con);
+  }
+  return links;
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,147 @@
+#include "muster/ice/admin/routed_session.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "muster/ice/base/exceptions.hpp"
+#include "muster/registry/allocations.hpp"
+
+namespace muster::ice {
+namespace {
+
+/// A router of Ice 3.8 closes a connection that it has not used for some minutes, although its clients are still there.
+constexpr duration patience_after_orderly_close = std::chrono::hours{24};
+
+bool was_closed_in_order(const Ice::ConnectionPtr& connection) {
+  try {
+    connection->throwException();
+  } catch (const Ice::LocalException& cause) {
+    return dynamic_cast<const Ice::SocketException*>(&cause) == nullptr;
+  }
+  return true;
+}
+
+// Ends the client's session at the router, if the router still listens.
+void dismiss_client(const std::shared_ptr<Glacier2::SessionControlPrx>& control) {
+  try {
+    if (control) control->destroyAsync([] {}, [](const std::exception_ptr&) {});
+  } catch (const Ice::CommunicatorDestroyedException&) {
+    // The router notices the end of this replica at its next request.
+  }
+}
+
+}  // namespace
+
+routed_session::routed_session(ports used, session::session_id id, std::string user, const session_router& router)
+    : ports_{std::move(used)},
+      id_{id},
+      user_{std::move(user)},
+      control_{router.control},
+      check_interval_{router.check_interval} {}
+
+// --- The router's connection ---
+
+void routed_session::handle_request(const Ice::ConnectionPtr& connection) {
+  // A strand that is too busy for this notes a later request.
+  (void)strand().try_post([self = shared_from_this(), connection] { self->follow(connection); });
+}
+
+void routed_session::follow(const Ice::ConnectionPtr& connection) {
+  if (has_ended_) return;
+  ports_.service.sessions().renew({id_});
+  has_missed_ping_ = false;
+  give_up_at_ = instant_never;
+  if (!connection || connection == connection_) return;
+  ports_.watch->remove(std::exchange(connection_, connection), id_);
+  try {
+    ports_.watch->add_router(connection, id_, [self = shared_from_this(), connection] {
+      self->strand().post([self, connection] { self->handle_closed(connection); });
+    });
+  } catch (const Ice::CommunicatorDestroyedException&) {
+    // The session ends with the replica.
+  }
+}
+
+void routed_session::handle_closed(const Ice::ConnectionPtr& connection) {
+  if (connection != connection_) return;
+  ports_.watch->remove(std::exchange(connection_, nullptr), id_);
+  if (control_) return ping();
+  give_up_at_ = strand().now() + (was_closed_in_order(connection) ? patience_after_orderly_close : check_interval_);
+  ports_.service.sessions().renew({id_});
+}
+
+// --- Checks ---
+
+void routed_session::handle_silence() {
+  if (control_) return ping();
+  if (strand().now() >= give_up_at_) {
+    give_up(event{severity::warning, "router_lost"}, "the router's connection has closed, and it opened no other");
+  }
+}
+
+void routed_session::ping() {
+  if (std::exchange(is_pinging_, true)) return;
+  const auto report = [self = shared_from_this()](const std::string& failure) {
+    self->strand().post([self, failure] { self->handle_ping(failure); });
+  };
+  const auto bound = std::chrono::duration_cast<std::chrono::milliseconds>(check_interval_);
+  try {
+    control_->ice_invocationTimeout(static_cast<int>(bound.count()))
+        ->ice_pingAsync([report] { report({}); }, [report](const std::exception_ptr& why) { report(to_text(why)); });
+  } catch (const Ice::LocalException&) {
+    report(to_text(std::current_exception()));
+  }
+}
+
+void routed_session::handle_ping(const std::string& failure) {
+  is_pinging_ = false;
+  const bool missed_before = std::exchange(has_missed_ping_, !failure.empty());
+  if (failure.empty() || has_ended_) return;
+  // The first failure may only mean that an old connection has broken.
+  if (!missed_before) return ping();
+  give_up(event{severity::warning, "router_lost"}, "the router does not confirm the session: " + failure);
+}
+
+void routed_session::give_up(event warning, const std::string& reason) {
+  if (std::exchange(has_ended_, true)) return;
+  ports_.log.write(warning.with("user", user_).with("message", reason));
+  ports_.service.sessions().destroy(id_, [](const result<void>&) {});
+  dismiss_client(control_);
+}
+
+void routed_session::handle_ended() {
+  has_ended_ = true;
+  ports_.watch->remove(std::exchange(connection_, nullptr), id_);
+  // A client can destroy this session and keep the router's. It must not reach its former objects then.
+  update_filters({});
+}
+
+// --- Filters ---
+
+void routed_session::enable_filters(session::filter_entries permanent) {
+  if (!control_) {
+    ports_.log.write(event{severity::warning, "router_without_filters"}
+                         .with("user", user_)
+                         .with("message", "this session is not filtered; set Glacier2.Server.Endpoints at its router"));
+    return;
+  }
+  filter_updates::ports used{
+      .strand = strand(),
+      .control = control_,
+      .allocated = [&service = ports_.service, id = id_] { return service.allocated().reach_of(id); },
+      .on_failed =
+          [weak = weak_from_this()](const error& cause) {
+            if (const auto self = weak.lock()) {
+              self->give_up(event{severity::warning, "router_filter_failed"}, cause.message);
+            }
+          },
+  };
+  filters_ = std::make_shared<filter_updates>(std::move(used), std::move(permanent));
+}
+
+void routed_session::update_filters(filter_updates::updated done) {
+  if (filters_) return filters_->update(std::move(done));
+  if (done) done({});
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "muster/ice/admin/connection_watch.hpp"
+#include "muster/ice/admin/filter_updates.hpp"
+#include "muster/registry/service.hpp"
+
+namespace muster::ice {
+
+/// The Glacier2 router that has asked for a session.
+struct session_router {
+  Ice::ConnectionPtr connection{};
+  std::shared_ptr<Glacier2::SessionControlPrx> control{};  ///< null if the router has no server endpoints
+  duration check_interval{};
+};
+
+/// Ties a session to its router. Only the router sees all that the client sends, and it destroys the session when the
+/// client is gone. So the session lives as long as the router has it:
+///
+/// - The router's control is pinged after each silent interval, and when the router's connection closes. Two failures
+///   in a row end the session.
+/// - Without a control, the session ends if the router's connection closes and no request comes on another one.
+///
+/// It lives on the strand, and never waits for the router.
+class routed_session : public std::enable_shared_from_this<routed_session> {
+ public:
+  /// The references outlive the run time's last callback.
+  struct ports {
+    registry::service& service;
+    event_log& log;
+    std::shared_ptr<connection_watch> watch;
+  };
+
+  routed_session(ports used, session::session_id id, std::string user, const session_router& router);
+
+  /// Notes a request from the router.
+  void follow(const Ice::ConnectionPtr& connection);
+  /// The same, from any thread.
+  void handle_request(const Ice::ConnectionPtr& connection);
+  void handle_silence();
+  void handle_ended();
+
+  /// From the next update on, the router passes only `permanent` and the session's allocations.
+  void enable_filters(session::filter_entries permanent);
+  /// See `filter_updates::update`. Without filters it succeeds at once. A failure ends the session.
+  void update_filters(filter_updates::updated done);
+
+ private:
+  void handle_closed(const Ice::ConnectionPtr& connection);
+  void ping();
+  void handle_ping(const std::string& failure);
+  void give_up(event warning, const std::string& reason);
+  [[nodiscard]] executor& strand() const noexcept { return ports_.service.sessions().strand(); }
+
+  const ports ports_;
+  const session::session_id id_;
+  const std::string user_;
+  const std::shared_ptr<Glacier2::SessionControlPrx> control_;
+  const duration check_interval_;
+  std::shared_ptr<filter_updates> filters_;
+  Ice::ConnectionPtr connection_;      ///< of the router's last request; null once it has closed
+  instant give_up_at_{instant_never};  ///< only without a control
+  bool is_pinging_{false};
+  bool has_missed_ping_{false};
+  bool has_ended_{false};
+};
+
+}  // namespace muster::ice

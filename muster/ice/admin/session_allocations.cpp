@@ -1,0 +1,73 @@
+// The operations of a client's session that allocate and release objects.
+
+#include <utility>
+
+#include "muster/ice/admin/routed_session.hpp"
+#include "muster/ice/admin/session_servants.hpp"
+#include "muster/ice/base/proxies.hpp"
+#include "muster/registry/allocations.hpp"
+
+namespace muster::ice {
+namespace {
+
+std::exception_ptr to_allocation_exception(const error& cause, const Ice::Identity& id) {
+  if (cause.code == errc::not_found) return std::make_exception_ptr(IceGrid::ObjectNotRegisteredException{id});
+  if (cause.code == errc::timed_out) return std::make_exception_ptr(IceGrid::AllocationTimeoutException{cause.message});
+  return std::make_exception_ptr(IceGrid::AllocationException{cause.message});
+}
+
+}  // namespace
+
+void client_session_servant::allocateObjectByIdAsync(Ice::Identity id, object_reply response, failed exception,
+                                                     const Ice::Current&) {
+  host_->service().allocated().allocate(session_.id, id, allocation_timeout_,
+                                        answer_allocation(id, std::move(response), std::move(exception)));
+}
+
+void client_session_servant::allocateObjectByTypeAsync(std::string type, object_reply response, failed exception,
+                                                       const Ice::Current&) {
+  host_->service().allocated().allocate(session_.id, std::move(type), allocation_timeout_,
+                                        answer_allocation({}, std::move(response), std::move(exception)));
+}
+
+void client_session_servant::releaseObjectAsync(Ice::Identity id, done response, failed exception,
+                                                const Ice::Current&) {
+  host_->service().allocated().release(
+      session_.id, id,
+      [self = shared_from_this(), id, response = std::move(response),
+       exception = std::move(exception)](const result<void>& outcome) {
+        if (!outcome) return exception(to_allocation_exception(outcome.error(), id));
+        self->confirm(event{severity::info, "object_released"}, id, response, exception);
+      });
+}
+
+void client_session_servant::setAllocationTimeoutAsync(int timeout, done response, failed, const Ice::Current&) {
+  allocation_timeout_ = std::chrono::milliseconds{timeout};
+  response();
+}
+
+std::function<void(const result<bytes>&)> client_session_servant::answer_allocation(const Ice::Identity& id,
+                                                                                    object_reply response,
+                                                                                    failed exception) {
+  return [self = shared_from_this(), id, response = std::move(response),
+          exception = std::move(exception)](const result<bytes>& encoded) {
+    if (!encoded) return exception(to_allocation_exception(encoded.error(), id));
+    const auto proxy = to_proxy(self->host_->communicator(), *encoded);
+    if (!proxy) return exception(to_allocation_exception(proxy.error(), id));
+    const auto respond = [response, object = *proxy] { response(object); };
+    self->confirm(event{severity::info, "object_allocated"}, (*proxy)->ice_getIdentity(), respond, exception);
+  };
+}
+
+void client_session_servant::confirm(event trace, const Ice::Identity& id, const done& response,
+                                     const failed& exception) const {
+  if (host_->settings().trace.object > 1) {
+    host_->log().write(trace.with("object", catalog::to_text(catalog::view_of(id))).with("user", session_.user));
+  }
+  if (!routed_) return response();
+  routed_->update_filters([response, exception](const result<void>& outcome) {
+    outcome ? response() : exception(to_allocation_exception(outcome.error(), {}));
+  });
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <Ice/Communicator.h>
+
+#include "muster/ice/admin/admin_client.hpp"
+#include "muster/transfer/registry_data.hpp"
+
+namespace muster::ice {
+
+/// Proxies in Ice's notation, or as `bytes:HEX` if that would change them. The communicator must have no defaults for
+/// proxies, and must know the transport ssl.
+[[nodiscard]] transfer::proxy_notation make_proxy_notation(const Ice::CommunicatorPtr& communicator);
+
+/// Reads a running registry, without the objects that it has for itself.
+[[nodiscard]] result<transfer::registry_data> read_registry(const admin_client& client,
+                                                            const transfer::proxy_notation& proxies);
+
+/// The files of `icegriddb --export` and `--import`.
+[[nodiscard]] bool is_icegriddb_file(byte_view content);
+[[nodiscard]] result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& communicator,
+                                                                  byte_view content);
+[[nodiscard]] bytes write_icegriddb_file(const Ice::CommunicatorPtr& communicator, const catalog::state& state);
+
+}  // namespace muster::ice

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include <Ice/Ice.h>
+
+#include "muster/base/bytes.hpp"
+#include "muster/node_protocol/messages.hpp"
+
+namespace muster::ice {
+
+/// Carries whole messages over `Muster::NodeLink`, in both directions of each connection. Nodes and replicas both use
+/// it. Any thread may call it, but only one at a time may send on a link. No function waits for a peer. It must outlive
+/// the communicator.
+class link_table {
+ public:
+  using link_id = node_protocol::link_id;
+
+  /// Called on Ice's threads, in order for each link, and never under a lock.
+  struct handlers {
+    std::function<void(link_id, const Ice::ConnectionPtr&, byte_view message)> received{};
+    std::function<void(link_id, std::string reason)> closed{};
+    /// Numbers a connection that a peer has opened. If this is empty, only connections given to `add` are heard.
+    std::function<link_id()> accept{};
+  };
+
+  link_table(const std::string& instance_name, handlers on);
+
+  [[nodiscard]] const Ice::Identity& identity() const noexcept { return identity_; }
+  [[nodiscard]] std::shared_ptr<Ice::Object> make_servant();
+
+  /// `handlers::closed` follows once, even if the connection has already closed.
+  void add(link_id id, const Ice::ConnectionPtr& connection);
+  /// Closes the link if the peer leaves too much unread.
+  void send(link_id id, byte_view message);
+  /// Closes the link after the messages that were sent. Later messages of the peer are dropped.
+  void close(link_id id, std::string reason = {});
+
+ private:
+  class servant;
+  struct link;
+
+  [[nodiscard]] std::shared_ptr<link> find(link_id id) const;
+  [[nodiscard]] std::shared_ptr<link> find(const Ice::ConnectionPtr& connection) const;
+  void receive(const Ice::ConnectionPtr& connection, byte_view fragment, bool is_last);
+  void forget(const Ice::ConnectionPtr& connection);
+
+  const Ice::Identity identity_;
+  const handlers on_;
+
+  mutable std::mutex mutex_;
+  std::map<link_id, std::shared_ptr<link>> by_id_;
+  std::map<Ice::ConnectionPtr, std::shared_ptr<link>> by_connection_;
+};
+
+}  // namespace muster::ice

@@ -1,0 +1,84 @@
+#include "muster/ice/nodes/replica_connector.hpp"
+
+#include <utility>
+
+#include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/base/proxies.hpp"
+#include "muster/node_protocol/message_codec.hpp"
+
+namespace muster::ice {
+namespace {
+
+constexpr int link_timeout_ms = 10'000;
+
+}  // namespace
+
+replica_connector::replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers on)
+    : communicator_{std::move(communicator)},
+      requires_tls_{settings.requires_tls},
+      on_{std::move(on)},
+      links_{settings.instance_name,
+             {.received = std::bind_front(&replica_connector::receive, this), .closed = on_.closed}},
+      adapter_{communicator_->createObjectAdapter("")} {
+  adapter_->add(links_.make_servant(), links_.identity());
+  adapter_->activate();
+}
+
+void replica_connector::open(const grid_node::new_link& wanted) {
+  const auto link = wanted.link;
+  const auto decoded = to_proxy(communicator_, wanted.replica.content());
+  if (!decoded) return on_.closed(link, decoded.error().message);
+  const auto internal = requires_tls_ ? with_secure_endpoints_only(*decoded) : *decoded;
+  if (internal->ice_getEndpoints().empty()) {
+    return on_.closed(link, "the replica has no internal endpoint with TLS, and IceGrid.Node.Endpoints asks for TLS");
+  }
+  {
+    const std::lock_guard lock{mutex_};
+    wanted_.insert(link);
+  }
+  const auto replica = internal->ice_identity(links_.identity())
+                           ->ice_collocationOptimized(false)
+                           ->ice_preferSecure(true)
+                           ->ice_connectionId(fmt::format("muster-node-{}", link))
+                           ->ice_timeout(link_timeout_ms);
+  const auto failed = [this, link](const std::exception_ptr& failure) { on_.closed(link, to_text(failure)); };
+  try {
+    replica->ice_getConnectionAsync(std::bind_front(&replica_connector::adopt, this, link), failed);
+  } catch (const Ice::LocalException&) {
+    failed(std::current_exception());  // Ice throws if the connection fails at once.
+  }
+}
+
+void replica_connector::adopt(link_id link, const Ice::ConnectionPtr& connection) {
+  try {
+    connection->setAdapter(adapter_);
+  } catch (const Ice::LocalException&) {
+    return on_.closed(link, to_text(std::current_exception()));
+  }
+  links_.add(link, connection);
+  std::unique_lock lock{mutex_};
+  const bool is_wanted = wanted_.contains(link);
+  lock.unlock();
+  if (!is_wanted) return links_.close(link);
+  on_.connected(link);
+}
+
+void replica_connector::send(const grid_node::outgoing& message) {
+  links_.send(message.link, node_protocol::encode(message.message));
+}
+
+void replica_connector::close(link_id link) {
+  {
+    const std::lock_guard lock{mutex_};
+    wanted_.erase(link);
+  }
+  links_.close(link);
+}
+
+void replica_connector::receive(link_id link, const Ice::ConnectionPtr& /*connection*/, byte_view encoded) {
+  auto message = node_protocol::decode_to_node(encoded);
+  if (!message) return links_.close(link, message.error().message);
+  on_.received(link, *std::move(message));
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,104 @@
+#include "muster/ice/nodes/replica_search.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/base/proxies.hpp"
+#include "muster/ice/locate/encoded_proxies.hpp"
+
+namespace muster::ice {
+namespace {
+
+constexpr int search_timeout_ms = 3000;
+constexpr std::size_t sources_max = 256;
+
+}  // namespace
+
+replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name,
+                               event_log& log, found on_found)
+    : instance_name_{std::move(instance_name)}, log_{log}, on_found_{std::move(on_found)} {
+  const auto endpoints = locator->ice_getEndpoints();
+  if (endpoints.empty()) {
+    // The discovery plug-in's locator is an object in this process.
+    sources_.emplace("IceLocatorDiscovery", source{locator->ice_invocationTimeout(search_timeout_ms)});
+    return;
+  }
+  requires_tls_ = locator->ice_isSecure() || std::ranges::all_of(endpoints, is_secure);
+  add(locator);
+}
+
+void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator) {
+  const auto bounded = Ice::uncheckedCast<Ice::LocatorPrx>(locator)
+                           ->ice_connectionId("muster-search")
+                           ->ice_timeout(search_timeout_ms)
+                           ->ice_invocationTimeout(search_timeout_ms);
+  const std::lock_guard lock{mutex_};
+  for (const auto& endpoint : bounded->ice_getEndpoints()) {
+    if ((requires_tls_ && !is_secure(endpoint)) || endpoint->getInfo()->datagram()) continue;
+    if (sources_.size() < sources_max) {
+      sources_.emplace(endpoint->toString(), source{bounded->ice_endpoints({endpoint})});
+    }
+  }
+}
+
+void replica_search::ask() {
+  std::vector<std::pair<std::string, std::shared_ptr<Ice::LocatorPrx>>> idle;
+  {
+    const std::lock_guard lock{mutex_};
+    for (auto& [endpoint, known] : sources_) {
+      if (!std::exchange(known.is_asked, true)) idle.emplace_back(endpoint, known.locator);
+    }
+  }
+  for (const auto& [endpoint, locator] : idle) ask(endpoint, locator);
+}
+
+void replica_search::ask(const std::string& endpoint, const std::shared_ptr<Ice::LocatorPrx>& locator) {
+  const auto connection = locator->ice_getCachedConnection();
+  locator->findObjectByIdAsync(
+      {"MusterReplica", instance_name_},
+      [this, endpoint](const std::shared_ptr<Ice::ObjectPrx>& internal) {
+        finish(endpoint, {});
+        on_found_(to_encoded(internal));
+      },
+      [this, endpoint, connection](const std::exception_ptr& failure) {
+        // If the network has silently dropped the connection, later questions would be lost on it as well.
+        if (connection) connection->close(Ice::ConnectionClose::Forcefully);
+        finish(endpoint, explain(failure));
+      });
+  locator->findObjectByIdAsync(
+      {"Locator", instance_name_},
+      [this](const std::shared_ptr<Ice::ObjectPrx>& all) {
+        if (all) add(all);
+      },
+      [](const std::exception_ptr&) {});  // The first question reports the failure.
+}
+
+void replica_search::finish(const std::string& endpoint, const std::string& failure) {
+  {
+    const std::lock_guard lock{mutex_};
+    auto& known = sources_.at(endpoint);
+    known.is_asked = false;
+    if (std::exchange(known.logged_failure, failure) == failure || failure.empty()) return;
+  }
+  log_.write(event{severity::warning, "locator_failed"}.with("endpoint", endpoint).with("message", failure));
+}
+
+/// Empty if the failure is not worth a line in the log.
+std::string replica_search::explain(const std::exception_ptr& failure) const {
+  try {
+    std::rethrow_exception(failure);
+  } catch (const Ice::CommunicatorDestroyedException&) {
+    return {};
+  } catch (const Ice::ObjectNotExistException&) {
+    return fmt::format("the registry there is not named '{}'; check Ice.Default.Locator", instance_name_);
+  } catch (const Ice::ObjectNotFoundException&) {
+    return fmt::format("no 'muster registry' named '{}' answers there; this node cannot work with icegridregistry",
+                       instance_name_);
+  } catch (...) {
+    return to_text(failure);
+  }
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include <Ice/Ice.h>
+
+#include "muster/base/event.hpp"
+#include "muster/catalog/encoded_proxy.hpp"
+
+namespace muster::ice {
+
+/// Finds the internal endpoints of replicas for a node. It asks each endpoint of the default locator by itself, so a
+/// stopped replica hides no other. It also remembers the locators that those name: a replica may restart with other
+/// internal endpoints while all configured ones are down. Any thread may call it. It must outlive the communicator.
+class replica_search {
+ public:
+  using found = std::function<void(catalog::encoded_proxy internal)>;
+
+  replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name, event_log& log,
+                 found on_found);
+
+  /// Also asks the endpoints of this locator from now on.
+  void add(const std::shared_ptr<Ice::ObjectPrx>& locator);
+  /// Asks each locator that has answered, or failed, since it was last asked. Returns at once.
+  void ask();
+
+ private:
+  struct source {
+    std::shared_ptr<Ice::LocatorPrx> locator;
+    bool is_asked{false};
+    std::string logged_failure{};
+  };
+
+  void ask(const std::string& endpoint, const std::shared_ptr<Ice::LocatorPrx>& locator);
+  void finish(const std::string& endpoint, const std::string& failure);
+  [[nodiscard]] std::string explain(const std::exception_ptr& failure) const;
+
+  const std::string instance_name_;
+  event_log& log_;
+  const found on_found_;
+  bool requires_tls_{false};  ///< all configured endpoints use TLS, so those that they name must, too
+
+  std::mutex mutex_;
+  std::map<std::string, source> sources_;  ///< by endpoint
+};
+
+}  // namespace muster::ice

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include <Ice/Ice.h>
+
+#include "muster/grid_node/ready.hpp"
+
+namespace muster::ice {
+
+/// Makes a node's calls to the process objects of its servers, and finds the accounts of their users. No function waits
+/// for an answer. It must outlive the communicator.
+class server_calls {
+ public:
+  struct accounts {
+    std::shared_ptr<Ice::ObjectPrx> mapper{};                   ///< an `IceGrid::UserAccountMapper`, or null
+    std::map<std::string, std::string, std::less<>> by_user{};  ///< used without a mapper
+    /// Looked up for a server without a user. It need not have an account. May be empty.
+    std::string default_user{};
+  };
+
+  /// `done` is called once for each call, on any thread.
+  server_calls(Ice::CommunicatorPtr communicator, accounts users, std::function<void(grid_node::call_done)> done);
+
+  void perform(const grid_node::remote_call& call);
+
+ private:
+  /// Gets the account after `map_user`, and an empty string after the other calls.
+  using answer = std::function<void(const result<std::string>&)>;
+
+  void start(const grid_node::shut_down_process& call, const answer& finish);
+  void start(const grid_node::set_properties& call, const answer& finish);
+  void start(const grid_node::map_user& call, const answer& finish);
+
+  const Ice::CommunicatorPtr communicator_;
+  const accounts users_;
+  const std::function<void(grid_node::call_done)> done_;
+};
+
+}  // namespace muster::ice

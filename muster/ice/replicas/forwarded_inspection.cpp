@@ -1,0 +1,62 @@
+#include <utility>
+
+#include "muster/ice/base/byte_range.hpp"
+#include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/replicas/replica_servant.hpp"
+#include "muster/ice/replicas/replica_transport.hpp"
+#include "muster/node_protocol/message_codec.hpp"
+
+// Both ends of `Muster::Replica::inspect`.
+namespace muster::ice {
+namespace {
+
+// A slave would close the connection that carries its session on a message above its bound.
+constexpr std::size_t inspection_bytes_max = std::size_t{256} << 10U;
+// A replica's facets and files answer at once.
+constexpr int inspection_timeout_ms = 10'000;
+
+result<node_protocol::finding> decode_finding(byte_view encoded) {
+  auto message = node_protocol::decode_to_replica(encoded);
+  auto* reply = message ? std::get_if<node_protocol::reply>(&*message) : nullptr;
+  if (reply == nullptr) return fail(errc::outcome_unknown, "the replica's answer cannot be read");
+  if (reply->failure) return fail(*reply->failure);
+  return std::move(reply->content);
+}
+
+}  // namespace
+
+void replica_transport::inspect(replication::peer_id slave, const node_protocol::inspection& wanted,
+                                const node_protocol::inspection_done& done) {
+  const auto link = find(slave);
+  if (!link) return done(fail(errc::outcome_unknown, "the connection to the replica is gone"));
+  const auto request = node_protocol::encode_inspection(wanted);
+  if (request.size() > inspection_bytes_max) {
+    return done(fail(errc::limit_exceeded, "a request to another replica may have {} bytes", inspection_bytes_max));
+  }
+  const auto failed = [done](const std::exception_ptr& failure) {
+    const auto cause = to_error(failure);
+    done(fail(errc::outcome_unknown, "{}",
+              cause.code == errc::incompatible ? "the replica's version offers no facets and files" : cause.message));
+  };
+  const auto answered = [done](const replica_servant::array& reply) { done(decode_finding(to_view(reply))); };
+  try {
+    link->remote()->ice_invocationTimeout(inspection_timeout_ms)->inspectAsync(to_range(request), answered, failed);
+  } catch (const Ice::LocalException&) {
+    failed(std::current_exception());
+  }
+}
+
+void replica_servant::inspectAsync(array request, std::function<void(const array&)> response,
+                                   std::function<void(std::exception_ptr)>, const Ice::Current& current) {
+  const auto done = [response = std::move(response)](const result<node_protocol::finding>& outcome) {
+    response(to_range(node_protocol::encode(node_protocol::reply_with(0, outcome))));
+  };
+  const auto transport = transport_.lock();
+  const auto link = transport && current.con ? transport->link_of(current.con) : nullptr;
+  if (!link) return done(fail(errc::outcome_unknown, "the replica is about to end"));
+  auto wanted = node_protocol::decode_inspection(to_view(request));
+  if (!wanted) return done(fail(wanted.error()));
+  transport->service().inspections().handle_forwarded(link->id(), *std::move(wanted), done);
+}
+
+}  // namespace muster::ice

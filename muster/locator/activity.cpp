@@ -1,0 +1,26 @@
+#include "muster/locator/activity.hpp"
+
+#include <limits>
+
+namespace muster::locator {
+
+prospect activity::prospect_of(const descriptor::adapter_entry& adapter) const noexcept {
+  const auto* node = nodes.find(adapter.node);
+  if (node == nullptr) return prospect::none;
+  if (node->presence == node_presence::awaited) return prospect::awaited;
+  const auto* server = servers.find(adapter.server);
+  if (server == nullptr) return prospect::doubtful;
+  return node->presence == node_presence::silent && server->start != prospect::none ? prospect::doubtful
+                                                                                    : server->start;
+}
+
+float activity::load_of(const descriptor::adapter_entry& adapter, std::size_t sample) const noexcept {
+  const auto* node = nodes.find(adapter.node);
+  const auto* server = servers.find(adapter.server);
+  if (node == nullptr || server == nullptr || node->presence != node_presence::responsive) {
+    return std::numeric_limits<float>::infinity();
+  }
+  return node->load[sample] < 0 ? assumed_load : node->load[sample] * server->load_factor;
+}
+
+}  // namespace muster::locator

@@ -1,0 +1,77 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "muster/catalog/replica_group.hpp"
+
+namespace muster::locator {
+
+/// Whether a locate request can get an adapter that is not registered now.
+enum class prospect : std::uint8_t {
+  startable,  ///< its server starts on demand
+  starting,   ///< its server is being activated
+  awaited,    ///< its node is expected to report soon
+  doubtful,   ///< a last resort: its server has just failed or is not reported yet, or its node is silent
+  none,       ///< its server is disabled, starts only by hand, or runs without it; or its node is away
+};
+
+enum class node_presence : std::uint8_t {
+  awaited,     ///< its first report is expected soon
+  responsive,  ///< it has reported, and answers pings
+  silent,      ///< it has missed several pings, but still has its session
+};
+
+struct node_condition final : catalog::counted<node_condition> {
+  node_condition(std::string in_name, node_presence in_presence, const std::array<float, 3>& in_load)
+      : name{std::move(in_name)}, presence{in_presence}, load{in_load} {}
+
+  [[nodiscard]] std::string_view id() const noexcept { return name; }
+
+  std::string name;
+  node_presence presence;
+  std::array<float, 3> load;  ///< by `load_sample`; negative if the node cannot measure it
+};
+
+struct server_condition final : catalog::counted<server_condition> {
+  server_condition(std::string in_name, bool in_is_enabled, prospect in_start, float in_load_factor)
+      : name{std::move(in_name)}, is_enabled{in_is_enabled}, start{in_start}, load_factor{in_load_factor} {}
+
+  [[nodiscard]] std::string_view id() const noexcept { return name; }
+
+  std::string name;
+  bool is_enabled;
+  prospect start;
+  float load_factor;  ///< multiplies the load of its node
+};
+
+/// The part of the nodes' reports that locate requests and queries need. Copies are cheap and share their structure.
+struct activity {
+  /// The direct proxies of the registered adapters of enabled servers.
+  catalog::adapter_map adapters;
+  catalog::persistent_map<catalog::by_id<server_condition>> servers;
+  catalog::persistent_map<catalog::by_id<node_condition>> nodes;
+  std::size_t disabled_servers{0};
+
+  [[nodiscard]] prospect prospect_of(const descriptor::adapter_entry& adapter) const noexcept;
+
+  /// The load of the adapter's node times its load factor. Infinite unless the node is responsive. `sample` is an index
+  /// of `node_condition::load`.
+  [[nodiscard]] float load_of(const descriptor::adapter_entry& adapter, std::size_t sample) const noexcept;
+};
+
+/// The load that Ice 3.7 assumes where it knows none.
+inline constexpr float assumed_load = 1.0F;
+
+/// The adapters that could answer a locate request once they are active.
+struct demand {
+  std::vector<std::string> adapters{};  ///< the preferred one first
+  std::size_t wanted{1};                ///< how many of them to activate at once
+};
+
+}  // namespace muster::locator

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <boost/container/small_vector.hpp>
+
+#include "muster/base/prng.hpp"
+#include "muster/catalog/encoded_proxy.hpp"
+#include "muster/locator/activity.hpp"
+#include "muster/locator/ice_encoding.hpp"
+#include "muster/locator/turn_counters.hpp"
+
+namespace muster::locator {
+
+/// Whether the server of `proxy` supports requests in this encoding.
+[[nodiscard]] inline bool speaks(const catalog::proxy_view& proxy, encoding requested) noexcept {
+  return proxy.encoding.major == 1 && proxy.encoding.minor >= static_cast<std::uint8_t>(requested);
+}
+
+/// The members of a deployed replica group for one locate request.
+struct selection {
+  /// The active members of the answer, at most n-replicas of them.
+  boost::container::small_vector<catalog::proxy_view, 8> proxies;
+  /// With proxies: the startable members whose turn it was. Without: all members that may become active.
+  demand missing;
+};
+
+/// Orders the active and startable members by the group's policy, and selects the first active ones. Members on silent
+/// nodes, and those that have just failed, are a last resort. Without `turns`, round robin begins at a random member.
+[[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& running, encoding requested,
+                                       turn_counters* turns, prng& random);
+
+}  // namespace muster::locator

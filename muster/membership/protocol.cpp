@@ -1,0 +1,299 @@
+#include "muster/membership/protocol.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+namespace muster::membership {
+
+namespace {
+
+/// An upper bound on version, kind, header and body of a message with news, excluding the sender's name.
+constexpr std::size_t overhead_bytes = 2 + 2 + 16 + 10 + 2 + name_bytes_max + 8 + 3;
+
+}  // namespace
+
+participant::protocol::protocol(options options, prng& random, instant now)
+    : options_{std::move(options)},
+      random_{random},
+      self_{options_.pool != nullptr
+                ? options_.pool->share(options_.name, options_.incarnation, options_.address, options_.meta)
+                : make_member(options_.name, options_.incarnation, options_.address, options_.meta)},
+      departed_{options_.removed_max},
+      awareness_{options_.awareness_max},
+      driver_now_{now},
+      now_{now},
+      // A random start, so that answers to a previous incarnation do not match.
+      sequence_{random_.below(std::uint64_t{1} << 14U)},
+      join_delay_{options_.join_retry_min} {
+  table_.add(self_, standing::alive, 0, random_);
+  for (auto& address : options_.seeds) {
+    const bool known = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });
+    if (!known) seeds_.push_back({.address = address, .is_self = address == options_.address});
+  }
+  if (options_.keep_majority) lease_.emplace(options_, now);
+  next_sync_ = now_ + jittered(options_.sync_interval);
+  next_heal_ = now_ + jittered(options_.heal_interval);
+  join_seeds();
+}
+
+// --- time ---
+
+void participant::protocol::advance(instant now) {
+  if (now <= driver_now_) {
+    return;  // if the clock jumps back, time stands still until it catches up
+  }
+  // A long-missed deadline means that this process was paused and has unread messages. Subtract the pause and one probe
+  // timeout, so that it reads the answers before it suspects a member.
+  const instant due = next_internal();
+  if (due != instant_never && now - paused_total_ > due + options_.pause_threshold) {
+    const duration late = (now - paused_total_) - due;
+    paused_total_ += std::min(late + options_.probe_timeout, now - driver_now_);
+    ++counters_.pauses;
+    constexpr std::size_t pause_penalty = 2;
+    awareness_.worse(pause_penalty);
+    if (late >= options_.removed_horizon) {
+      // The others may have forgotten that they removed this incarnation, so it must end.
+      request_rejoin(self_->incarnation, {}, "this process was stopped for longer than removed members are remembered");
+    }
+  }
+  driver_now_ = now;
+  now_ = now - paused_total_;
+}
+
+instant participant::protocol::next_internal() const {
+  if (phase_ == phase::ended) return instant_never;
+  instant due = std::min({next_probe_, next_gossip_, next_challenge_, next_sync_, next_heal_, next_join_, next_leave_,
+                          leave_deadline_, majority_at_, departed_.next_to_forget()});
+  if (!timers_.empty()) due = std::min(due, timers_.top().at);
+  return due;
+}
+
+instant participant::protocol::next_deadline() const {
+  const instant due = next_internal();
+  const instant lease_due = lease_ && phase_ != phase::ended ? lease_->next_deadline() : instant_never;
+  return std::min(due == instant_never ? instant_never : due + paused_total_, lease_due);
+}
+
+void participant::protocol::at(instant when, timer_kind kind, std::uint64_t id) {
+  timers_.push({.at = when, .kind = kind, .id = id});
+}
+
+duration participant::protocol::jittered(duration about) {
+  const auto span = static_cast<std::uint64_t>(about.count());
+  return duration{static_cast<duration::rep>(span / 2 + random_.below(span + 1))};
+}
+
+void participant::protocol::run_timers() {
+  while (phase_ != phase::ended && next_internal() <= now_) {
+    if (!timers_.empty() && timers_.top().at <= now_) {
+      const timer due = timers_.top();
+      timers_.pop();
+      fire(due);
+      continue;
+    }
+    departed_.forget_until(now_);
+    if (majority_at_ <= now_) decide_majority();
+    if (phase_ == phase::ended) return;
+    if (leave_deadline_ <= now_ || next_leave_ <= now_) continue_leave();
+    if (phase_ == phase::ended) return;
+    if (next_probe_ <= now_) probe_next();
+    if (next_challenge_ <= now_) ask_challenged();
+    if (next_join_ <= now_) join_seeds();
+    if (next_sync_ <= now_) compare_tables();
+    if (next_heal_ <= now_) try_to_heal();
+    // Gossip comes last, so that it includes the news from the steps above.
+    if (next_gossip_ <= now_) gossip_now();
+  }
+}
+
+void participant::protocol::fire(const timer& due) {
+  const auto index = static_cast<slot>(due.id);
+  switch (due.kind) {
+    case timer_kind::probe_indirectly: probe_indirectly(due.id); break;
+    case timer_kind::probe_ends: probe_failed(due.id); break;
+    case timer_kind::relay_ends: end_relayed_probe(due.id, false); break;
+    case timer_kind::suspicion_ends:
+      if (const auto found = suspicions_.find(index); found != suspicions_.end() && found->second.deadline() <= now_) {
+        set_unreachable(index, table_.at(index).counter);
+      }
+      break;
+    case timer_kind::removal:
+      if (const auto found = removals_.find(index); found != removals_.end() && found->second <= now_) {
+        if (majority_at_ != instant_never) {
+          decide_majority();  // while all members from before the split are still in the table
+        }
+        if (phase_ != phase::ended) remove(index, standing::removed);
+      }
+      break;
+  }
+}
+
+// --- inputs ---
+
+void participant::protocol::handle_message(byte_view content, std::string_view authenticated_name, instant now) {
+  advance(now);
+  if (phase_ == phase::ended) return;
+  ++counters_.messages_received;
+  const auto read = decode(content);
+  if (!read) {
+    ++counters_.malformed;
+  } else if (!authenticated_name.empty() && authenticated_name != read->from.name) {
+    ++counters_.impersonated;
+  } else {
+    receive(*read);
+  }
+  run_timers();
+}
+
+void participant::protocol::handle_tick(instant now) {
+  advance(now);
+  run_timers();
+}
+
+ready participant::protocol::poll_ready(instant now) {
+  advance(now);
+  run_timers();
+  update_lease();
+  if (shown_version_ != version_) {
+    shown_version_ = version_;
+    out_.members_changed = true;
+  }
+  return std::exchange(out_, {});
+}
+
+// --- effects ---
+
+header participant::protocol::header_to(incarnation to) const noexcept {
+  return {.name = self_->name, .incarnation = self_->incarnation, .to = to};
+}
+
+introduction participant::protocol::introduce() const noexcept {
+  return {.cluster = options_.cluster,
+          .versions = supported_versions,
+          .address = self_->address,
+          .meta = self_->meta,
+          .counter = table_.at(member_table::self).counter};
+}
+
+void participant::protocol::post(member_ptr to, std::string address, traffic kind, bytes content) {
+  ++counters_.messages_sent;
+  counters_.bytes_sent += content.size();
+  out_.messages.push_back(
+      {.to = std::move(to), .address = std::move(address), .kind = kind, .content = std::move(content)});
+}
+
+std::size_t participant::protocol::news_bytes_max() const noexcept {
+  return options_.message_bytes_max - overhead_bytes - self_->name.size();
+}
+
+void participant::protocol::send(const member_ptr& to, body payload, traffic kind, const std::optional<claim>& first,
+                                 std::span<const claim> more) {
+  message out{.from = header_to(to->incarnation), .body = std::move(payload), .news = {}};
+  std::size_t space = news_bytes_max();
+  bool all_fit = true;
+  const auto put_first = [&](const std::optional<claim>& claim) {
+    if (claim && encoded_bytes(*claim) <= space) {
+      space -= encoded_bytes(*claim);
+      out.news.push_back(*claim);
+    } else if (claim) {
+      all_fit = false;
+    }
+  };
+  put_first(first);
+  if (const slot index = table_.find(*to); index != none) {
+    put_first(accusation_of(index));  // so that it can refute (Lifeguard, section IV-C: the buddy system)
+    if (lease_) lease_->votes().note_sent(*to, driver_now_);
+  }
+  const bool is_vote = lease_ && std::holds_alternative<ack>(out.body);
+  if (is_vote) put_first(refusal_of_support(*to));
+  for (const claim& item : more) {
+    put_first(item);
+  }
+  if (is_vote && !all_fit) out.body = gossip{};  // an answer without all its objections would count as consent
+  news_.take(out.news, space);
+  bytes content = encode(out);
+  news_.mark_sent(options_.retransmit_factor *
+                  static_cast<std::size_t>(std::ceil(std::log10(static_cast<double>(table_.size() + 1)))));
+  post(to, {}, kind, std::move(content));
+}
+
+void participant::protocol::send_handshake(const member_ptr& to, std::string_view address, incarnation to_incarnation,
+                                           body content, traffic kind) {
+  const message out{.from = header_to(to_incarnation), .body = std::move(content), .news = {}};
+  post(to, to ? std::string{} : std::string{address}, kind, encode(out));
+}
+
+bytes participant::protocol::introduction_to(const member& target) {
+  const slot index = table_.find(target);
+  if (phase_ == phase::leaving || phase_ == phase::ended || index == none || table_.at(index).knows_us) return {};
+  return encode(message{
+      .from = header_to(target.incarnation),
+      .body = hello{.purpose = hello_purpose::introduce, .sequence = ++sequence_, .sender = introduce(), .root = 0},
+      .news = {}});
+}
+
+void participant::protocol::queue_news(news_queue::item news) {
+  if (table_.size() <= 1) {
+    return;  // no peers yet; a new peer gets the whole table
+  }
+  news_.put(std::move(news));
+  if (next_gossip_ == instant_never) {
+    // After a quiet period news goes out at once, so a single change does not wait at any hop.
+    next_gossip_ = last_gossip_ == instant::min() ? now_ : std::max(now_, last_gossip_ + options_.gossip_interval);
+  }
+}
+
+void participant::protocol::gossip_now() {
+  next_gossip_ = instant_never;
+  last_gossip_ = now_;
+  std::vector<slot> chosen;
+  const auto fits = [&](slot index) {
+    return table_.at(index).standing != standing::unreachable && std::ranges::find(chosen, index) == chosen.end();
+  };
+  while (chosen.size() < options_.gossip_fanout && !news_.empty()) {
+    const slot index = table_.pick(random_, fits);
+    if (index == none) break;
+    chosen.push_back(index);
+    send(table_.at(index).member, gossip{}, traffic::gossip);
+  }
+  if (chosen.empty()) {
+    news_.clear();
+  } else if (!news_.empty()) {
+    next_gossip_ = now_ + options_.gossip_interval;
+  }
+}
+
+// --- views ---
+
+std::shared_ptr<const member_list> participant::protocol::members() const {
+  if (!list_ || list_->version != version_) {
+    auto made = std::make_shared<member_list>();
+    made->version = version_;
+    made->members.reserve(table_.size());
+    table_.each([&](slot index) {
+      const auto& entry = table_.at(index);
+      made->members.push_back(
+          {.member = entry.member,
+           .state = entry.standing == standing::unreachable ? member_state::unreachable : member_state::up});
+    });
+    std::ranges::sort(made->members, {},
+                      [](const member_status& entry) -> const std::string& { return entry.member->name; });
+    list_ = std::move(made);
+  }
+  return list_;
+}
+
+membership::status participant::protocol::status() const {
+  return {.phase = phase_,
+          .up = table_.reachable(),
+          .suspected = table_.suspected(),
+          .unreachable = table_.unreachable(),
+          .remembered = departed_.size(),
+          .pending_news = news_.size(),
+          .awareness = awareness_.score(),
+          .size_to_remember = lease_ ? lease_->size_to_remember() : 0,
+          .counters = counters_};
+}
+
+}  // namespace muster::membership

@@ -1,0 +1,276 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <queue>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "muster/membership/awareness.hpp"
+#include "muster/membership/departed.hpp"
+#include "muster/membership/majority_lease.hpp"
+#include "muster/membership/member_table.hpp"
+#include "muster/membership/message_codec.hpp"
+#include "muster/membership/news_queue.hpp"
+#include "muster/membership/participant.hpp"
+#include "muster/membership/suspicion.hpp"
+
+namespace muster::membership {
+
+/// The state and logic behind `participant`. The functions are split by subject: protocol.cpp (time, effects),
+/// receiving.cpp (dispatch by sender), claims.cpp (merging claims), probing.cpp, tables.cpp (joining, comparing,
+/// healing), endings.cpp (leaving, removal, majority), serving.cpp (votes during a split).
+///
+/// Internal time excludes pauses of the process, so no deadline expires during a pause (see `advance`).
+class participant::protocol {
+ public:
+  protocol(options options, prng& random, instant now);
+  protocol(const protocol&) = delete;
+  protocol& operator=(const protocol&) = delete;
+
+  void handle_message(byte_view content, std::string_view authenticated_name, instant now);
+  void handle_connection_lost(std::string_view address, instant now);
+  void handle_connection_refused(std::string_view address, instant now);
+  void handle_leave(instant now);
+  void handle_tick(instant now);
+  [[nodiscard]] bytes introduction_to(const member& target);
+  [[nodiscard]] ready poll_ready(instant now);
+  [[nodiscard]] instant next_deadline() const;
+  [[nodiscard]] instant serves_until(instant now) const { return lease_ ? lease_->serves_until(now) : instant_never; }
+
+  [[nodiscard]] const member_ptr& self() const noexcept { return self_; }
+  [[nodiscard]] const member_table& table() const noexcept { return table_; }
+  [[nodiscard]] const departed& gone() const noexcept { return departed_; }
+  [[nodiscard]] std::shared_ptr<const member_list> members() const;
+  [[nodiscard]] membership::status status() const;
+
+ private:
+  using slot = member_table::slot;
+  static constexpr slot none = member_table::none;
+
+  /// How a claim arrived. This decides how far it is trusted and whether it is passed on.
+  enum class claim_source : std::uint8_t {
+    first_hand,  ///< from the member that it is about
+    news,        ///< gossip: fresh
+    table,       ///< an exchange of tables: may be as old as the last contact of two sides
+    own_join,    ///< the table received on joining; the other members know it already
+  };
+
+  enum class timer_kind : std::uint8_t { probe_indirectly, probe_ends, relay_ends, suspicion_ends, removal };
+
+  struct timer {
+    instant at;
+    timer_kind kind{};
+    std::uint64_t id{0};  ///< a sequence number or a slot; may be stale when the timer fires
+
+    friend bool operator>(const timer& left, const timer& right) noexcept { return left.at > right.at; }
+  };
+
+  struct relay {
+    enum class answer : std::uint8_t { waiting, nacked, refused, gone };
+
+    member_ptr member;
+    answer said{answer::waiting};
+  };
+
+  /// One probe under way.
+  struct probe {
+    member_ptr target;
+    bool introduced{false};    ///< it was a `hello`, which carries no claim
+    bool challenge{false};     ///< it carries the suspicion of the target
+    bool asked{false};         ///< indirect probes were requested
+    bool refused{false};       ///< our own attempt was refused
+    std::uint8_t repeated{0};  ///< resends after a broken connection
+    std::vector<relay> relays;
+  };
+
+  /// A probe on behalf of another member.
+  struct relayed_probe {
+    member_ptr asker;
+    std::uint64_t asker_sequence{0};
+    member_ptr target;
+  };
+
+  /// A `hello` (join or compare) that may still be answered.
+  struct question {
+    hello_purpose purpose{};
+    std::string address;
+    instant asked_at;
+    bool alone{false};  ///< this participant knew no other member when it asked
+  };
+
+  struct seed {
+    std::string address;
+    bool is_self{false};
+  };
+
+  // --- protocol.cpp ---
+  void advance(instant now);
+  void run_timers();
+  void fire(const timer& due);
+  [[nodiscard]] instant next_internal() const;
+  void at(instant when, timer_kind kind, std::uint64_t id);
+  [[nodiscard]] duration jittered(duration about);
+
+  [[nodiscard]] header header_to(incarnation to) const noexcept;
+  [[nodiscard]] introduction introduce() const noexcept;
+  [[nodiscard]] std::size_t news_bytes_max() const noexcept;
+  void post(member_ptr to, std::string address, traffic kind, bytes content);
+  /// Sends to a member, with as much news as fits. `first` and then `more` precede the queued news.
+  void send(const member_ptr& to, body content, traffic kind, const std::optional<claim>& first = {},
+            std::span<const claim> more = {});
+  /// Sends a message that strangers accept; it carries no news. If `to` is null, it goes to `address`.
+  void send_handshake(const member_ptr& to, std::string_view address, incarnation to_incarnation, body content,
+                      traffic kind);
+  void queue_news(news_queue::item news);
+  void gossip_now();
+
+  // --- receiving.cpp ---
+  void receive(const message& message);
+  void receive_from_removed(departed::record& from, const message& message);
+  void receive_from_member(slot from, const message& message);
+  void receive_from_stranger(const message& message);
+  void handle(const member_ptr& from, const ping& ping, std::span<const claim> news);
+  void handle(const member_ptr& from, const ack& ack);
+  void handle(const member_ptr& from, const ping_request& request);
+  void handle(const member_ptr& from, const nack& nack);
+
+  // --- claims.cpp ---
+  void merge_claim(const claim& claim, claim_source source);
+  void merge_about_self(const claim& claim, claim_source source);
+  void merge_final(const claim& claim, claim_source source);
+  void merge_about_member(slot index, const claim& claim, claim_source source);
+  void merge_about_unknown(const claim& claim, claim_source source);
+  [[nodiscard]] bool replace_holder(slot holder, const claim& to);
+  [[nodiscard]] member_ptr member_of(const claim& claim);
+  void add_member(const claim& claim, claim_source source);
+  void set_alive(slot index, std::uint32_t counter);
+  void set_suspect(slot index, std::uint32_t counter, incarnation accuser);
+  void set_unreachable(slot index, std::uint32_t counter, bool is_news = true);
+  void remove(slot index, standing state);
+  void announce(slot index, incarnation accuser = {});
+  void announce_departure(const member_ptr& member, standing state);
+  /// Asks a member that is alive here to refute another table's suspicion.
+  void challenge(const member_ptr& member);
+  void refute(std::uint32_t counter);
+  /// The claim that refutes a suspicion of this participant.
+  [[nodiscard]] claim refutation() const;
+  void changed() noexcept { ++version_; }
+  void emit(event_kind kind, const member_ptr& member);
+  /// The claim that a suspect or unreachable member has to refute. Empty if the member is alive.
+  [[nodiscard]] std::optional<claim> accusation_of(slot index) const;
+
+  // --- probing.cpp ---
+  void probe_next();
+  /// Watches this member if it is reachable and closer on the ring than the currently watched one.
+  void consider_watching(slot index);
+  [[nodiscard]] slot watched();
+  void start_probe(slot index, bool urgent, bool challenge = false);
+  void send_probe(std::uint64_t sequence);
+  /// Resends a probe that was lost with its connection.
+  void repeat_probe(std::uint64_t sequence);
+  void probe_indirectly(std::uint64_t sequence);
+  void end_probe(std::uint64_t sequence);
+  void probe_failed(std::uint64_t sequence);
+  void conclude_if_refused(std::uint64_t sequence);
+  void end_relayed_probe(std::uint64_t sequence, bool refused);
+  void ask_challenged();
+
+  // --- tables.cpp ---
+  void handle_hello(const message& from, const hello& hello);
+  void handle_refused(const refused& answer);
+  void handle_digest(const message& from, const digest& digest);
+  void handle_records(const message& from, const records& part);
+  /// Adds the sender as a member if allowed. Returns its slot, or `none`.
+  [[nodiscard]] slot admit(const header& from, const introduction& introduction);
+  void send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count, std::uint64_t low,
+                  std::uint64_t high, bool ask_back);
+  [[nodiscard]] bool answers_question(std::uint64_t sequence) const { return questions_.contains(sequence); }
+  void ask(const member_ptr& to, const std::string& address, hello_purpose purpose);
+  void join_seeds();
+  void compare_tables();
+  [[nodiscard]] duration short_sync_interval() const;
+  void try_to_heal();
+  void note_joined();
+
+  // --- endings.cpp ---
+  void send_removed_notice(departed::record& target, std::string_view address, bool is_answer);
+  void handle_removed_notice(const message& from, const removed_notice& notice, bool sender_is_removed);
+  void continue_leave();
+  void decide_majority();
+  void reconsider_majority();
+  [[nodiscard]] std::string_view lowest_address(bool reachable_only) const;
+  void request_rejoin(incarnation above, std::string_view told_by, std::string sentence);
+  void end();
+
+  // --- serving.cpp ---
+  [[nodiscard]] claim claim_of(const vote_ledger::statement& stated) const;
+  [[nodiscard]] claim final_claim(const member& member, standing state) const;
+  void ask_for_vote(slot index);
+  /// Notes which members the sender knows. Returns corrections of its outdated claims; the answer confirms the rest.
+  [[nodiscard]] std::vector<claim> review_ping(const member& from, std::span<const claim> news);
+  /// If this participant must not support the asker: the claim that says so in the answer.
+  [[nodiscard]] std::optional<claim> refusal_of_support(const member& asker) const;
+  void update_lease();
+
+  options options_;
+  prng& random_;
+  member_ptr self_;
+  member_table table_;
+  departed departed_;
+  news_queue news_;
+  awareness awareness_;
+  counters counters_;
+  ready out_;
+  phase phase_{phase::joining};
+
+  // `driver_now_` is the driver's time; `now_` is the same minus the pauses.
+  instant driver_now_;
+  duration paused_total_{0};
+  instant now_;
+  std::priority_queue<timer, std::vector<timer>, std::greater<>> timers_;
+  instant next_probe_{instant_never};
+  instant next_gossip_{instant_never};
+  instant last_gossip_{instant::min()};
+  instant next_challenge_{instant_never};
+  instant next_sync_{instant_never};
+  instant next_heal_{instant_never};
+  instant next_join_{instant_never};
+  instant next_leave_{instant_never};
+  instant leave_deadline_{instant_never};
+  instant majority_at_{instant_never};
+
+  std::uint64_t sequence_;
+  slot watched_{none};     // the next reachable member on the ring of identity keys; none: not looked up yet
+  bool watch_turn_{true};  // whether the next probe goes to it
+  std::unordered_map<std::uint64_t, probe> probes_;
+  std::unordered_map<const member*, std::uint64_t> probe_of_;
+  std::unordered_map<std::uint64_t, relayed_probe> relayed_probes_;
+  std::unordered_map<slot, suspicion> suspicions_;
+  std::unordered_map<slot, instant> removals_;
+  std::vector<member_ptr> challenged_;  // members that another table lists as suspect or unreachable
+
+  std::vector<seed> seeds_;
+  duration join_delay_;
+  std::uint32_t join_rounds_{0};
+  std::unordered_map<std::uint64_t, question> questions_;
+  std::vector<member_ptr> former_;  // removed members, whose addresses are retried
+
+  std::vector<member_ptr> leave_unconfirmed_;  // members that have not yet confirmed our leave
+  std::uint64_t first_leave_sequence_{0};      // the sequence number of the first leave ping
+  bool is_accepted_{false};                    // another member has treated this incarnation as a member
+  std::optional<majority_lease> lease_;        // with keep_majority
+  bool called_unreachable_{false};             // the current message calls this participant unreachable
+  bool accused_{false};                        // the current message calls this participant suspect or unreachable
+
+  std::uint64_t version_{1};
+  std::uint64_t shown_version_{1};  // of the last `ready::members_changed`
+  mutable std::shared_ptr<const member_list> list_;
+};
+
+}  // namespace muster::membership

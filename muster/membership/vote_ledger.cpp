@@ -1,0 +1,233 @@
+#include "muster/membership/vote_ledger.hpp"
+
+#include <algorithm>
+#include <string_view>
+
+namespace muster::membership {
+
+vote_ledger::stance vote_ledger::entry::stance_on(const entry& other) const {
+  const auto found = stances.find(other.member->key);
+  return found == stances.end() ? stance{} : found->second;
+}
+
+// --- changes of the table ---
+
+void vote_ledger::add(const member_ptr& member, instant now) {
+  forget(member->key);
+  for (auto& [key, other] : members_) {
+    const bool has_same_place = other.member->name == member->name || other.member->address == member->address;
+    if (has_same_place && other.member->incarnation < member->incarnation) set_stopped(*other.member, now);
+  }
+  entry& added = members_[member->key];
+  added.member = member;
+  added.added_at = now;
+  added.reachable_since = now;
+}
+
+void vote_ledger::end_exclusion(entry& entry, instant now) const {
+  // Others count an exclusion only after it has lasted a lease, so a shorter loss costs the member nothing.
+  if (entry.lost_at && *entry.lost_at + lease_ <= now) entry.withheld_until = now + long_lease();
+  entry.lost_at.reset();
+  ++entry.revision;
+}
+
+void vote_ledger::set_unreachable(const member& member, instant now) {
+  entry& lost = members_.at(member.key);
+  end_exclusion(lost, now);
+  lost.lost_at = now;
+}
+
+void vote_ledger::set_reachable(const member& member, instant now) {
+  entry& found = members_.at(member.key);
+  end_exclusion(found, now);
+  found.reachable_since = now;
+  found.stopped_at.reset();
+  found.is_silenced = false;
+}
+
+void vote_ledger::set_stopped(const member& member, instant now) {
+  entry& stopped = members_.at(member.key);
+  stopped.stopped_at = stopped.stopped_at.value_or(now);
+}
+
+void vote_ledger::set_removed(const member& member, instant now) {
+  entry& removed = members_.at(member.key);
+  removed.removed_at = now;
+  ++removed.revision;
+}
+
+void vote_ledger::forget(std::uint64_t key) {
+  if (members_.erase(key) == 0) return;
+  for (auto& [voter_key, voter] : members_) voter.stances.erase(key);
+}
+
+// --- messages ---
+
+std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& receiver, instant now) const {
+  using fact = statement::fact;
+  const entry& voter = members_.at(receiver.key);
+  std::vector<statement> out;
+  for (const auto& [key, other] : members_) {
+    if (&other == &voter) continue;
+    const stance known = voter.stance_on(other);
+    const bool is_new = known.revision == 0;
+    if (other.removed_at) {
+      if (!other.stopped_at && voter.added_at <= *other.removed_at && known.revision != other.revision) {
+        out.push_back({other.member, fact::removed, false, other.revision});
+      }
+    } else if (other.lost_at) {
+      // A voter that was away itself may well reach the lost member. It gets time to compare tables first, so that no
+      // member flaps on its side.
+      if (voter.reachable_since <= *other.lost_at || voter.reachable_since + lease_ <= now) {
+        out.push_back({other.member, fact::unreachable, is_new, other.revision});
+      }
+    } else if (is_new) {
+      out.push_back({other.member, fact::exists, true, other.revision});
+    }
+  }
+  std::ranges::stable_sort(out, {}, [&](const statement& statement) {
+    return voter.stance_on(members_.at(statement.about->key)).stated_at;
+  });
+  return out;
+}
+
+void vote_ledger::note_sent(const member& to, instant now) { members_.at(to.key).last_sent_at = now; }
+
+void vote_ledger::handle_ping(const member& from, std::span<const std::uint64_t> mentioned) {
+  entry& sender = members_.at(from.key);
+  sender.is_rival = true;
+  for (const std::uint64_t key : mentioned) {
+    if (members_.contains(key)) sender.stances[key].knows = true;
+  }
+}
+
+void vote_ledger::handle_confirmation(const member& from, std::span<const statement> stated, instant asked_at,
+                                      instant now) {
+  entry& voter = members_.at(from.key);
+  voter.met_at = voter.met_at.value_or(now);
+  for (const statement& statement : stated) {
+    // If the answer corrected the statement, the revision has changed.
+    const auto subject = members_.find(statement.about->key);
+    if (subject == members_.end() || subject->second.revision != statement.revision) continue;
+    stance& known = voter.stances[statement.about->key];
+    if (known.revision != statement.revision) known.first_confirmed_at = now;
+    known.revision = statement.revision;
+    known.stated_at = std::max(known.stated_at, asked_at);
+    known.knows = statement.says != statement::fact::removed;
+    if (statement.says == statement::fact::removed) {
+      if (known.excludes_until < now) known.excludes_from = now + long_lease();
+      known.excludes_until = instant_never;
+    } else if (statement.says == statement::fact::unreachable && known.first_confirmed_at + long_lease() <= asked_at) {
+      if (known.excludes_until < now) known.excludes_from = now;
+      known.excludes_until = std::max(known.excludes_until, asked_at + lease_);
+    }
+  }
+}
+
+void vote_ledger::handle_support(const member& from, instant asked_at) {
+  entry& voter = members_.at(from.key);
+  voter.supports_until = std::max(voter.supports_until, asked_at + lease_);
+}
+
+bool vote_ledger::must_withhold_support(const member& from, instant now) const {
+  return now <= members_.at(from.key).withheld_until;
+}
+
+// --- decisions ---
+
+template <typename Agrees>
+bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees) const {
+  int lead = 0;  // this participant and the rival vote for themselves
+  std::string_view lowest = std::min(own_address_, rival.member->address);
+  bool has_lowest = lowest == own_address_;
+  for (const auto& [key, voter] : members_) {
+    if (&voter == &rival) continue;
+    const bool is_in_favour = agrees(voter, voter.stopped_at.value_or(now));
+    // A vote outlives its voter by a lease at most.
+    if (voter.stopped_at && (is_in_favour || *voter.stopped_at + long_lease() < now)) continue;
+    // A vote counts for us only if the rival counts it against itself, and against us if the rival may count it.
+    if (is_in_favour ? voter.removed_at || !rival.stance_on(voter).knows : rival.last_sent_at < voter.added_at) {
+      continue;
+    }
+    lead += is_in_favour ? 1 : -1;
+    if (voter.member->address.compare(lowest) < 0) {
+      lowest = voter.member->address;
+      has_lowest = is_in_favour;
+    }
+  }
+  return lead > 0 || (lead == 0 && has_lowest);
+}
+
+bool vote_ledger::is_supported_against(const entry& rival, instant now) const {
+  // A rival silences no member that it has just met or supported.
+  if (!rival.is_rival || now <= rival.added_at + lease_ || now <= rival.supports_until) return true;
+  return outvotes(rival, now, [](const entry& voter, instant at) { return at <= voter.supports_until; });
+}
+
+bool vote_ledger::is_excluded(const entry& rival, instant now) const {
+  return outvotes(rival, now, [&](const entry& voter, instant at) {
+    const stance known = voter.stance_on(rival);
+    return known.excludes_from <= at && at <= known.excludes_until;
+  });
+}
+
+bool vote_ledger::try_silence(const member& member, instant now) {
+  entry& rival = members_.at(member.key);
+  const bool has_waited = rival.lost_at && rival.met_at && std::max(*rival.lost_at, *rival.met_at) + 2 * lease_ <= now;
+  if (has_waited && is_excluded(rival, now)) rival.is_silenced = true;
+  return rival.is_silenced;
+}
+
+bool vote_ledger::allows_serving(instant now) const {
+  return std::ranges::all_of(members_, [&](const auto& item) {
+    const entry& rival = item.second;
+    return rival.stopped_at || (is_supported_against(rival, now) && (!rival.is_silenced || is_excluded(rival, now)));
+  });
+}
+
+bool vote_ledger::is_removal_confirmed(const entry& removed, instant now) const {
+  return *removed.removed_at + long_lease() < now && std::ranges::all_of(members_, [&](const auto& item) {
+    const entry& voter = item.second;
+    if (voter.stopped_at) return *voter.stopped_at + long_lease() < now;
+    if (voter.removed_at || *removed.removed_at < voter.added_at) return true;
+    const stance known = voter.stance_on(removed);
+    return known.revision == removed.revision && known.excludes_from <= now;
+  });
+}
+
+bool vote_ledger::settle_removals(instant now) {
+  std::vector<std::uint64_t> ended;
+  std::vector<std::uint64_t> maybe_running;
+  for (const auto& [key, member] : members_) {
+    if (member.removed_at && !member.stopped_at) maybe_running.push_back(key);
+    if (member.removed_at && member.stopped_at && *member.stopped_at + long_lease() < now) ended.push_back(key);
+  }
+  for (const std::uint64_t key : ended) forget(key);
+
+  // Removed members may vote for each other, so they are forgotten together or not at all.
+  const auto is_confirmed = [&](std::uint64_t key) { return is_removal_confirmed(members_.at(key), now); };
+  const auto is_outvoted = [&](std::uint64_t key) {
+    const entry& removed = members_.at(key);
+    return (!removed.is_rival && !removed.is_silenced) || is_excluded(removed, now);
+  };
+  if (!std::ranges::all_of(maybe_running, is_confirmed)) return true;
+  if (!std::ranges::all_of(maybe_running, is_outvoted)) return false;
+  for (const std::uint64_t key : maybe_running) forget(key);
+  return true;
+}
+
+instant vote_ledger::next_expiry(instant now) const {
+  instant next = instant_never;
+  const auto consider = [&](instant last_valid) {
+    if (now <= last_valid && last_valid < next) next = last_valid + duration{1};
+  };
+  for (const auto& [key, member] : members_) {
+    consider(member.added_at + lease_);
+    consider(member.supports_until);
+    if (!member.is_silenced) continue;
+    for (const auto& [voter_key, voter] : members_) consider(voter.stance_on(member).excludes_until);
+  }
+  return next;
+}
+
+}  // namespace muster::membership

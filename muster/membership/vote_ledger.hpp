@@ -1,0 +1,114 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/base/instant.hpp"
+#include "muster/membership/member.hpp"
+
+namespace muster::membership {
+
+/// With `options::keep_majority`: the votes that decide between this participant and each single other member, its
+/// *rival*. This participant silences a rival only while it wins the count of exclusions, and the rival serves only
+/// while it wins its count of support. Both cannot win at once, even if their tables differ; the argument is in
+/// docs/protocols/membership.md. Internal to this folder. All times are the driver's, pauses included.
+class vote_ledger {
+ public:
+  /// A fact about a third member that a ping carries, and that the answer confirms.
+  struct statement {
+    enum class fact : std::uint8_t { exists, unreachable, removed };
+
+    member_ptr about;
+    fact says{};
+    bool with_address{false};  ///< the receiver may not know the member yet
+    std::uint64_t revision{0};
+  };
+
+  vote_ledger(std::string own_address, duration lease) : own_address_{std::move(own_address)}, lease_{lease} {}
+
+  // --- changes of the table ---
+
+  void add(const member_ptr& member, instant now);
+  void set_unreachable(const member& member, instant now);
+  void set_reachable(const member& member, instant now);
+  /// Its process has certainly ended, or it has left.
+  void set_stopped(const member& member, instant now);
+  /// A removed member may still run, so it stays a rival until the others have confirmed the removal.
+  void set_removed(const member& member, instant now);
+
+  // --- messages ---
+
+  /// The statements for the next ping to a member, most urgent first.
+  [[nodiscard]] std::vector<statement> statements_for(const member& receiver, instant now) const;
+  /// A message with news went to this member, so it may now know every member known here.
+  void note_sent(const member& to, instant now);
+  /// `mentioned`: the keys of the living members that the ping names.
+  void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
+  /// A ping with these statements was answered. The news of the answer must be in the table already.
+  void handle_confirmation(const member& from, std::span<const statement> stated, instant asked_at, instant now);
+  void handle_support(const member& from, instant asked_at);
+  /// Whether a third member may still rely on our vote to exclude `from`.
+  [[nodiscard]] bool must_withhold_support(const member& from, instant now) const;
+
+  // --- decisions ---
+
+  [[nodiscard]] bool has_silenced(const member& member) const { return members_.at(member.key).is_silenced; }
+  /// Silences an unreachable member if the votes allow it. It stays silenced until it is reachable again.
+  [[nodiscard]] bool try_silence(const member& member, instant now);
+  /// No rival can have silenced this participant, and no member that this participant has silenced can serve.
+  [[nodiscard]] bool allows_serving(instant now) const;
+  /// Forgets removed members that no longer matter. False if a removed rival can never be outvoted any more.
+  [[nodiscard]] bool settle_removals(instant now);
+  /// The next time after `now` at which `allows_serving` may turn false.
+  [[nodiscard]] instant next_expiry(instant now) const;
+
+ private:
+  /// The stance of one member, the voter, on another.
+  struct stance {
+    bool knows{false};                     ///< the voter has the other one in its table
+    instant stated_at{instant::min()};     ///< when the latest confirmed statement was sent
+    std::uint64_t revision{0};             ///< of that statement
+    instant first_confirmed_at;            ///< in this revision
+    instant excludes_from{instant_never};  ///< in this interval the voter does not support the other member
+    instant excludes_until{instant::min()};
+  };
+  struct entry {
+    member_ptr member;
+    std::uint64_t revision{1};  ///< grows with each change of its standing, which voids statements under way
+    instant added_at;
+    instant reachable_since;
+    std::optional<instant> lost_at;
+    std::optional<instant> stopped_at;
+    std::optional<instant> removed_at;
+    std::optional<instant> met_at;  ///< it first answered a ping, so it has this participant as a rival
+    bool is_rival{false};           ///< it has pinged this participant, so it may silence it
+    bool is_silenced{false};
+    instant last_sent_at{instant::min()};
+    instant supports_until{instant::min()};
+    instant withheld_until{instant::min()};
+    std::map<std::uint64_t, stance> stances;  ///< by the key of the other member
+
+    [[nodiscard]] stance stance_on(const entry& other) const;
+  };
+
+  /// A lease plus a margin for clock drift between members.
+  [[nodiscard]] duration long_lease() const noexcept { return lease_ * 21 / 20; }
+  void end_exclusion(entry& entry, instant now) const;
+  template <typename Agrees>
+  [[nodiscard]] bool outvotes(const entry& rival, instant now, const Agrees& agrees) const;
+  [[nodiscard]] bool is_supported_against(const entry& rival, instant now) const;
+  [[nodiscard]] bool is_excluded(const entry& rival, instant now) const;
+  [[nodiscard]] bool is_removal_confirmed(const entry& removed, instant now) const;
+  void forget(std::uint64_t key);
+
+  std::string own_address_;
+  duration lease_;
+  std::map<std::uint64_t, entry> members_;  // by key; all but this participant
+};
+
+}  // namespace muster::membership

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/result.hpp"
+#include "muster/descriptor/server_plan.hpp"
+
+/// An *inspection* is an administrator's request to one process: a server, a node or a replica. It calls a facet of the
+/// process's `Ice.Admin` object, or reads one of its files. The order of members and alternatives is the wire format.
+namespace muster::node_protocol {
+
+/// It is long, because a call may start an IceBox service.
+inline constexpr std::chrono::seconds facet_call_timeout{60};
+
+/// In the order of `Ice::OperationMode`.
+enum class call_mode : std::uint8_t { normal, nonmutating, idempotent };
+
+struct facet_call {
+  std::string facet{};
+  std::string operation{};
+  call_mode mode{call_mode::normal};
+  std::vector<descriptor::property> context{};
+  bytes parameters{};  ///< an encapsulation
+};
+
+struct facet_reply {
+  bool is_ok{true};  ///< false: `results` holds a user exception
+  bytes results{};   ///< an encapsulation
+};
+
+enum class file_kind : std::uint8_t { standard_output, standard_error, log };
+
+/// How far a file has been read. The reader keeps it, so the file's machine has nothing to clean up.
+struct file_position {
+  bytes file{};  ///< identifies the file under any name
+  std::uint64_t offset{0};
+  bytes preceding{};  ///< the last bytes before `offset`; if they change, the file was truncated
+};
+
+/// Ice takes up to this many bytes for the length of a line.
+inline constexpr std::uint32_t line_overhead_bytes = 5;
+/// The bounds of `file_read::bytes_max`. The smallest chunk has room for a line break or for any character.
+inline constexpr std::uint32_t chunk_bytes_min = 2 * line_overhead_bytes;
+inline constexpr std::uint32_t chunk_bytes_max = 1U << 20U;
+
+struct file_read {
+  file_kind kind{};
+  std::string log{};  ///< for `file_kind::log`: the path, which the server's descriptor must list
+  /// Without it the answer has no text, only the position of the `last_lines`.
+  std::optional<file_position> from{};
+  std::int32_t last_lines{-1};  ///< negative: the whole file
+  std::uint32_t bytes_max{0};   ///< of the lines, each with its overhead
+};
+
+struct file_chunk {
+  std::string text{};  ///< UTF-8; it may begin and end within a line
+  file_position next{};
+  bool is_at_end{false};
+};
+
+using inspection = std::variant<facet_call, file_read>;
+using finding = std::variant<std::monostate, facet_reply, file_chunk>;
+
+/// Called once, on any thread. It must not block.
+using inspection_done = std::function<void(const result<finding>&)>;
+
+}  // namespace muster::node_protocol

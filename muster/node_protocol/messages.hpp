@@ -1,0 +1,233 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/error.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/base/strong.hpp"
+#include "muster/base/uuid.hpp"
+#include "muster/catalog/encoded_proxy.hpp"
+#include "muster/descriptor/server_plan.hpp"
+#include "muster/node_protocol/inspection.hpp"
+
+/// The messages between a node and a replica: docs/protocols/nodes.md. The order of members and of alternatives is the
+/// wire format.
+namespace muster::node_protocol {
+
+inline constexpr std::uint32_t version_oldest = 1;
+inline constexpr std::uint32_t version_newest = 1;
+
+/// One connection, which the node opened. It carries at most one session, and delivers messages in order until it
+/// closes. Each side numbers its own links and never uses a number again.
+using link_id = strong<struct link_tag, std::uint64_t>;
+
+/// Where a replica's copy stands in the history of its database.
+struct position {
+  uuid database{};
+  std::uint64_t term{0};
+  std::uint64_t serial{0};
+
+  friend bool operator==(const position&, const position&) = default;
+};
+
+struct replica_address {
+  std::string name{};
+  catalog::encoded_proxy internal{};  ///< has the replica's internal endpoints; its identity does not matter
+
+  friend bool operator==(const replica_address&, const replica_address&) = default;
+};
+
+/// In the order of `IceGrid::ServerState`.
+enum class server_state : std::uint8_t {
+  inactive,
+  activating,
+  activation_timed_out,
+  active,
+  deactivating,
+  destroying,
+  destroyed,
+};
+
+struct active_adapter {
+  std::string id{};
+  catalog::encoded_proxy proxy{};
+
+  friend bool operator==(const active_adapter&, const active_adapter&) = default;
+};
+
+struct server_status {
+  std::string id{};
+  server_state state{server_state::inactive};  ///< `destroyed`: the node has forgotten the server
+  std::int32_t pid{0};
+  bool is_enabled{true};
+  bool starts_on_demand{false};            ///< by its activation mode, a locate request may start it
+  duration activation_timeout{};           ///< in effect: the descriptor's, or else the node's
+  duration deactivation_timeout{};         ///< likewise
+  std::vector<active_adapter> adapters{};  ///< the registered ones; none once the server deactivates
+
+  friend bool operator==(const server_status&, const server_status&) = default;
+};
+
+/// The load averages of 1, 5 and 15 minutes, not divided by the number of processors.
+using load_averages = std::array<float, 3>;
+
+// --- From a node to a replica ---
+
+/// The first message on a link. The replica answers with `welcome` or `refusal`.
+struct hello {
+  std::uint32_t oldest_version{version_oldest};
+  std::uint32_t newest_version{version_newest};
+  uuid incarnation{};  ///< new with each process
+  descriptor::node_facts facts{};
+  load_averages load{};
+};
+
+/// The servers that have changed. The first report of a session has all servers, and makes the node active there.
+struct report {
+  std::vector<server_status> servers{};
+};
+
+/// The answer to `ping`.
+struct pong {
+  load_averages load{};
+};
+
+/// The node takes its servers from this replica, or stops doing so. The replica answers a subscription with a complete
+/// `assignment`, and then sends one for each change.
+struct subscription {
+  bool is_wanted{true};
+};
+
+/// The node has carried out an assignment: servers that had to stop have stopped, and their files are written.
+struct applied {
+  std::uint64_t number{0};
+  std::vector<std::string> failures{};  ///< a sentence for each server that could not be installed
+};
+
+/// Follows the report of all that the request has changed.
+struct reply {
+  std::uint64_t request{0};
+  std::optional<error> failure{};  ///< `not_found`: no such server or adapter; each command names its other codes
+  finding content{};               ///< of `inspect`
+};
+
+[[nodiscard]] inline reply reply_with(std::uint64_t request_id, const result<finding>& outcome) {
+  return outcome ? reply{request_id, std::nullopt, *outcome} : reply{request_id, outcome.error()};
+}
+
+using to_replica = std::variant<hello, report, pong, subscription, applied, reply>;
+
+// --- From a replica to a node ---
+
+/// The replica closes the link afterwards.
+struct refusal {
+  /// `already_exists`: a live node has the name. `incompatible`, `permission_denied`. `unavailable`: try again.
+  error reason{};
+};
+
+/// Sent when the role, the term or the active replicas change. The node answers nothing.
+struct replica_status {
+  bool is_master{false};
+  position at{};
+  std::vector<replica_address> replicas{};  ///< the active ones
+};
+
+struct welcome {
+  std::uint32_t version{version_newest};
+  std::string replica{};
+  duration session_timeout{};  ///< each side closes the link after so long a silence; zero: never
+  replica_status status{};
+};
+
+/// Sent at least three times in a session timeout, and at least every 5 s.
+struct ping {
+  position at{};
+};
+
+/// A server, or one service of it, that an administrator has removed from the node.
+struct removal {
+  std::string server{};
+  std::string service{};  ///< empty: the whole server
+};
+
+/// The servers that the node should have.
+struct assignment {
+  std::uint64_t number{0};  ///< counts up within a session
+  position at{};
+  bool is_complete{false};                         ///< the node drops all servers that `servers` lacks
+  std::vector<descriptor::server_plan> servers{};  ///< new and changed ones
+  std::vector<std::string> dropped{};              ///< the node stops and forgets them, and keeps their data
+  /// The node deletes their data. Only a master fills this, and only from changes that it has committed itself.
+  std::vector<removal> removed{};
+};
+
+/// Starts the server if its mode allows that. Answered when the adapter has registered. `unavailable`, `timed_out`.
+struct activate_adapter {
+  std::string server{};
+  std::string adapter{};
+};
+
+/// Answered when the server is active. `conflict`: it runs already. `unavailable`: it failed. `timed_out`.
+struct start_server {
+  std::string server{};
+};
+
+/// Answered when the process has ended. `conflict`: it does not run.
+struct stop_server {
+  std::string server{};
+};
+
+/// `invalid_argument`: no signal has this name or number.
+struct signal_server {
+  std::string server{};
+  std::string signal{};
+};
+
+/// Answered when the node has stored it.
+struct enable_server {
+  std::string server{};
+  bool is_enabled{true};
+};
+
+/// A null proxy removes the registration. `already_exists`: a running process has registered the adapter.
+struct register_adapter {
+  std::string server{};  ///< empty: the running server that has this adapter
+  std::string adapter{};
+  catalog::encoded_proxy proxy{};
+};
+
+struct register_process {
+  std::string server{};
+  catalog::encoded_proxy proxy{};
+};
+
+/// Answered at once, after a `pong` with the present load.
+struct ping_node {};
+
+/// Answered before the node begins to stop.
+struct shut_down_node {};
+
+/// Answered with a `finding`. It starts no server.
+struct inspect {
+  std::string server{};  ///< empty: the node itself
+  inspection content{};
+};
+
+using command = std::variant<activate_adapter, start_server, stop_server, signal_server, enable_server,
+                             register_adapter, register_process, ping_node, shut_down_node, inspect>;
+
+/// The node answers each request with one `reply`.
+struct request {
+  std::uint64_t id{0};
+  command content{};
+};
+
+using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request>;
+
+}  // namespace muster::node_protocol

@@ -1,0 +1,61 @@
+#include "muster/observation/application_update.hpp"
+
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+#include "muster/descriptor/marshal.hpp"
+#include "muster/descriptor/sample.test.hpp"
+#include "muster/descriptor/update.hpp"
+
+namespace muster::observation {
+namespace {
+
+namespace sample = descriptor::sample;
+
+bytes in_fixed_order(IceGrid::ApplicationDescriptor application) {
+  std::ranges::sort(application.replicaGroups, {}, &IceGrid::ReplicaGroupDescriptor::id);
+  for (auto& node : application.nodes) std::ranges::sort(node.second.servers, {}, &IceGrid::ServerDescriptor::id);
+  return descriptor::encode(application);
+}
+
+std::vector<IceGrid::ApplicationDescriptor> versions_of_an_application() {
+  std::vector versions{sample::application("app")};
+  const auto another = [&]() -> auto& { return versions.emplace_back(sample::rich_application("app")); };
+  another().description = "";
+  another().distrib.icepatch = "patcher";
+  another().propertySets["set"].properties = {{"a", "b"}};
+  another().replicaGroups.front().loadBalancing->nReplicas = "9";
+  another().serviceTemplates["Service"].descriptor->description = "changed";
+  another().serverTemplates["Template"].descriptor = sample::server("renamed-${index}");
+  another().nodes["empty"] = {};
+  another().nodes["node1"].servers.front()->exe = "/bin/false";
+  another().nodes["node2"] = {{{"a", "b"}}, {}, {sample::server("app-7")}, "2", "plain, not an instance",
+                              {{"set", {}}}};
+  for (const char* port : {"1", "2"}) {
+    another().variables["port"] = port;
+    versions.back().nodes["node1"].servers.front()->id = "at-${port}";
+  }
+  return versions;
+}
+
+TEST(update_between, leads_from_each_version_to_each_other) {
+  const auto versions = versions_of_an_application();
+  for (std::size_t from = 0; from < versions.size(); ++from) {
+    for (std::size_t to = 0; to < versions.size(); ++to) {
+      const auto updated = descriptor::apply_update(versions[from], update_between(versions[from], versions[to]));
+      ASSERT_TRUE(updated) << updated.error().message;
+      EXPECT_EQ(in_fixed_order(*updated), in_fixed_order(versions[to])) << from << " to " << to;
+    }
+  }
+}
+
+TEST(update_between, leaves_out_equal_entries) {
+  IceGrid::ApplicationUpdateDescriptor empty;
+  empty.name = "app";
+  EXPECT_EQ(descriptor::encode(update_between(sample::rich_application("app"), sample::rich_application("app"))),
+            descriptor::encode(empty));
+}
+
+}  // namespace
+}  // namespace muster::observation

@@ -1,0 +1,160 @@
+#include "muster/observation/changes.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <set>
+#include <utility>
+
+#include <IceGrid/Admin.h>
+
+#include "muster/descriptor/marshal.hpp"
+#include "muster/observation/map_difference.hpp"
+
+namespace muster::observation {
+namespace {
+
+using node_protocol::active_adapter;
+using node_protocol::server_state;
+using node_protocol::server_status;
+
+void append(notification_list& list, notification added) {
+  list.push_back(std::make_shared<const notification>(std::move(added)));
+}
+
+bool is_equal(const catalog::adapter& left, const catalog::adapter& right) {
+  return left.replica_group() == right.replica_group() && std::ranges::equal(left.proxy(), right.proxy());
+}
+
+bool is_equal(const catalog::object& left, const catalog::object& right) {
+  return left.type() == right.type() && std::ranges::equal(left.proxy(), right.proxy());
+}
+
+bool is_equal(const IceGrid::ApplicationInfo& left, const IceGrid::ApplicationInfo& right) {
+  return left.revision == right.revision && descriptor::encode(left) == descriptor::encode(right);
+}
+
+template <typename Record>
+bool differ(const Record* left, const Record* right) {
+  return left != right && (left == nullptr || right == nullptr || !is_equal(*left, *right));
+}
+
+const catalog::object* unless_deployed(const catalog::object* object) {
+  return object != nullptr && object->is_deployed() ? nullptr : object;
+}
+
+/// A server that has been moved or removed stays on its former node until its process has ended.
+const server_status* find_status(const deployment::picture& nodes, std::string_view node, std::string_view id) {
+  for (const auto* server : {nodes.servers.find(id), nodes.leaving_servers.find(id)}) {
+    if (server != nullptr && server->node == node && !is_gone(server->status)) return &server->status;
+  }
+  return nullptr;
+}
+
+void append_adapter_changes(notification_list& list, const std::string& node, const std::vector<active_adapter>& before,
+                            const std::vector<active_adapter>& after) {
+  for (const auto& adapter : before) {
+    if (std::ranges::find(after, adapter.id, &active_adapter::id) == after.end()) {
+      append(list, server_adapter_changed{node, {.id = adapter.id}});
+    }
+  }
+  for (const auto& adapter : after) {
+    if (std::ranges::find(before, adapter) == before.end()) append(list, server_adapter_changed{node, adapter});
+  }
+}
+
+void append_server_changes(notification_list& list, const std::string& node, const server_status& before,
+                           const server_status& after) {
+  // As in Ice 3.7, adapters come and go while their server is activating or deactivating.
+  const bool is_in_transition = after.state == server_state::activating || after.state == server_state::deactivating;
+  if (!is_in_transition) append_adapter_changes(list, node, before.adapters, after.adapters);
+  if (summary_of(before) != summary_of(after)) append(list, server_changed{node, after.id, summary_of(after)});
+  if (is_in_transition) append_adapter_changes(list, node, before.adapters, after.adapters);
+}
+
+/// The node and the id of each server whose report may differ.
+std::set<std::pair<std::string, std::string>> touched_servers(const deployment::picture& before,
+                                                              const deployment::picture& after) {
+  std::set<std::pair<std::string, std::string>> touched;
+  const auto touch = [&](const auto* old_server, const auto* new_server) {
+    if (old_server != nullptr) touched.emplace(old_server->node, old_server->id());
+    if (new_server != nullptr) touched.emplace(new_server->node, new_server->id());
+  };
+  for_each_difference(before.servers, after.servers, touch);
+  for_each_difference(before.leaving_servers, after.leaving_servers, touch);
+  return touched;
+}
+
+}  // namespace
+
+notification_list changes_of(const replica_hosts& before, const replica_hosts& after) {
+  const auto has = [](const replica_hosts& replicas, const auto& replica) {
+    return std::find(replicas.begin(), replicas.end(), replica) != replicas.end();
+  };
+  notification_list list;
+  for (const auto& replica : before) {
+    if (!has(after, replica)) append(list, replica_down{replica.first});
+  }
+  for (const auto& replica : after) {
+    if (!has(before, replica)) append(list, replica_up{replica.first, replica.second});
+  }
+  return list;
+}
+
+notification_list changes_of(const catalog::adapter_map& before, const catalog::adapter_map& after) {
+  notification_list list;
+  for_each_difference(before, after, [&](const auto* old_adapter, const auto* new_adapter) {
+    if (differ(old_adapter, new_adapter)) append(list, adapter_changed{old_adapter, new_adapter});
+  });
+  return list;
+}
+
+notification_list changes_of(const catalog::object_map& before, const catalog::object_map& after) {
+  notification_list list;
+  for_each_difference(before, after, [&](const auto* old_object, const auto* new_object) {
+    object_changed change{unless_deployed(old_object), unless_deployed(new_object)};
+    if (differ(change.before.get(), change.after.get())) append(list, std::move(change));
+  });
+  return list;
+}
+
+notification_list changes_of(const catalog::application_map& before, const catalog::application_map& after,
+                             std::int32_t& serial) {
+  const auto next_serial = [&] { return serial = serial % std::numeric_limits<std::int32_t>::max() + 1; };
+  notification_list list;
+  for_each_difference(before, after, [&](const auto* old_application, const auto* new_application) {
+    auto old_info = old_application != nullptr ? old_application->info : nullptr;
+    const auto new_info = new_application != nullptr ? new_application->info : nullptr;
+    if (old_info && new_info && old_info->uuid != new_info->uuid) {
+      // An update cannot change the uuid: this is another application with the same name.
+      append(list, application_changed{next_serial(), std::exchange(old_info, nullptr), nullptr});
+    }
+    if (differ(old_info.get(), new_info.get())) append(list, application_changed{next_serial(), old_info, new_info});
+  });
+  return list;
+}
+
+notification_list changes_of(const deployment::picture& before, const deployment::picture& after) {
+  const auto stays = [&](std::string_view node) {
+    const auto* old_node = before.nodes.find(node);
+    const auto* new_node = after.nodes.find(node);
+    return old_node != nullptr && new_node != nullptr && old_node->address == new_node->address;
+  };
+  notification_list list;
+  for_each_difference(before.nodes, after.nodes, [&](const auto* old_node, const auto* new_node) {
+    if (old_node != nullptr && !stays(old_node->id())) append(list, node_down{old_node->facts.name});
+    if (new_node != nullptr && !stays(new_node->id())) append(list, node_up{new_node->facts.name, after});
+  });
+  for (const auto& [node, id] : touched_servers(before, after)) {
+    if (!stays(node)) continue;
+    const server_status unknown{.id = id};
+    const server_status destroyed{.id = id, .state = server_state::destroyed};
+    const auto* old_status = find_status(before, node, id);
+    const auto* new_status = find_status(after, node, id);
+    if (old_status == new_status) continue;
+    append_server_changes(list, node, old_status != nullptr ? *old_status : unknown,
+                          new_status != nullptr ? *new_status : destroyed);
+  }
+  return list;
+}
+
+}  // namespace muster::observation

@@ -1,0 +1,77 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "muster/base/strong.hpp"
+#include "muster/locator/well_known.hpp"
+#include "muster/observation/notification.hpp"
+
+namespace muster::observation {
+
+/// Never reused.
+using subscription_id = strong<struct observer_subscription_tag, std::uint64_t>;
+
+/// Pass these to the observer in order, and then call `feed::handle_delivered`.
+struct delivery {
+  subscription_id subscription;
+  notification_list notifications;
+};
+
+struct ready {
+  std::vector<subscription_id> overflowed{};  ///< these have ended, because their queues were full
+  std::vector<delivery> deliveries{};
+};
+
+/// Turns the successive states of one replica into a queue of notifications for each observer: a first picture, then
+/// each change once and in order. Sans-IO; owned by the strand.
+///
+/// An observer has at most one delivery in progress. Changes that happen meanwhile wait, and form its next delivery.
+class feed {
+ public:
+  /// A change of an application keeps two descriptors alive, so it takes this many places in a queue.
+  static constexpr std::size_t application_weight = 100;
+
+  /// A subscription ends if a change finds `queue_max` places taken behind a delivery in progress.
+  explicit feed(std::size_t queue_max) noexcept : queue_max_{queue_max} {}
+
+  [[nodiscard]] subscription_id subscribe(topic subject);
+  /// These two ignore a subscription that has ended.
+  void unsubscribe(subscription_id id);
+  void handle_delivered(subscription_id id);
+
+  // Each call is one step for observers. Only applications are compared while they have no observer.
+  void handle_catalog(const catalog::state& contents);
+  void handle_nodes(const deployment::picture& nodes);
+  void handle_replicas(replica_hosts replicas, const locator::well_known& own);
+
+  [[nodiscard]] ready poll_ready();
+
+  [[nodiscard]] bool is_observed(topic subject) const noexcept {
+    return observer_counts_[static_cast<std::size_t>(subject)] != 0;
+  }
+  [[nodiscard]] std::int32_t application_serial() const noexcept { return present_.application_serial; }
+
+ private:
+  struct subscription {
+    topic subject{};
+    notification_list waiting{};
+    bool is_delivering{false};
+  };
+
+  void enqueue(topic subject, const notification_list& changes);
+
+  std::size_t queue_max_;
+  snapshot present_;
+  std::map<subscription_id, subscription> subscriptions_;
+  std::array<std::size_t, topic_count> observer_counts_{};
+  std::set<subscription_id> due_;  ///< notifications wait, and no delivery is in progress
+  std::vector<subscription_id> overflowed_;
+  std::uint64_t last_id_{0};
+};
+
+}  // namespace muster::observation

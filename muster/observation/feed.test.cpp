@@ -1,0 +1,100 @@
+#include "muster/observation/feed.hpp"
+
+#include <IceGrid/Admin.h>
+#include <gtest/gtest.h>
+
+#include "muster/catalog/apply.hpp"
+#include "muster/descriptor/sample.test.hpp"
+
+namespace muster::observation {
+namespace {
+
+class observer_feed : public ::testing::Test {
+ protected:
+  static catalog::change new_object(const std::string& name) {
+    return catalog::add_object{"::T", catalog::encoded_proxy::indirect({name, ""}, "adapter")};
+  }
+  static catalog::change new_application(const std::string& name, const std::string& uuid = "1") {
+    return catalog::add_application{
+        uuid, {}, std::make_shared<const IceGrid::ApplicationDescriptor>(descriptor::sample::application(name))};
+  }
+
+  /// Applies the changes as one step.
+  void commit(std::initializer_list<catalog::change> changes) {
+    std::vector<catalog::row> rows;
+    for (const auto& change : changes) ASSERT_TRUE(catalog::apply(contents_, change, ++serial_, rows));
+    feed_.handle_catalog(contents_);
+  }
+
+  /// Subscribes, and starts the delivery of the first picture.
+  subscription_id busy_observer(topic subject) {
+    const auto id = feed_.subscribe(subject);
+    EXPECT_EQ(feed_.poll_ready().deliveries.size(), 1U);
+    return id;
+  }
+
+  notification_list next_delivery(subscription_id id) {
+    feed_.handle_delivered(id);
+    const auto deliveries = feed_.poll_ready().deliveries;
+    return deliveries.empty() ? notification_list{} : deliveries.front().notifications;
+  }
+
+  feed feed_{3};
+  catalog::state contents_;
+  std::uint64_t serial_{0};
+};
+
+TEST_F(observer_feed, shows_a_change_either_in_the_first_picture_or_after_it) {
+  commit({new_object("early")});
+  (void)feed_.subscribe(topic::objects);
+  commit({new_object("late")});
+  const auto calls = feed_.poll_ready().deliveries.at(0).notifications;
+  ASSERT_EQ(calls.size(), 2U);
+  EXPECT_EQ(std::get<first_picture>(*calls[0]).state->contents.objects().size(), 1U);
+  EXPECT_EQ(std::get<object_changed>(*calls[1]).after->identity().name, "late");
+}
+
+TEST_F(observer_feed, drops_only_the_observer_whose_queue_is_full) {
+  const auto slow = busy_observer(topic::objects);
+  const auto fast = busy_observer(topic::objects);
+  for (const char* name : {"a", "b", "c", "d"}) {
+    commit({new_object(name)});
+    const auto effects = feed_.poll_ready();
+    EXPECT_TRUE(effects.deliveries.empty());
+    EXPECT_EQ(effects.overflowed, std::vector<subscription_id>(*name == 'd' ? 1 : 0, slow));
+    EXPECT_EQ(next_delivery(fast).size(), 1U);
+  }
+  EXPECT_TRUE(next_delivery(slow).empty());
+  feed_.unsubscribe(fast);
+  EXPECT_FALSE(feed_.is_observed(topic::objects));
+}
+
+TEST_F(observer_feed, takes_one_step_that_is_larger_than_the_queue) {
+  const auto id = busy_observer(topic::objects);
+  commit({new_object("a"), new_object("b"), new_object("c"), new_object("d"), new_object("e")});
+  EXPECT_EQ(next_delivery(id).size(), 5U);
+}
+
+TEST_F(observer_feed, queues_fewer_applications_than_objects) {
+  (void)busy_observer(topic::applications);
+  commit({new_application("a")});
+  commit({new_application("b")});
+  EXPECT_EQ(feed_.poll_ready().overflowed.size(), 1U);
+}
+
+TEST_F(observer_feed, reports_only_real_differences_after_a_snapshot) {
+  commit({new_object("kept"), new_application("same"), new_application("replaced")});
+  const auto objects = busy_observer(topic::objects);
+  const auto applications = busy_observer(topic::applications);
+  contents_ = {};
+  commit({new_object("kept"), new_application("same"), new_application("replaced", "2")});
+  EXPECT_TRUE(next_delivery(objects).empty());
+  const auto calls = next_delivery(applications);
+  ASSERT_EQ(calls.size(), 2U);
+  EXPECT_FALSE(std::get<application_changed>(*calls[0]).after);
+  EXPECT_FALSE(std::get<application_changed>(*calls[1]).before);
+  EXPECT_EQ(std::get<application_changed>(*calls[1]).serial, 4);
+}
+
+}  // namespace
+}  // namespace muster::observation

@@ -1,0 +1,122 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "muster/catalog/state.hpp"
+#include "muster/deployment/picture.hpp"
+
+namespace muster::observation {
+
+/// In the order of the parameters of `AdminSession::setObservers`.
+enum class topic : std::uint8_t { registries, nodes, applications, adapters, objects };
+
+inline constexpr std::size_t topic_count = 5;
+
+[[nodiscard]] constexpr std::string_view to_string(topic subject) noexcept {
+  constexpr std::array<std::string_view, topic_count> names{"registries", "nodes", "applications", "adapters",
+                                                            "objects"};
+  return names[static_cast<std::size_t>(subject)];
+}
+
+/// The host of each active replica, by the replica's name.
+using replica_hosts = std::map<std::string, std::string>;
+
+/// All that observers can see, at one moment. Copies share their structure.
+struct snapshot {
+  replica_hosts replicas{};
+  catalog::object_map own_objects{};
+  catalog::state contents{};
+  deployment::picture nodes{};
+  /// Counts the changes of applications that this process has seen. Ice's graphical tool expects steps of one.
+  std::int32_t application_serial{0};
+};
+
+struct first_picture {
+  topic subject{};
+  std::shared_ptr<const snapshot> state;
+};
+
+struct replica_up {
+  std::string name;
+  std::string host;
+};
+
+struct replica_down {
+  std::string name;
+};
+
+struct node_up {
+  std::string name;
+  deployment::picture nodes;  ///< has the node and its servers
+};
+
+struct node_down {
+  std::string name;
+};
+
+/// An observer assumes these defaults for a server that it has not been told about.
+struct server_summary {
+  node_protocol::server_state state{node_protocol::server_state::inactive};
+  std::int32_t pid{0};
+  bool is_enabled{true};
+
+  friend bool operator==(const server_summary&, const server_summary&) = default;
+};
+
+[[nodiscard]] inline server_summary summary_of(const node_protocol::server_status& status) noexcept {
+  // As in Ice 3.7, observers learn of an activation once it has a process.
+  if (status.state == node_protocol::server_state::activating && status.pid == 0) {
+    return {.is_enabled = status.is_enabled};
+  }
+  return {status.state, status.pid, status.is_enabled};
+}
+
+/// For observers, a removed server is destroyed once it has no process, although its node still deletes its files.
+[[nodiscard]] inline bool is_gone(const node_protocol::server_status& status) noexcept {
+  return status.state == node_protocol::server_state::destroying && status.pid == 0;
+}
+
+struct server_changed {
+  std::string node;
+  std::string id;
+  server_summary summary;
+};
+
+struct server_adapter_changed {
+  std::string node;
+  node_protocol::active_adapter adapter;  ///< its proxy is null if it has become inactive
+};
+
+/// `before` is null for an addition, and `after` for a removal.
+template <typename Record>
+struct record_changed {
+  catalog::ref<Record> before;
+  catalog::ref<Record> after;
+};
+using adapter_changed = record_changed<catalog::adapter>;
+using object_changed = record_changed<catalog::object>;
+
+/// Likewise. It does not keep the expanded application alive.
+struct application_changed {
+  std::int32_t serial{0};
+  std::shared_ptr<const IceGrid::ApplicationInfo> before;
+  std::shared_ptr<const IceGrid::ApplicationInfo> after;
+};
+
+/// One call to an observer. Large parts are references to immutable state, so the strand makes it cheaply, and another
+/// thread can convert it.
+using notification = std::variant<first_picture, replica_up, replica_down, node_up, node_down, server_changed,
+                                  server_adapter_changed, application_changed, adapter_changed, object_changed>;
+
+/// The observers of a topic share each notification.
+using notification_list = std::vector<std::shared_ptr<const notification>>;
+
+}  // namespace muster::observation

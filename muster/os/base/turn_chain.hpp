@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstdint>
+
+#include "muster/actor/executor.hpp"
+
+namespace muster::os {
+
+/// Runs a chain of turns on one thread, without a lock or a queue. The first turn that a brief turn schedules runs
+/// right after it, because waking another thread takes longer than most turns. The state is thread-local; `pool` serves
+/// only as an identity.
+class turn_chain {
+ public:
+  /// Where the chain runs. This decides which turns may follow.
+  enum class on : std::uint8_t {
+    system_slot,  ///< a pool thread without a user slot: system turns only
+    user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
+    teller,       ///< a sender's thread, inside `tell`: system turns only
+  };
+  /// The longest chain. After that, queued turns go first.
+  static constexpr int length_max = 8;
+
+  /// Runs `first` and its successors, and adds their number to `length`. Returns a successor that the caller must
+  /// schedule, or null.
+  [[nodiscard]] static runnable* run(const void* pool, runnable& first, on where, int& length) noexcept;
+
+  /// True if this thread is running a turn of any pool.
+  [[nodiscard]] static bool is_running() noexcept;
+  [[nodiscard]] static bool is_at_teller(const void* pool) noexcept;
+  /// Makes `turn` the successor of the current turn. Returns false if the caller must queue it instead.
+  [[nodiscard]] static bool keep(const void* pool, runnable& turn) noexcept;
+  /// Removes and returns the current turn's successor, or null.
+  [[nodiscard]] static runnable* take_kept(const void* pool) noexcept;
+};
+
+}  // namespace muster::os

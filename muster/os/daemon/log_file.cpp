@@ -1,0 +1,93 @@
+#include "muster/os/daemon/log_file.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <ctime>
+#include <map>
+#include <string>
+#include <utility>
+
+#include <fmt/chrono.h>
+
+#include "muster/config/number_text.hpp"
+
+namespace muster::os {
+namespace {
+
+/// The archives of a log by their time and their number within that second, so the oldest comes first.
+using archive_map = std::map<std::pair<std::string, std::int64_t>, std::filesystem::path>;
+
+archive_map archives_of(const std::filesystem::path& path) {
+  constexpr std::string_view time_form = "00000000-000000";
+  const auto fits = [](char form, char given) { return form == '0' ? given >= '0' && given <= '9' : given == form; };
+  const std::string prefix = path.stem().string() + '-';
+  archive_map found;
+  std::error_code failed;
+  for (std::filesystem::directory_iterator at{path.parent_path(), failed}, end; at != end; at.increment(failed)) {
+    const std::string stem = at->path().stem().string();
+    if (!stem.starts_with(prefix) || at->path().extension() != path.extension()) continue;
+    const std::string stamp = stem.substr(prefix.size(), time_form.size());
+    if (!std::ranges::equal(time_form, stamp, fits)) continue;
+    const std::string rest = stem.substr(prefix.size() + stamp.size());
+    constexpr std::size_t rest_length_max = 10;
+    if (!rest.empty() && (rest.front() != '-' || rest.size() > rest_length_max)) continue;
+    if (const auto number = config::parse_integer(rest.empty() ? "0" : rest.substr(1))) {
+      found[{stamp, *number}] = at->path();
+    }
+  }
+  return found;
+}
+
+std::filesystem::path next_archive(const std::filesystem::path& path) {
+  const std::string stamp = fmt::format("{:%Y%m%d-%H%M%S}", fmt::localtime(std::time(nullptr)));
+  std::string number;
+  for (const auto& [age, archive] : archives_of(path)) {
+    if (age.first == stamp) number = fmt::format("-{}", age.second + 1);
+  }
+  return path.parent_path() / fmt::format("{}-{}{}{}", path.stem().string(), stamp, number, path.extension().string());
+}
+
+}  // namespace
+
+result<log_file> log_file::open(const std::filesystem::path& path, limits bounds) {
+  log_file out;
+  out.path_ = "." / path;  // has a parent
+  out.limits_ = bounds;
+  if (auto opened = out.reopen(); !opened) return fail(opened.error());
+  return out;
+}
+
+result<void> log_file::reopen() {
+  file_descriptor opened{::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)};
+  if (!opened) return fail(errc::unavailable, "{}", system_message(errno));
+  file_ = std::move(opened);
+  return {};
+}
+
+result<void> log_file::make_room(std::size_t line_bytes) {
+  // The size is read each time, because logrotate may have truncated the file.
+  struct stat found {};
+  if (limits_.bytes_max == 0 || ::fstat(file_.get(), &found) != 0 || found.st_size == 0) return {};
+  if (static_cast<std::uint64_t>(found.st_size) + line_bytes <= limits_.bytes_max) return {};
+  const auto archive = next_archive(path_);
+  if (::rename(path_.c_str(), archive.c_str()) != 0 && errno != ENOENT) {
+    return fail(errc::unavailable, "{}", system_message(errno));
+  }
+  remove_old_archives();
+  return reopen();
+}
+
+void log_file::append(std::string_view line) { (void)!::write(file_.get(), line.data(), line.size()); }
+
+void log_file::remove_old_archives() const {
+  if (limits_.archives_max == 0) return;
+  for (auto left = archives_of(path_); left.size() > limits_.archives_max; left.erase(left.begin())) {
+    (void)::unlink(left.begin()->second.c_str());
+  }
+}
+
+}  // namespace muster::os

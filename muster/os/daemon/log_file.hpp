@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string_view>
+
+#include "muster/base/result.hpp"
+#include "muster/os/base/file.hpp"
+
+namespace muster::os {
+
+/// The file of Ice.LogFile. When it is full, `name.log` becomes the archive `name-YYYYMMDD-HHMMSS[-N].log`, as in Ice.
+/// One thread at a time may call it.
+class log_file {
+ public:
+  /// 0 means no limit.
+  struct limits {
+    std::uint64_t bytes_max{};
+    std::size_t archives_max{};
+  };
+
+  /// `unavailable`, with the system's message.
+  [[nodiscard]] static result<log_file> open(const std::filesystem::path& path, limits bounds);
+
+  /// Archives the file if it is not empty and has no room for a line of this size. After an error it stays in use.
+  [[nodiscard]] result<void> make_room(std::size_t line_bytes);
+  /// A line that cannot be written is lost.
+  void append(std::string_view line);
+
+ private:
+  [[nodiscard]] result<void> reopen();
+  void remove_old_archives() const;
+
+  std::filesystem::path path_;
+  limits limits_;
+  file_descriptor file_;
+};
+
+}  // namespace muster::os

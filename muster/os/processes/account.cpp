@@ -1,0 +1,60 @@
+#include "muster/os/processes/account.hpp"
+
+#include <grp.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "muster/os/base/file.hpp"
+
+namespace muster::os {
+namespace {
+
+result<account> look_up_account(const std::string& name) {
+  constexpr std::size_t entry_bytes_max = 1U << 20U;
+  std::vector<char> buffer(1024);
+  passwd entry{};
+  passwd* found = nullptr;
+  int failure = 0;
+  while ((failure = ::getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found)) == ERANGE &&
+         buffer.size() < entry_bytes_max) {
+    buffer.resize(buffer.size() * 2);
+  }
+  if (failure != 0) return fail(errc::unavailable, "cannot look up the user '{}': {}", name, system_message(failure));
+  if (found == nullptr) return fail(errc::invalid_argument, "the user '{}' has no account on this machine", name);
+  return account{entry.pw_name, entry.pw_uid, entry.pw_gid};
+}
+
+}  // namespace
+
+result<std::optional<account>> account_for(const std::string& user, bool allows_root) {
+  const uid_t own = ::geteuid();
+  if (own != 0 && user.empty()) return std::nullopt;
+  auto found = look_up_account(user.empty() ? "nobody" : user);
+  if (!found) return fail(found.error());
+  if (own != 0) {
+    if (found->user == own) return std::nullopt;
+    return fail(errc::permission_denied, "cannot switch to the user '{}', because the node does not run as root", user);
+  }
+  if (found->user == 0 && !allows_root) {
+    return fail(errc::permission_denied,
+                "running as the user '{}' is allowed only with IceGrid.Node.AllowRunningServersAsRoot=1", found->name);
+  }
+  return *std::move(found);
+}
+
+std::vector<gid_t> groups_of(const account& member) {
+  std::vector<gid_t> groups(32);
+  while (true) {
+    const int room = static_cast<int>(groups.size());
+    int count = room;
+    const bool has_all = ::getgrouplist(member.name.c_str(), member.group, groups.data(), &count) >= 0;
+    // Without memory the call fails and fills in nothing. The zeros in the list would mean root's group.
+    if (!has_all && count <= room) return {member.group};
+    groups.resize(static_cast<std::size_t>(count));
+    if (has_all) return groups;
+  }
+}
+
+}  // namespace muster::os

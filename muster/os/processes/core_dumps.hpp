@@ -1,0 +1,30 @@
+#pragma once
+
+#include <sys/prctl.h>
+
+#include <mutex>
+
+namespace muster::os {
+
+/// When a thread, or a child that shares the memory, switches its user, the kernel makes the process undumpable. The
+/// last of these objects to end gives the process its core dumps back.
+class core_dumps_restored {
+ public:
+  core_dumps_restored() {
+    const std::lock_guard lock{mutex};
+    if (holders++ == 0) was_dumpable = ::prctl(PR_GET_DUMPABLE, 0, 0, 0, 0) == 1;
+  }
+  core_dumps_restored(const core_dumps_restored&) = delete;
+  core_dumps_restored& operator=(const core_dumps_restored&) = delete;
+  ~core_dumps_restored() {
+    const std::lock_guard lock{mutex};
+    if (--holders == 0 && was_dumpable) ::prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
+  }
+
+ private:
+  static inline std::mutex mutex;
+  static inline int holders = 0;
+  static inline bool was_dumpable = false;
+};
+
+}  // namespace muster::os

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/os/base/file.hpp"
+#include "muster/os/processes/account.hpp"
+
+namespace muster::os {
+
+/// Refuses a name that is not exactly one step of a path, such as `..` or `a/b`.
+[[nodiscard]] result<void> check_file_name(const std::string& name);
+
+/// An open directory. No operation follows a symbolic link in it, so a root node can work in a directory that a server
+/// may change at any time. Names must have passed `check_file_name`. Any thread may use it.
+class directory {
+ public:
+  /// Servers under other accounts must be able to reach their files, whatever the node's umask is.
+  static constexpr mode_t open_to_all = 0755;
+  static constexpr mode_t private_to_owner = 0700;
+
+  /// Opens a path that the operator chose, which may contain links. Makes the directory if its parent exists.
+  [[nodiscard]] static result<directory> open(const std::filesystem::path& location, mode_t mode = open_to_all);
+
+  [[nodiscard]] int fd() const { return fd_.get(); }
+  /// Absolute.
+  [[nodiscard]] const std::string& path() const { return path_; }
+  [[nodiscard]] std::string path_of(std::string_view name) const;
+
+  [[nodiscard]] result<std::vector<std::string>> names() const;
+  /// Opens a subdirectory. `not_found` if nothing has the name.
+  [[nodiscard]] result<directory> child(const std::string& name) const;
+  /// Makes a subdirectory, unless something has the name.
+  [[nodiscard]] result<void> make(const std::string& name, const std::optional<account>& owner) const;
+  /// `make`, then `child`.
+  [[nodiscard]] result<directory> made_child(const std::string& name, const std::optional<account>& owner) const;
+
+  /// Opens a file with these flags of open(2), without waiting if it is a pipe. Sets `errno` if it fails.
+  [[nodiscard]] file_descriptor file(const std::string& name, int flags) const;
+  /// The first bytes of a file; empty if it cannot be read.
+  [[nodiscard]] std::string read(const std::string& name, std::size_t bytes_max) const;
+  /// Replaces a file atomically, unless it has this content. Does not wait for the disk. One caller at a time.
+  [[nodiscard]] result<void> write(const std::string& name, std::string_view content,
+                                   const std::optional<account>& owner) const;
+
+  /// The error for the present `errno`: "cannot <verb> '<path>': <reason>".
+  [[nodiscard]] tl::unexpected<error> failure(std::string_view verb, std::string_view name) const;
+
+ private:
+  directory(file_descriptor opened, std::string location) : fd_{std::move(opened)}, path_{std::move(location)} {}
+
+  file_descriptor fd_;
+  std::string path_;
+};
+
+}  // namespace muster::os

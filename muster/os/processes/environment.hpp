@@ -1,0 +1,34 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace muster::os {
+
+/// The variables of a process's environment, as a value.
+class environment {
+ public:
+  /// This process's variables, except for those by which a service manager talks to this process alone.
+  [[nodiscard]] static environment inherited();
+
+  /// A copy with changes: `NAME=value` sets a variable, and `NAME` alone removes it. `$NAME` and `${NAME}` in a value
+  /// are expanded from the unchanged environment; a variable that is not set is empty.
+  [[nodiscard]] environment with(std::span<const std::string> changes) const;
+
+  /// `NAME=value` for each variable.
+  [[nodiscard]] std::vector<std::string> entries() const;
+
+  /// The paths to try for a program, in order: the name itself if it has a `/`, else one for each entry of PATH.
+  [[nodiscard]] std::vector<std::string> paths_for(const std::string& program) const;
+
+ private:
+  [[nodiscard]] std::string expanded(std::string_view text) const;
+
+  std::map<std::string, std::string, std::less<>> variables_;
+};
+
+}  // namespace muster::os

@@ -1,0 +1,99 @@
+#include "muster/os/processes/file_chunks.hpp"
+
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "muster/base/utf8.hpp"
+#include "tests/support/scratch_directory.hpp"
+
+namespace muster::os {
+namespace {
+
+class followed_file : public ::testing::Test {
+ protected:
+  static void append(const std::filesystem::path& to, const std::string& text) {
+    std::ofstream{to, std::ios::app} << text;
+  }
+  void open(std::int32_t last_lines) { position_ = read_chunk(path_, {.last_lines = last_lines}).value().next; }
+
+  std::string rest(std::uint32_t bytes_max = 4096) {
+    std::string all;
+    for (bool is_at_end = false; !is_at_end;) {
+      const auto chunk = read_chunk(path_, {.from = position_, .bytes_max = bytes_max}).value();
+      EXPECT_EQ(utf8_prefix(chunk.text), chunk.text.size());
+      all += chunk.text;
+      position_ = chunk.next;
+      is_at_end = chunk.is_at_end;
+    }
+    return all;
+  }
+
+  std::string last(std::int32_t lines) {
+    open(lines);
+    return rest();
+  }
+
+  const tests::scratch_directory scratch_;
+  const std::filesystem::path path_ = scratch_.path() / "app.log";
+  const std::filesystem::path rotated_ = scratch_.path() / "app-20240101.log";
+  node_protocol::file_position position_;
+};
+
+TEST_F(followed_file, begins_with_its_last_lines_of_any_length) {
+  append(path_, "");
+  EXPECT_EQ(last(1), "");
+  const std::string wide(200'000, 'x');
+  append(path_, "\n" + wide + "\n\nend");
+  EXPECT_EQ(last(1), "end");
+  append(path_, "\n");
+  EXPECT_EQ(last(0), "");
+  EXPECT_EQ(last(2), "\nend\n");
+  EXPECT_EQ(last(3), wide + "\n\nend\n");
+  for (const auto all : {4, 5, -1}) EXPECT_EQ(last(all), "\n" + wide + "\n\nend\n");
+}
+
+TEST_F(followed_file, has_whole_characters_in_chunks_of_any_size) {
+  append(path_, "aä€😀\n\n😀😀\xff\xe4 z\n");
+  for (auto size = node_protocol::chunk_bytes_min; size < 50; ++size) {
+    open(-1);
+    EXPECT_EQ(rest(size), "aä€😀\n\n😀😀?? z\n") << size;
+  }
+  append(path_, "\xe2\x82");
+  EXPECT_EQ(rest(), "");
+  append(path_, "\xac");
+  EXPECT_EQ(rest(), "€");
+}
+
+TEST_F(followed_file, begins_again_after_a_truncation_even_if_it_has_grown_since) {
+  append(path_, "first\n");
+  open(0);
+  for (const auto* text : {"2\n", "longer than before\n"}) {
+    std::ofstream{path_} << text;
+    EXPECT_EQ(rest(), text);
+  }
+}
+
+TEST_F(followed_file, loses_no_line_in_a_rotation) {
+  append(path_, "1\n");
+  open(-1);
+  std::filesystem::rename(path_, rotated_);
+  EXPECT_EQ(rest(), "1\n");
+  append(path_, "");
+  EXPECT_EQ(rest(), "");
+  append(rotated_, "2\n");
+  append(path_, "3\n");
+  EXPECT_EQ(rest(), "2\n3\n");
+}
+
+TEST_F(followed_file, fails_while_it_is_deleted_and_goes_on_with_its_successor) {
+  append(path_, "1\n");
+  open(0);
+  std::filesystem::remove(path_);
+  EXPECT_FALSE(read_chunk(path_, {.from = position_}));
+  append(path_, "2\n");
+  EXPECT_EQ(rest(), "2\n");
+}
+
+}  // namespace
+}  // namespace muster::os

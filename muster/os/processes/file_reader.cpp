@@ -1,0 +1,85 @@
+#include "muster/os/processes/file_reader.hpp"
+
+#include "muster/grid_node/configuration.hpp"
+#include "muster/os/processes/file_chunks.hpp"
+#include "muster/os/processes/file_rights.hpp"
+
+namespace muster::os {
+namespace {
+
+using node_protocol::file_kind;
+
+constexpr std::size_t waiting_reads_max = 1000;
+
+std::filesystem::path full_path(const std::filesystem::path& path) {
+  std::error_code ignored;
+  return std::filesystem::absolute(path, ignored);
+}
+
+std::string_view stream_property(file_kind kind) {
+  return kind == file_kind::standard_output ? "Ice.StdOut" : "Ice.StdErr";
+}
+
+/// As in IceGrid, the path of a log is relative to the node's directory. The server opens its streams itself.
+result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan,
+                                             const node_protocol::file_read& wanted) {
+  if (wanted.kind == file_kind::log) {
+    const auto asked = full_path(wanted.log).lexically_normal();
+    for (const auto& log : plan.logs) {
+      if (full_path(log).lexically_normal() == asked) return full_path(log);
+    }
+    return fail(errc::permission_denied, "server '{}' has no log '{}'; allowed are the paths of its <log> elements",
+                plan.id, wanted.log);
+  }
+  const auto property = stream_property(wanted.kind);
+  const auto path = plan.communicators.empty() ? "" : grid_node::property_value(plan.communicators.front(), property);
+  if (path.empty()) {
+    return fail(errc::unavailable, "server '{}' has no such file; set its {}, or IceGrid.Node.Output", plan.id,
+                property);
+  }
+  return full_path(std::filesystem::path{plan.working_directory} / path);
+}
+
+}  // namespace
+
+void file_reader::read_own(const streams& own, const node_protocol::file_read& wanted,
+                           const node_protocol::inspection_done& done) {
+  if (wanted.kind == file_kind::log) return done(fail(errc::permission_denied, "only servers have log files"));
+  const auto& name = wanted.kind == file_kind::standard_output ? own.output : own.errors;
+  if (name.empty()) {
+    return done(fail(errc::unavailable, "the process has no such file; set its {}", stream_property(wanted.kind)));
+  }
+  const auto path = full_path(name);
+  auto read = [path, wanted] { return read_chunk(path, wanted); };
+  post(path, std::move(read), done);
+}
+
+void file_reader::read_of_server(const descriptor::server_plan& plan, bool allows_root,
+                                 const node_protocol::file_read& wanted, const node_protocol::inspection_done& done) {
+  const auto found = file_of_server(plan, wanted);
+  if (!found) return done(fail(found.error()));
+  auto read = [path = *found, name = plan.user, allows_root, wanted]() -> result<node_protocol::file_chunk> {
+    const auto user = account_for(name, allows_root);
+    if (!user) return fail(user.error());
+    if (!*user) return read_chunk(path, wanted);
+    const file_rights rights{**user};
+    if (rights.are_in_effect()) return read_chunk(path, wanted);
+    return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
+  };
+  post(*found, std::move(read), done);
+}
+
+void file_reader::post(const std::filesystem::path& path, std::function<result<node_protocol::file_chunk>()> read,
+                       const node_protocol::inspection_done& done) {
+  if (++waiting_ > waiting_reads_max) {
+    --waiting_;
+    return done(fail(errc::limit_exceeded, "{} reads of files are waiting already", waiting_reads_max));
+  }
+  jobs_.post(path, path.parent_path(), [this, read = std::move(read), done] {
+    auto chunk = read();
+    --waiting_;
+    chunk ? done(node_protocol::finding{*std::move(chunk)}) : done(fail(chunk.error()));
+  });
+}
+
+}  // namespace muster::os

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <atomic>
+#include <filesystem>
+#include <functional>
+#include <string>
+
+#include "muster/node_protocol/inspection.hpp"
+#include "muster/os/processes/job_queues.hpp"
+
+namespace muster::os {
+
+/// Reads the files that administrators may see: the standard streams of this process and of servers, and the logs that
+/// a server's descriptor lists. Any thread may call it, and no call waits for a file. An idle reader has no thread.
+class file_reader {
+ public:
+  /// The values of Ice.StdOut and Ice.StdErr.
+  struct streams {
+    std::string output;
+    std::string errors;
+  };
+
+  void read_own(const streams& own, const node_protocol::file_read& wanted, const node_protocol::inspection_done& done);
+  /// Under root it reads as the server's user, so neither a descriptor nor a symbolic link shows more than the server
+  /// can read. `allows_root` is IceGrid.Node.AllowRunningServersAsRoot.
+  void read_of_server(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& wanted,
+                      const node_protocol::inspection_done& done);
+  /// Waits for the reads in progress. Later ones get no answer.
+  void stop() { jobs_.stop(); }
+
+ private:
+  void post(const std::filesystem::path& path, std::function<result<node_protocol::file_chunk>()> read,
+            const node_protocol::inspection_done& done);
+
+  std::atomic<std::size_t> waiting_{0};
+  job_queues jobs_;
+};
+
+}  // namespace muster::os

@@ -1,0 +1,32 @@
+#include "muster/os/processes/file_rights.hpp"
+
+#include <sys/fsuid.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+namespace muster::os {
+namespace {
+
+bool set_file_rights(uid_t user, gid_t group, const std::vector<gid_t>& groups) {
+  // The C library's setgroups would change all threads.
+#ifdef SYS_setgroups32
+  const bool has_groups = ::syscall(SYS_setgroups32, groups.size(), groups.data()) == 0;
+#else
+  const bool has_groups = ::syscall(SYS_setgroups, groups.size(), groups.data()) == 0;
+#endif
+  ::setfsgid(group);
+  ::setfsuid(user);
+  // These two report no failure, only the previous id.
+  return has_groups && static_cast<gid_t>(::setfsgid(group)) == group && static_cast<uid_t>(::setfsuid(user)) == user;
+}
+
+}  // namespace
+
+file_rights::file_rights(const account& user) : own_groups_(static_cast<std::size_t>(::getgroups(0, nullptr))) {
+  are_in_effect_ = ::getgroups(static_cast<int>(own_groups_.size()), own_groups_.data()) >= 0 &&
+                   set_file_rights(user.user, user.group, groups_of(user));
+}
+
+file_rights::~file_rights() { set_file_rights(::geteuid(), ::getegid(), own_groups_); }
+
+}  // namespace muster::os

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <list>
+#include <map>
+#include <mutex>
+#include <string>
+
+#include "muster/base/result.hpp"
+#include "muster/base/task.hpp"
+#include "muster/os/base/thread_group.hpp"
+
+namespace muster::os {
+
+/// Runs jobs that may block. Jobs of one *queue* run one at a time, in their order. Each job also names a *lane*: the
+/// resource that it may wait for. A lane occupies at most `lane_width` threads, so a slow resource does not delay the
+/// other lanes. Threads are added on demand, and end when they are idle. Any thread may post.
+class job_queues {
+ public:
+  static constexpr std::size_t lane_width = 4;
+  static constexpr std::size_t threads_max = 32;
+
+  job_queues() = default;
+  job_queues(const job_queues&) = delete;
+  job_queues& operator=(const job_queues&) = delete;
+  ~job_queues() { stop(); }
+
+  /// Starts a thread that stays, so that jobs run even when the process can get no more threads.
+  [[nodiscard]] result<void> start();
+  void post(const std::string& queue, std::string lane, task work);
+  /// Waits for the posted jobs, and drops later ones. A job must not call it.
+  void stop();
+
+ private:
+  struct job {
+    std::string lane;
+    task work;
+  };
+  /// A job stays at the front of its queue while it runs.
+  using queue_map = std::map<std::string, std::list<job>>;
+  struct lane_state {
+    std::size_t admitted{0};  ///< jobs that are runnable or running
+    std::list<queue_map::iterator> waiting;
+  };
+
+  void run_jobs();
+  // These need the mutex.
+  bool add_thread();
+  void enter_lane(queue_map::iterator queue);
+  void make_runnable(queue_map::iterator queue);
+  void finish_front(queue_map::iterator queue);
+  /// False if the thread should end.
+  bool wait_for_job(std::unique_lock<std::mutex>& lock);
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  queue_map queues_;
+  std::map<std::string, lane_state> lanes_;
+  std::deque<queue_map::iterator> runnable_;
+  std::size_t thread_count_{0};
+  std::size_t threads_kept_{0};
+  std::size_t busy_count_{0};
+  bool is_stopping_{false};
+  thread_group threads_{"server-jobs"};
+};
+
+}  // namespace muster::os

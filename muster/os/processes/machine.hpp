@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+
+#include "muster/descriptor/server_plan.hpp"
+#include "muster/node_protocol/messages.hpp"
+
+namespace muster::os {
+
+/// Describes this machine. If `processor_sockets` is 0, the sockets are counted.
+[[nodiscard]] descriptor::node_facts machine_facts(std::string node_name, const std::filesystem::path& data_directory,
+                                                   std::int32_t processor_sockets);
+
+/// One system call that never blocks. Any thread.
+[[nodiscard]] node_protocol::load_averages machine_load();
+
+}  // namespace muster::os

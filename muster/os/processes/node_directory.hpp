@@ -1,0 +1,27 @@
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "muster/os/processes/directory.hpp"
+
+namespace muster::os {
+
+/// IceGrid.Node.Data, open and locked. The node keeps its own state in `muster/`, where servers of other accounts
+/// cannot change it.
+struct node_directory {
+  std::filesystem::path path;  ///< absolute
+  file_descriptor lock;        ///< `muster/lock`, held with flock(2); it contains the holder's pid
+  directory servers;           ///< `servers/`
+  directory disabled;          ///< `muster/disabled/`: an empty file for each disabled server
+  directory processes;         ///< `muster/processes/`: a record for each running server
+  directory trash;             ///< `muster/trash/`: data of removed servers, until it is deleted
+
+  /// `locked` if another node has the directory.
+  [[nodiscard]] static result<node_directory> open(const std::filesystem::path& location);
+
+  /// Returns when the change is on the disk.
+  [[nodiscard]] result<void> store_enabled(const std::string& server, bool is_enabled) const;
+};
+
+}  // namespace muster::os

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <optional>
+#include <string>
+
+#include "muster/base/result.hpp"
+#include "muster/os/base/file.hpp"
+
+namespace muster::os {
+
+struct process_end {
+  bool has_failed{};
+  std::string cause;  ///< "exit code 3", "signal SIGSEGV"
+};
+
+/// A process of a server, held by a pidfd: signals cannot reach a later process with the same pid.
+/// The destructor leaves it running.
+class process {
+ public:
+  /// The process must lead its process group. `not_found` if no process has the pid.
+  [[nodiscard]] static result<process> open(pid_t pid);
+
+  [[nodiscard]] pid_t pid() const { return pid_; }
+  /// Becomes readable when the process has ended.
+  [[nodiscard]] int fd() const { return fd_.get(); }
+  [[nodiscard]] bool has_ended() const;
+
+  /// SIGKILL goes to the whole group, because a wrapper script cannot pass it on. An ended process is no error.
+  [[nodiscard]] result<void> signal(int number) const;
+
+  /// Call it once, after the process has ended. Only its parent learns the cause.
+  [[nodiscard]] process_end reap() const;
+  /// After `reap`: sends SIGTERM to one process that is left in the group, and returns it.
+  [[nodiscard]] std::optional<process> terminate_next_in_group() const;
+
+ private:
+  process(pid_t id, file_descriptor opened) : pid_{id}, group_{id}, fd_{std::move(opened)} {}
+
+  pid_t pid_;
+  pid_t group_;
+  file_descriptor fd_;
+};
+
+}  // namespace muster::os

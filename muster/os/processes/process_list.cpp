@@ -1,0 +1,38 @@
+#include "muster/os/processes/process_list.hpp"
+
+#include <fstream>
+#include <sstream>
+
+#include "muster/os/processes/directory.hpp"
+
+namespace muster::os {
+
+std::vector<listed_process> list_processes() {
+  constexpr std::size_t status_bytes_needed = 256;
+  std::vector<listed_process> all;
+  const auto proc = directory::open("/proc");
+  if (!proc) return all;
+  for (const std::string& entry : proc->names().value_or(std::vector<std::string>{})) {
+    listed_process listed;
+    if (!(std::istringstream{entry} >> listed.pid)) continue;
+    const auto own = proc->child(entry);
+    // "pid (name) state parent group ...", where the name may contain anything.
+    const std::string status = own ? own->read("stat", status_bytes_needed) : "";
+    const std::size_t name_begin = status.find('(') + 1;
+    const std::size_t name_end = status.rfind(')');
+    char state{};
+    if (!(std::istringstream{status.substr(name_end + 1)} >> state >> listed.parent >> listed.group)) continue;
+    listed.name = status.substr(name_begin, name_end - name_begin);
+    all.push_back(std::move(listed));
+  }
+  return all;
+}
+
+std::vector<std::string> command_line_of(pid_t pid) {
+  std::vector<std::string> words;
+  std::ifstream file{fmt::format("/proc/{}/cmdline", pid)};
+  for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
+  return words;
+}
+
+}  // namespace muster::os

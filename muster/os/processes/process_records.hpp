@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "muster/os/processes/directory.hpp"
+#include "muster/os/processes/process.hpp"
+
+namespace muster::os {
+
+struct surviving_process {
+  std::string server;
+  process running;
+  std::int32_t deactivation_timeout_s{};
+};
+
+/// A file for each running server, by which a restarted node finds its predecessor's processes. A record is
+/// `<boot id> <deactivation timeout> <the process's /proc/self/stat>`. Boot id, pid and start time identify a process.
+/// Records are not synced, because no process survives a power cut. Calls for different servers may run concurrently.
+class process_records {
+ public:
+  explicit process_records(const directory& files);
+
+  /// Writes the first part of a record, for `spawn_request::record`.
+  [[nodiscard]] result<file_descriptor> begin(const std::string& server, std::int32_t deactivation_timeout_s) const;
+  void remove(const std::string& server) const;
+
+  /// The recorded processes that still run. Removes all other records.
+  [[nodiscard]] result<std::vector<surviving_process>> survivors() const;
+
+ private:
+  /// `not_found` if the record is incomplete or its process has ended.
+  [[nodiscard]] result<surviving_process> find(const std::string& server) const;
+
+  const directory& files_;
+  std::string boot_id_{"unknown"};
+};
+
+}  // namespace muster::os

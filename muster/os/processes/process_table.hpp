@@ -1,0 +1,62 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "muster/os/base/thread_group.hpp"
+#include "muster/os/processes/process.hpp"
+
+namespace muster::os {
+
+/// The running servers, with one thread that waits for any of them to end. Calls for different servers may run
+/// concurrently.
+class process_table {
+ public:
+  /// The thread calls this once for each process that ends. The process stays in the table until `reap`.
+  using end_handler = std::function<void(const std::string& server)>;
+
+  process_table() = default;
+  process_table(const process_table&) = delete;
+  process_table& operator=(const process_table&) = delete;
+  ~process_table() { stop(); }
+
+  /// Call it first.
+  [[nodiscard]] result<void> start(end_handler ended);
+  /// Ends the thread. The table stays usable.
+  void stop();
+
+  /// The server must have no process. If the process fails, `failure_hint` is appended to the cause.
+  [[nodiscard]] result<void> add(const std::string& server, process running, std::string failure_hint);
+  /// Null if the server has no process. Valid until `reap`.
+  [[nodiscard]] const process* find(const std::string& server) const;
+  [[nodiscard]] std::size_t size() const;
+  /// A server without a process is no error.
+  [[nodiscard]] result<void> signal(const std::string& server, int number);
+  /// Removes a process whose end was reported. SIGTERM ends a wrapper script without reaching the program that it runs.
+  /// So after SIGTERM, another process of the group gets the signal and takes its place; nothing is returned then.
+  [[nodiscard]] std::optional<process_end> reap(const std::string& server);
+
+ private:
+  struct entry {
+    process running;
+    std::string failure_hint;
+    bool has_had_sigterm{false};
+    std::optional<process_end> first_end{};  ///< of the process that the node started
+  };
+  using entry_map = std::map<std::string, entry>;
+
+  [[nodiscard]] result<void> insert(const std::string& server, entry watched);
+  [[nodiscard]] bool watch(int fd, entry_map::value_type* subject) const;
+  void report_ends(const end_handler& ended) const;
+
+  file_descriptor poller_;
+  file_descriptor stop_event_;
+  mutable std::mutex mutex_;
+  entry_map entries_;  ///< under the mutex
+  thread_group thread_{"server-watch"};
+};
+
+}  // namespace muster::os

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <atomic>
+#include <optional>
+#include <string>
+
+#include "muster/descriptor/server_plan.hpp"
+#include "muster/os/processes/node_directory.hpp"
+
+namespace muster::os {
+
+/// The directories of servers, laid out like icegridnode's: `servers/<id>/{config,data,data_<service>,dbs,distrib}`.
+/// Calls for different servers may run concurrently. Ids must have passed `check_file_name`.
+class server_files {
+ public:
+  explicit server_files(const node_directory& node) : servers_{node.servers}, trash_{node.trash} {}
+
+  /// Makes missing directories, writes changed configuration files and removes those of former services. Nothing waits
+  /// for the disk, because a node installs all servers again when it starts.
+  [[nodiscard]] result<void> install(const descriptor::server_plan& plan, const std::optional<account>& owner) const;
+
+  /// Installs the server if its configuration is missing, and makes sure that `owner` has its files.
+  [[nodiscard]] result<void> prepare_start(const descriptor::server_plan& plan,
+                                           const std::optional<account>& owner) const;
+
+  [[nodiscard]] std::string configuration_path(const std::string& server) const;
+
+  /// Moves the server's directory, or the data of one service, to the trash.
+  [[nodiscard]] result<void> erase(const std::string& server, const std::string& service) const;
+
+  /// May take long. The next call tries again to delete the remains.
+  [[nodiscard]] result<void> empty_trash() const;
+  /// Makes present and future calls of `empty_trash` return soon, without an error.
+  void cancel_emptying() { is_cancelled_ = true; }
+
+ private:
+  [[nodiscard]] result<void> discard(const directory& parent, const std::string& name) const;
+
+  const directory& servers_;
+  const directory& trash_;
+  std::atomic<bool> is_cancelled_{false};
+};
+
+}  // namespace muster::os

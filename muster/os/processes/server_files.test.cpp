@@ -1,0 +1,120 @@
+#include "muster/os/processes/server_files.hpp"
+
+#include "muster/os/processes/server_host.test.hpp"
+
+namespace muster::os {
+namespace {
+
+using ::testing::EndsWith;
+using ::testing::HasSubstr;
+using hosted_files = host_fixture;
+
+descriptor::server_plan box_plan() {
+  return {
+      .id = "s", .communicators = {{}, {"a", {{"A", "1"}}}, {"b", {}}}, .databases = {{"db", {{"set_flags", "X"}}}}};
+}
+
+TEST_F(hosted_files, are_laid_out_like_those_of_icegridnode_and_belong_to_the_server) {
+  ASSERT_EQ(install(box_plan()), "");
+  const uid_t owner = is_root ? account_for("nobody", false).value()->user : ::geteuid();
+  for (const char* name : {".", "config", "config/config", "config/config_b", "data", "data_a", "dbs/db", "distrib"}) {
+    EXPECT_EQ(status_of(home / name).st_uid, owner) << name;
+  }
+  EXPECT_THAT(text_of(home / "config/config_a"), EndsWith("\nA=1\n"));
+  EXPECT_EQ(text_of(home / "dbs/db/DB_CONFIG"), "set_flags X\n");
+}
+
+TEST_F(hosted_files, are_replaced_only_when_they_change) {
+  auto plan = box_plan();
+  ASSERT_EQ(install(plan), "");
+  const auto unchanged = status_of(home / "config/config").st_ino;
+  const auto changed = status_of(home / "config/config_a").st_ino;
+  plan.communicators[1].properties.clear();
+  ASSERT_EQ(install(plan), "");
+  EXPECT_EQ(status_of(home / "config/config").st_ino, unchanged);
+  EXPECT_NE(status_of(home / "config/config_a").st_ino, changed);
+}
+
+TEST_F(hosted_files, are_taken_over_with_all_their_data) {
+  const auto kept = {"revision", "data/deep/file", "data_old/file", "dbs/old/file"};
+  for (const char* name : kept) put_file(home / name);
+  put_file(home / "config/config_old");
+  put_file(data / "servers/notes.txt");
+  reopen();
+  ASSERT_EQ(host->found_servers().size(), 1U);
+  EXPECT_EQ(host->found_servers()[0].id, "s");
+  ASSERT_EQ(install(box_plan()), "");
+  for (const char* name : kept) EXPECT_EQ(status_of(home / name).st_uid, status_of(home / "data_a").st_uid) << name;
+  EXPECT_FALSE(exists(home / "config/config_old"));
+}
+
+TEST_F(hosted_files, are_erased_for_one_service_or_the_whole_server) {
+  ASSERT_EQ(install(box_plan()), "");
+  put_file(home / "data_a/closed/file");
+  ::chmod((home / "data_a/closed").c_str(), 0);
+  EXPECT_EQ(perform("s", grid_node::erase_data{"a"}), "");
+  EXPECT_FALSE(exists(home / "data_a"));
+  EXPECT_TRUE(exists(home / "data_b"));
+  for (const char* service : {"", "", "b"}) EXPECT_EQ(perform("s", grid_node::erase_data{service}), "");
+  EXPECT_FALSE(exists(home));
+  EXPECT_TRUE(tests::eventually([&] { return is_empty(data / "muster/trash"); }));
+}
+
+TEST_F(hosted_files, that_a_stopped_node_left_in_the_trash_are_deleted) {
+  host.reset();
+  put_file(data / "muster/trash/1/file");
+  reopen();
+  EXPECT_TRUE(tests::eventually([&] { return is_empty(data / "muster/trash"); }));
+}
+
+TEST_F(hosted_files, have_no_names_that_lead_elsewhere) {
+  const auto is_refused = HasSubstr("cannot be the name of a file");
+  for (const char* id : {"", ".", "..", "../x"}) {
+    EXPECT_THAT(install({.id = id}), is_refused);
+    EXPECT_THAT(perform(id, grid_node::erase_data{}), is_refused);
+  }
+  EXPECT_THAT(install({.id = "s", .communicators = {{"a/../../x"}}}), is_refused);
+  EXPECT_THAT(install({.id = "s", .databases = {{".."}}}), is_refused);
+  EXPECT_THAT(perform("s", grid_node::erase_data{"a/.."}), is_refused);
+  EXPECT_TRUE(is_empty(data / "servers"));
+}
+
+TEST_F(hosted_files, are_not_written_owned_or_erased_through_a_link) {
+  const auto outside = scratch.path() / "outside/config";
+  put_file(outside);
+  create_directories(home / "config");
+  for (const auto& link : {home / "config/config", home / "config/.new", logs / "s.out"}) create_symlink(outside, link);
+  create_symlink(outside.parent_path(), home / "data");
+  EXPECT_EQ(install(box_plan()), "");
+  ASSERT_FALSE(start(shell("printf \" \"")).failure);
+  end_of();
+
+  remove_all(home / "config");
+  create_symlink(outside.parent_path(), home / "config");
+  EXPECT_THAT(install(box_plan()), HasSubstr("symbolic link"));
+  EXPECT_EQ(perform("s", grid_node::erase_data{}), "");
+  EXPECT_TRUE(tests::eventually([&] { return is_empty(data / "muster/trash"); }));
+  EXPECT_EQ(text_of(outside), "kept");
+  EXPECT_EQ(status_of(outside).st_uid, ::geteuid());
+}
+
+TEST_F(hosted_files, keep_a_server_disabled_until_it_is_enabled_or_erased) {
+  for (const char* id : {"disabled", "enabled", "erased"}) post(id, grid_node::store_enabled{false});
+  post("enabled", grid_node::store_enabled{true});
+  post("erased", grid_node::erase_data{});
+  reopen();
+  ASSERT_EQ(host->found_servers().size(), 1U);
+  EXPECT_EQ(host->found_servers()[0].id, "disabled");
+  EXPECT_FALSE(host->found_servers()[0].is_enabled);
+}
+
+TEST_F(hosted_files, are_refused_to_a_second_node) {
+  const auto second = server_host::open({data}, {});
+  ASSERT_FALSE(second);
+  EXPECT_EQ(second.error().message,
+            fmt::format("IceGrid.Node.Data={}: another node (pid {}) uses this directory; each node needs its own",
+                        data.string(), ::getpid()));
+}
+
+}  // namespace
+}  // namespace muster::os

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/grid_node/host.hpp"
+
+namespace muster::os {
+
+/// Performs a node's actions on this machine: it owns the node's data directory and the processes of its servers. An
+/// idle host has two threads. Any thread may call it.
+class server_host {
+ public:
+  struct options {
+    std::filesystem::path data_directory{};    ///< IceGrid.Node.Data; made if its parent exists
+    std::filesystem::path output_directory{};  ///< IceGrid.Node.Output; likewise; may be empty
+    bool allows_root{false};                   ///< IceGrid.Node.AllowRunningServersAsRoot
+  };
+
+  /// The host's threads call these: one at a time for one server, concurrently for different ones. They must not block.
+  struct callbacks {
+    std::function<void(grid_node::action_done)> done;
+    /// For a found server, this may be called before `open` returns.
+    std::function<void(grid_node::process_ended)> ended;
+    /// Some data of removed servers could not be deleted. The next removal, and the next host, try again. Optional.
+    std::function<void(const error&)> trash_remains{};
+  };
+
+  /// Locks the data directory and looks for servers in it. `locked` if another node uses the directory. Raises this
+  /// process's soft limit of open files, since each running server takes one; servers get the limit as it was.
+  [[nodiscard]] static result<std::unique_ptr<server_host>> open(const options& wanted, callbacks report);
+
+  server_host(const server_host&) = delete;
+  server_host& operator=(const server_host&) = delete;
+  ~server_host();
+
+  /// Absolute, for `machine_facts`.
+  [[nodiscard]] const std::filesystem::path& data_directory() const;
+  /// Absolute or empty, for `grid_node::configuration`.
+  [[nodiscard]] const std::filesystem::path& output_directory() const;
+  /// The servers as `open` found them, sorted by id.
+  [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
+
+  /// Queues the action and returns at once.
+  void perform(grid_node::host_action action);
+
+  /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers are left
+  /// for the next host to find. The destructor calls it, too; a callback must not.
+  void stop();
+
+ private:
+  class parts;
+  explicit server_host(std::unique_ptr<parts> opened);
+
+  std::unique_ptr<parts> parts_;
+};
+
+}  // namespace muster::os

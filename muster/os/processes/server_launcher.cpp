@@ -1,0 +1,86 @@
+#include "muster/os/processes/server_launcher.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+
+#include "muster/grid_node/configuration.hpp"
+
+namespace muster::os {
+
+server_launcher::server_launcher(std::string output_directory) : output_directory_{std::move(output_directory)} {
+  // Servers keep the lower limit, because select(2) fails with high descriptors.
+  ::getrlimit(RLIMIT_NOFILE, &open_files_of_servers_);
+  const rlimit raised{open_files_of_servers_.rlim_max, open_files_of_servers_.rlim_max};
+  open_files_of_node_ = ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : open_files_of_servers_.rlim_cur;
+  // If SIGCHLD is ignored, the kernel discards exit statuses.
+  ::signal(SIGCHLD, SIG_DFL);
+}
+
+result<void> server_launcher::check_room(std::size_t running) const {
+  // Stopping a server takes a second file: the connection to its process object.
+  constexpr std::size_t files_per_server = 2;
+  constexpr std::size_t files_reserved = 64;
+  if ((running + 1) * files_per_server + files_reserved <= open_files_of_node_) return {};
+  return fail(errc::limit_exceeded,
+              "the node runs {} servers, and its limit of {} open files allows no more; raise the hard limit (ulimit "
+              "-Hn, LimitNOFILE)",
+              running, open_files_of_node_);
+}
+
+result<file_descriptor> server_launcher::open_output(const descriptor::server_plan& plan, std::string_view property,
+                                                     const std::optional<account>& user) const {
+  if (output_directory_.empty() || plan.communicators.empty()) return file_descriptor{};
+  const std::string_view path = grid_node::property_value(plan.communicators.front(), property);
+  const std::string name = plan.id + (path.ends_with(".err") ? ".err" : ".out");
+  if (path != fmt::format("{}/{}", output_directory_, name)) return file_descriptor{};
+
+  // An operator may have moved the directory away since the last start.
+  const auto logs = directory::open(output_directory_);
+  if (!logs) return fail(logs.error());
+  file_descriptor out = logs->file(name, O_WRONLY | O_CREAT | O_APPEND);
+  // These two mean a symbolic link and a pipe.
+  if (!out && errno != ELOOP && errno != ENXIO) return logs->failure("open", name);
+  struct stat status {};
+  if (!out || ::fstat(out.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) {
+    return file_descriptor{};
+  }
+  ::fcntl(out.get(), F_SETFL, O_APPEND);
+  // Ice opens the file again, as the server's user.
+  if (user && status.st_uid != user->user && ::fchown(out.get(), user->user, user->group) != 0) {
+    return logs->failure("change the owner of", name);
+  }
+  return out;
+}
+
+result<spawned_process> server_launcher::launch(const descriptor::server_plan& plan, const std::optional<account>& user,
+                                                const std::string& configuration, file_descriptor record) const {
+  if (plan.executable.empty()) return fail(errc::invalid_argument, "the descriptor names no executable");
+  auto output = open_output(plan, "Ice.StdOut", user);
+  if (!output) return fail(output.error());
+  auto errors = open_output(plan, "Ice.StdErr", user);
+  if (!errors) return fail(errors.error());
+
+  std::vector<std::string> arguments{plan.executable};
+  arguments.insert(arguments.end(), plan.options.begin(), plan.options.end());
+  arguments.push_back("--Ice.Config=" + grid_node::escaped_value(configuration));
+  const environment variables = environment_.with(plan.environment);
+  return spawn({
+      .paths = variables.paths_for(plan.executable),
+      .arguments = std::move(arguments),
+      .variables = variables.entries(),
+      .working_directory = plan.working_directory,
+      .user = user,
+      .groups = user ? groups_of(*user) : std::vector<gid_t>{},
+      .standard_output = *std::move(output),
+      .standard_error = *std::move(errors),
+      .open_files = open_files_of_servers_,
+      .record = std::move(record),
+      .configuration = configuration,
+  });
+}
+
+}  // namespace muster::os

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <sys/resource.h>
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "muster/descriptor/server_plan.hpp"
+#include "muster/os/processes/directory.hpp"
+#include "muster/os/processes/environment.hpp"
+#include "muster/os/processes/spawn.hpp"
+
+namespace muster::os {
+
+/// Turns plans into processes: arguments, environment, groups and output files. Any thread may call it.
+class server_launcher {
+ public:
+  /// Prepares this process for having many children: raises its limit of open files, and stops ignoring SIGCHLD.
+  /// `output_directory` is absolute or empty.
+  explicit server_launcher(std::string output_directory);
+
+  /// Refuses another server if it would leave the node too few open files for its own work.
+  [[nodiscard]] result<void> check_room(std::size_t running) const;
+
+  /// `configuration` is the path for --Ice.Config; `record` is as in `spawn_request`.
+  [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
+                                               const std::string& configuration, file_descriptor record) const;
+
+ private:
+  /// Opens the file that Ice.StdOut or Ice.StdErr names, if it is the server's file in the output directory. So the
+  /// file also gets the output from before Ice starts, such as the loader's errors. Any other file is left to the
+  /// server, which opens it with its own rights.
+  [[nodiscard]] result<file_descriptor> open_output(const descriptor::server_plan& plan, std::string_view property,
+                                                    const std::optional<account>& user) const;
+
+  const std::string output_directory_;
+  const environment environment_{environment::inherited()};
+  rlimit open_files_of_servers_{};
+  rlim_t open_files_of_node_{};
+};
+
+}  // namespace muster::os

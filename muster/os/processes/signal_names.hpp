@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "muster/base/result.hpp"
+
+namespace muster::os {
+
+/// Reads "SIGTERM", "TERM" or "15". `invalid_argument` if there is no such signal.
+[[nodiscard]] result<int> signal_number(std::string_view text);
+
+/// "SIGTERM", or the number if the signal has no name.
+[[nodiscard]] std::string signal_name(int number);
+
+}  // namespace muster::os

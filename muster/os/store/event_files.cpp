@@ -1,0 +1,127 @@
+#include "muster/os/store/event_files.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <set>
+#include <system_error>
+
+namespace muster::os {
+namespace {
+
+constexpr std::string_view event_file_prefix = "events-";
+
+std::string event_file_name(std::uint64_t number) { return fmt::format("{}{}.log", event_file_prefix, number); }
+
+result<std::set<std::uint64_t>> event_file_numbers(const std::filesystem::path& directory) {
+  std::set<std::uint64_t> numbers;
+  std::error_code failure;
+  for (std::filesystem::directory_iterator entry{directory, failure}, end; entry != end; entry.increment(failure)) {
+    const auto name = entry->path().filename().string();
+    if (!name.starts_with(event_file_prefix)) continue;
+    std::uint64_t number = 0;
+    std::from_chars(name.data() + event_file_prefix.size(), name.data() + name.size(), number);
+    if (name == event_file_name(number)) numbers.insert(number);
+  }
+  if (failure) return storage_failure(failure.value(), fmt::format("cannot list '{}'", directory.string()));
+  return numbers;
+}
+
+bool ends_within_a_line(int fd) {
+  char last = '\n';
+  const auto size = ::lseek(fd, 0, SEEK_END);
+  return size > 0 && ::pread(fd, &last, 1, size - 1) == 1 && last != '\n';
+}
+
+}  // namespace
+
+// --- Writing ---
+
+result<void> event_file_writer::append(std::string_view lines) {
+  if (!has_room()) {
+    if (auto opened = open_newest(); !opened) return opened;
+  }
+  return write(lines);
+}
+
+// An operator may have deleted the file.
+bool event_file_writer::has_room() const {
+  struct stat status {};
+  return file_ && ::fstat(file_.get(), &status) == 0 && status.st_nlink > 0 &&
+         std::cmp_less(status.st_size, file_bytes_max_);
+}
+
+result<void> event_file_writer::open_newest() {
+  const auto numbers = event_file_numbers(directory_);
+  if (!numbers) return fail(numbers.error());
+  if (file_) ++number_;
+  number_ = std::max<std::uint64_t>({number_, 1, numbers->empty() ? 0 : *numbers->rbegin()});
+  for (const auto number : *numbers) {
+    if (number + files_max <= number_) ::unlink((directory_ / event_file_name(number)).c_str());
+  }
+  path_ = directory_ / event_file_name(number_);
+  file_ = {};
+  file_ = file_descriptor{::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, file_mode)};
+  if (!file_) {
+    const int cause = errno;
+    return storage_failure(cause, fmt::format("cannot open '{}'", path_.string()));
+  }
+  return ends_within_a_line(file_.get()) ? write("\n") : result<void>{};
+}
+
+result<void> event_file_writer::write(std::string_view text) {
+  auto written = write_all(file_.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, path_);
+  if (!written) file_ = {};
+  return written;
+}
+
+// --- Reading ---
+
+result<void> check_event_directory(const std::filesystem::path& directory) {
+  const auto numbers = event_file_numbers(directory);
+  if (!numbers) return fail(numbers.error());
+  std::error_code ignored;
+  if (!numbers->empty() || std::filesystem::exists(directory / "data.mdb", ignored)) return {};
+  return fail(errc::not_found, "'{}' has no database and no event log; give a replica's IceGrid.Registry.LMDB.Path",
+              directory.string());
+}
+
+result<std::optional<std::string>> event_file_reader::next_line() {
+  while (true) {
+    if (auto line = read_line()) return line;
+    if (const int cause = errno; file_.bad()) {
+      return storage_failure(cause, fmt::format("cannot read '{}'", (directory_ / event_file_name(number_)).string()));
+    }
+    const auto numbers = event_file_numbers(directory_);
+    if (!numbers) return fail(numbers.error());
+    const auto later = numbers->upper_bound(number_);
+    if (later == numbers->end()) return std::nullopt;
+    // The writer may have added lines just before it started the later file.
+    if (auto line = read_line()) return line;
+
+    const auto path = directory_ / event_file_name(*later);
+    std::ifstream opened{path};
+    if (const int cause = errno; !opened && cause != ENOENT) {
+      return storage_failure(cause, fmt::format("cannot open '{}'", path.string()));
+    }
+    if (number_ != 0) missed_files_ += *later - number_ - (opened ? 1U : 0U);
+    number_ = *later;
+    file_ = std::move(opened);
+    unfinished_.clear();
+  }
+}
+
+std::optional<std::string> event_file_reader::read_line() {
+  std::string part;
+  file_.clear();
+  std::getline(file_, part);
+  unfinished_ += part;
+  if (!file_.good()) return std::nullopt;
+  return std::exchange(unfinished_, {});
+}
+
+}  // namespace muster::os

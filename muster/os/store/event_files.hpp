@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "muster/os/base/file.hpp"
+
+/// The files of the event log: lines of text in `events-1.log`, `events-2.log` and so on. A file is never renamed, and
+/// no longer changes once a later one exists, so readers need no lock.
+namespace muster::os {
+
+/// Appends to the newest file of a directory, without a sync. Only the owner of the directory may have one.
+class event_file_writer {
+ public:
+  static constexpr std::uint64_t files_max = 8;
+
+  /// The oldest file is deleted when all together have about `bytes_max`. Nothing is opened before the first line.
+  event_file_writer(std::filesystem::path directory, std::uint64_t bytes_max)
+      : directory_{std::move(directory)}, file_bytes_max_{bytes_max / files_max} {}
+
+  /// `lines` ends with a line feed. A failure may leave a part of a line; the next call starts on a new one.
+  [[nodiscard]] result<void> append(std::string_view lines);
+
+ private:
+  [[nodiscard]] bool has_room() const;
+  [[nodiscard]] result<void> open_newest();
+  [[nodiscard]] result<void> write(std::string_view text);
+
+  std::filesystem::path directory_;
+  std::uint64_t file_bytes_max_;
+  std::filesystem::path path_;
+  std::uint64_t number_{0};
+  file_descriptor file_;
+};
+
+/// `not_found` if the directory has neither a database nor files of an event log.
+[[nodiscard]] result<void> check_event_directory(const std::filesystem::path& directory);
+
+/// Reads all files of a directory, the oldest first, while another process may write them.
+class event_file_reader {
+ public:
+  explicit event_file_reader(std::filesystem::path directory) : directory_{std::move(directory)} {}
+
+  /// The next complete line. Nothing at the present end; a later call continues there.
+  [[nodiscard]] result<std::optional<std::string>> next_line();
+  /// How many files were deleted before this reader came to them, since the last call.
+  [[nodiscard]] std::uint64_t take_missed_files() noexcept { return std::exchange(missed_files_, 0); }
+
+ private:
+  [[nodiscard]] std::optional<std::string> read_line();
+
+  std::filesystem::path directory_;
+  std::uint64_t number_{0};
+  std::ifstream file_;
+  std::string unfinished_;
+  std::uint64_t missed_files_{0};
+};
+
+}  // namespace muster::os

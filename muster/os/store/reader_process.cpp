@@ -1,0 +1,58 @@
+#include "muster/os/store/reader_process.hpp"
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+
+#include "muster/os/base/file.hpp"
+
+namespace muster::os {
+namespace {
+
+/// Each user of a database locks byte 0 of LMDB's lock file, and each reader the byte at its process id.
+bool is_byte_locked(const file_descriptor& file, off_t offset) {
+  struct flock range {};
+  range.l_type = F_WRLCK;
+  range.l_start = offset;
+  range.l_len = 1;
+  return ::fcntl(file.get(), F_GETLK, &range) == 0 && range.l_type != F_UNLCK;
+}
+
+result<void> continue_in_child() {
+  const pid_t child = ::fork();
+  if (child < 0) return fail(errc::unavailable, "cannot make a process: {}", system_message(errno));
+  if (child == 0) {
+    (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    return {};
+  }
+  int status = 0;
+  const bool has_exited = ::waitpid(child, &status, 0) == child && WIFEXITED(status);
+  ::_exit(has_exited ? WEXITSTATUS(status) : 1);
+}
+
+}  // namespace
+
+result<void> become_reader(const std::filesystem::path& directory) {
+  const auto name = directory / "lock.mdb";
+  const file_descriptor locks{::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
+  if (!locks) return {};
+  // On a read-only mount LMDB would read without registering, while the replica overwrites the pages.
+  if (is_byte_locked(locks, 0) && ::access(name.c_str(), W_OK) != 0) {
+    return fail(errc::permission_denied,
+                "cannot write '{}' ({}), where a reader has to register while the replica runs; use the replica's "
+                "user and a writable mount",
+                name.string(), system_message(errno));
+  }
+  // Id 1 stays free for a replica that starts meanwhile. LMDB reports a clash that is left after the last attempt.
+  constexpr int attempts = 16;
+  for (int i = 0; i < attempts && (::getpid() == 1 || is_byte_locked(locks, ::getpid())); ++i) {
+    if (auto forked = continue_in_child(); !forked) return forked;
+  }
+  return {};
+}
+
+}  // namespace muster::os

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "muster/actor/actor.hpp"
+#include "muster/placement/letter.hpp"
+
+namespace muster::placement {
+
+/// The actor of this key has stopped, and its instance is destroyed.
+struct actor_ended {
+  static constexpr bool dies_with_actor = true;
+
+  std::string key;
+  actor_incarnation incarnation;
+};
+
+/// The parts of hosting that depend on the actor's class.
+struct actor_factory {
+  /// Runs no user code. The cell will send `actor_ended` to `region`.
+  std::function<boost::intrusive_ptr<actor_kernel::cell>(actor_kernel::cell::init_args args, std::string_view key,
+                                                         const actor_ref<actor_ended>& region)>
+      make_cell;
+  letter::opener open{nullptr};
+};
+
+/// Makes the instances for one key. Its cell destroys it after the last instance, so it also reports the actor's end. A
+/// watch would add a third to the memory of an entity.
+template <typename M, typename Make>
+class keyed_source final : public actor_kernel::instance_source<M> {
+ public:
+  keyed_source(std::shared_ptr<const Make> make_instance, actor_ended notice, actor_ref<actor_ended> region)
+      : make_{std::move(make_instance)}, notice_{std::move(notice)}, region_{std::move(region)} {}
+  ~keyed_source() override { region_.tell(std::move(notice_)); }
+
+  [[nodiscard]] std::unique_ptr<actor<M>> make() override { return (*make_)(notice_.key); }
+  [[nodiscard]] bool repeats() const noexcept override { return true; }
+
+ private:
+  const std::shared_ptr<const Make> make_;
+  actor_ended notice_;
+  const actor_ref<actor_ended> region_;
+};
+
+/// A factory for actors of the class A that get messages of type T. `make(key)` returns an instance.
+template <typename T, actor_class A, typename Make>
+[[nodiscard]] actor_factory factory_of(Make make) {
+  using taken = typename A::message_type;
+  static_assert(actor_kernel::takes<taken, T>, "the actor must accept every message that can be sent to it");
+  auto make_cell = [shared = std::make_shared<const Make>(std::move(make))](
+                       actor_kernel::cell::init_args args, std::string_view key, const actor_ref<actor_ended>& region) {
+    args.actor_type = actor_kernel::compiler_name<A>();
+    auto source = actor_kernel::make_as<actor_kernel::instance_source<taken>, keyed_source<taken, Make>>(
+        shared, actor_ended{std::string{key}, args.incarnation}, region);
+    return boost::intrusive_ptr<actor_kernel::cell>{
+        new actor_kernel::typed_cell<taken>{std::move(args), std::move(source)}};
+  };
+  return {std::move(make_cell), &open_letter<T, taken>};
+}
+
+}  // namespace muster::placement

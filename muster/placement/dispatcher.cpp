@@ -1,0 +1,192 @@
+#include "muster/placement/dispatcher.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "muster/actor/kernel_state.hpp"
+
+namespace muster::placement {
+namespace {
+
+using actor_kernel::tell_outcome;
+
+class encoded_message final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
+ public:
+  encoded_message(std::string_view type, byte_view content) noexcept : type_{type}, content_{content} {}
+  [[nodiscard]] std::string_view name() const override { return type_; }
+  void write(byte_writer& into) const override { into.raw(content_); }
+
+ private:
+  const std::string_view type_;
+  const byte_view content_;
+};
+
+}  // namespace
+
+const actor_node* dispatcher::state::remote_owner(std::size_t slot) const {
+  const auto owner = std::ranges::find_if(remote, [&](const auto& entry) { return entry.second[slot]; });
+  return owner == remote.end() ? nullptr : &owner->first;
+}
+
+// --- reads ---
+
+actor_kernel::endpoint_ptr dispatcher::find(std::string_view key) {
+  const bool is_valid = setup_.kind == layout::singleton ? key == singleton_key : !key.empty();
+  return is_valid && key.size() <= key_bytes_max ? new key_endpoint{shared_from_this(), key} : nullptr;
+}
+
+std::optional<actor_node> dispatcher::node_of(std::string_view key) const {
+  const std::size_t slot = slot_of(setup_.kind, key);
+  return state_.with([&](const state& locked) -> std::optional<actor_node> {
+    if (locked.local[slot]) return setup_.kernel->node();
+    if (const actor_node* const owner = locked.remote_owner(slot)) return *owner;
+    return std::nullopt;
+  });
+}
+
+std::size_t dispatcher::actor_count() const {
+  return state_.with([](const state& locked) { return locked.actors ? locked.actors->size() : 0; });
+}
+
+std::size_t dispatcher::waiting_count() const {
+  return state_.with([](const state& locked) { return locked.waiting_count; });
+}
+
+// --- messages ---
+
+tell_outcome dispatcher::send(key_endpoint& to, letter_ptr& item) {
+  const auto delivered = state_.with([&](state& locked) {
+    const bool is_direct = locked.local[to.slot()] && !locked.waiting.contains(to.key());
+    return is_direct ? locked.actors->deliver(to, item) : std::nullopt;
+  });
+  if (delivered) return *delivered;
+
+  byte_writer into;
+  item->write(into);
+  bytes encoded = std::move(into).take();
+  return state_.with([&](state& locked) {
+    if (locked.is_closed) return tell_outcome::stopped;
+    if (!locked.waiting.contains(to.key())) {
+      if (const auto sent = try_send(locked, to, item, encoded)) return *sent;
+    }
+    if (!has_room(locked, to.key(), encoded.size())) return tell_outcome::full;
+    ++locked.waiting_count;
+    locked.waiting_bytes += encoded.size();
+    const instant deadline = actor_kernel::due_after(setup_.kernel->executor().now(), setup_.options.waiting_timeout);
+    locked.waiting[std::string{to.key()}].push_back(
+        {&to, std::move(item), std::move(encoded), deadline, locked.local[to.slot()]});
+    return tell_outcome::accepted;
+  });
+}
+
+bool dispatcher::has_room(const state& locked, std::string_view key, std::size_t size_bytes) const {
+  // An entity's own messages count twice, so one that is stuck leaves half of the room to the others.
+  const auto own = locked.waiting.find(key);
+  const std::size_t extra = setup_.kind == layout::entities && own != locked.waiting.end() ? own->second.size() : 0;
+  return locked.waiting_count + extra < setup_.options.waiting_max &&
+         locked.waiting_bytes + size_bytes <= setup_.options.waiting_bytes_max;
+}
+
+std::optional<tell_outcome> dispatcher::try_send(state& locked, const key_endpoint& to, letter_ptr& item,
+                                                 byte_view encoded) const {
+  if (locked.local[to.slot()]) return locked.actors->deliver(to, item);
+  const actor_node* const owner = locked.remote_owner(to.slot());
+  const auto route = owner != nullptr ? setup_.kernel->route() : nullptr;
+  if (route == nullptr) return std::nullopt;
+  const auto sent = route->tell({*owner, to.path(), any_incarnation}, encoded_message{item->type()->name, encoded});
+  if (sent) return tell_outcome::accepted;
+  if (sent.error().code == errc::invalid_argument) return tell_outcome::too_large;
+  return std::nullopt;  // the node is unreachable, or its send queue is full
+}
+
+void dispatcher::flush_queue(state& locked, letter_queue& queue, letter_queue& done) const {
+  while (!queue.empty()) {
+    waiting_letter& first = queue.front();
+    auto outcome = first.was_local && locked.vacating[first.to->slot()]
+                       ? locked.actors->deliver(*first.to, first.item)
+                       : try_send(locked, *first.to, first.item, first.encoded);
+    if (!outcome && !locked.is_closed && setup_.kernel->executor().now() < first.deadline) return;
+    first.outcome = outcome.value_or(tell_outcome::unreachable);
+    --locked.waiting_count;
+    locked.waiting_bytes -= first.encoded.size();
+    done.splice(done.end(), queue, queue.begin());
+  }
+}
+
+void dispatcher::flush() {
+  letter_queue done;
+  state_.with([&](state& locked) {
+    for (auto& [key, queue] : locked.waiting) flush_queue(locked, queue, done);
+    std::erase_if(locked.waiting, [](const auto& entry) { return entry.second.empty(); });
+  });
+  for (const waiting_letter& sent : done) {
+    if (sent.outcome != tell_outcome::accepted) sent.to->publish_dead_letter(*sent.item, sent.outcome);
+  }
+}
+
+void dispatcher::close() {
+  set_lease(nullptr);
+  (void)vacate(~slot_set{});
+  // The factory holds the user's arguments, so destroy it outside the lock.
+  const auto actors = state_.with([](state& locked) {
+    locked.is_closed = true;
+    return std::move(locked.actors);
+  });
+  flush();
+}
+
+// --- slots and actors ---
+
+void dispatcher::host(actor_factory factory, actor_ref<actor_ended> region) {
+  auto actors = std::make_unique<local_actors>(setup_, std::move(factory), std::move(region));
+  state_.with([&](state& locked) { locked.actors = std::move(actors); });
+}
+
+void dispatcher::set_lease(std::shared_ptr<const actor_kernel::lease> lease) {
+  state_.with([&](state& locked) {
+    locked.local.reset();
+    locked.vacating.reset();
+    if (locked.actors) locked.actors->set_lease(std::move(lease));
+  });
+}
+
+void dispatcher::set_routes(const slot_set& local, remote_slots remote) {
+  state_.with([&](state& locked) {
+    locked.vacating |= locked.local & ~local;
+    locked.local = local;
+    locked.remote = std::move(remote);
+  });
+}
+
+slot_set dispatcher::vacate(const slot_set& slots) {
+  slot_set empty;
+  if (slots.none()) return empty;
+  // Senders get the lock between the slots.
+  for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
+    if (!slots[slot]) continue;
+    state_.with([&](state& locked) {
+      empty[slot] = !locked.actors || locked.actors->stop_all(slot);
+      if (empty[slot]) locked.vacating.reset(slot);
+    });
+  }
+  return empty;
+}
+
+any_ref dispatcher::start_singleton() {
+  return actor_kernel::refs::any(state_.with([](state& locked) {
+    return locked.local[0] && locked.actors->has_lease() ? locked.actors->start(0, singleton_key) : nullptr;
+  }));
+}
+
+void dispatcher::handle_ended(const actor_ended& notice) {
+  state_.with([&](state& locked) { locked.actors->handle_ended(notice); });
+}
+
+void dispatcher::stop_idle() {
+  // Senders get the lock between the slots.
+  for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
+    state_.with([&](state& locked) { locked.actors->stop_idle(slot); });
+  }
+}
+
+}  // namespace muster::placement

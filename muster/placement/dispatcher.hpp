@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstddef>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/actor/guarded.hpp"
+#include "muster/actor/mount.hpp"
+#include "muster/placement/local_actors.hpp"
+#include "muster/placement/ownership.hpp"
+
+namespace muster::placement {
+
+/// Passes each message to the local actor of its key, to the node that owns its slot, or to a bounded queue. This
+/// happens on the sender's thread, with no actor in between. Messages from other nodes come in through the mount.
+///
+/// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
+/// more. No user code runs under that lock, not even the destructor of a message.
+class dispatcher final : public actor_kernel::mount, public std::enable_shared_from_this<dispatcher> {
+ public:
+  explicit dispatcher(region_setup fixed) : setup_{std::move(fixed)} {}
+
+  // --- from any thread ---
+
+  [[nodiscard]] const region_setup& setup() const noexcept { return setup_; }
+  /// Null for an invalid key.
+  [[nodiscard]] actor_kernel::endpoint_ptr find(std::string_view key) override;
+  /// May take the letter, but only if it is accepted.
+  [[nodiscard]] actor_kernel::tell_outcome send(key_endpoint& to, letter_ptr& item);
+  [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
+  [[nodiscard]] std::size_t actor_count() const;
+  [[nodiscard]] std::size_t waiting_count() const;
+
+  // --- from the region's actor ---
+
+  void host(actor_factory factory, actor_ref<actor_ended> region);
+  /// Ends local delivery until the next `set_routes`.
+  void set_lease(std::shared_ptr<const actor_kernel::lease> lease);
+  void set_routes(const slot_set& local, remote_slots remote);
+  /// Stops the actors of these slots, and returns the slots that have none left.
+  [[nodiscard]] slot_set vacate(const slot_set& slots);
+  /// Returns the new actor, or null if none is needed here.
+  [[nodiscard]] any_ref start_singleton();
+  void handle_ended(const actor_ended& notice);
+  void stop_idle();
+  /// Sends the waiting messages that have a route now, and gives up those that have waited too long.
+  void flush();
+  /// Gives up all waiting messages, and refuses later ones.
+  void close();
+
+ private:
+  struct waiting_letter {
+    boost::intrusive_ptr<key_endpoint> to;
+    letter_ptr item;
+    bytes encoded;
+    instant deadline;
+    bool was_local{false};                 ///< its slot was on this node when it came
+    actor_kernel::tell_outcome outcome{};  ///< set when it leaves the queue
+  };
+  using letter_queue = std::list<waiting_letter>;
+
+  struct state {
+    slot_set local;
+    /// Slots that take no new messages here. Those that already wait for an entity's restart are still delivered,
+    /// because later messages could overtake them on the way to the next owner.
+    slot_set vacating;
+    remote_slots remote;
+    std::unique_ptr<local_actors> actors;  ///< null unless this node is a host
+    std::map<std::string, letter_queue, std::less<>> waiting;
+    std::size_t waiting_count{0};
+    std::size_t waiting_bytes{0};
+    bool is_closed{false};
+
+    [[nodiscard]] const actor_node* remote_owner(std::size_t slot) const;
+  };
+
+  [[nodiscard]] bool has_room(const state& locked, std::string_view key, std::size_t size_bytes) const;
+  /// Returns nothing if the letter has to wait.
+  [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_send(state& locked, const key_endpoint& to,
+                                                                   letter_ptr& item, byte_view encoded) const;
+  /// Moves the letters that need not wait any longer to `done`.
+  void flush_queue(state& locked, letter_queue& queue, letter_queue& done) const;
+
+  const region_setup setup_;
+  actor_kernel::guarded<state> state_;
+};
+
+}  // namespace muster::placement

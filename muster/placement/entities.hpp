@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "muster/placement/region.hpp"
+
+namespace muster {
+
+/// An actor for each key, somewhere in the cluster. It starts at its first message and stops when it is idle. With
+/// `keep_majority` no key has two actors at a time; without it, each side of a partition has its own.
+///
+///     const muster::entities<cart_message> carts{system, cluster, "cart"};   // on each node that sends or hosts
+///     carts.host<cart>(database);                                            // on each node that runs carts
+///     carts.tell("4711", add_item{"tea"});
+///
+/// This is a small handle: copy it, and use it on any thread. Dropping it stops nothing. See docs/guide-entities.md.
+template <typename T>
+class entities {
+ public:
+  /// Throws `refused` for an invalid name or option, or if the system has entities of this name already.
+  entities(actor_system& system, const std::shared_ptr<cluster::node>& joined, std::string_view name,
+           const placement_options& options = {})
+      : region_{system, joined, placement::layout::entities, name, options, placement::region::acceptors_for<T>()} {}
+
+  /// Lets this node take its share of the keys. Each entity is constructed as `A(key, args...)`, from a `std::string`
+  /// and copies of the arguments. Throws `refused` at a second call.
+  template <actor_class A, typename... Args>
+  void host(Args... args) const {
+    region_.host({placement::factory_of<T, A>([... kept = std::move(args)](const std::string& key) {
+      return actor_kernel::make_as<actor<typename A::message_type>, A>(key, kept...);
+    })});
+  }
+
+  /// A ref that follows the key from node to node, for `tell`, `try_tell` and `ask`. It never reports `terminated`.
+  /// Throws `refused` unless the key has 1 to 255 bytes.
+  [[nodiscard]] actor_ref<T> ref(std::string_view key) const { return region_.ref<T>(key); }
+  void tell(std::string_view key, T content) const { ref(key).tell(std::move(content)); }
+
+  /// The node to which messages for this key go now. Empty while they wait.
+  [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const { return region_.node_of(key); }
+  /// The number of entities that run on this node.
+  [[nodiscard]] std::size_t local_count() const { return region_.actor_count(); }
+
+ private:
+  placement::region region_;
+};
+
+}  // namespace muster

@@ -1,0 +1,192 @@
+#include "muster/placement/test_hosts.hpp"
+
+namespace muster::placement::testing {
+
+/// Calls a function whenever it is moved, written or destroyed.
+struct meddler {
+  static constexpr std::string_view message_name = "test.placement.meddler";
+  static inline std::function<void()> meddle;
+
+  meddler() = default;
+  meddler(meddler&&) noexcept { meddle(); }
+  ~meddler() { meddle(); }
+};
+
+}  // namespace muster::placement::testing
+
+template <>
+struct muster::codec<muster::placement::testing::meddler> {
+  static void write(const placement::testing::meddler&, message::writer&) { placement::testing::meddler::meddle(); }
+  static placement::testing::meddler read(message::reader&) { return {}; }
+};
+
+namespace muster::placement::testing {
+namespace {
+
+using an_entity = hosts;
+using numbers = std::vector<std::int32_t>;
+
+struct text_query {
+  static constexpr std::string_view message_name = "test.placement.text_query";
+  actor_ref<std::string> reply_to;
+};
+
+class text_keeper final : public actor<std::variant<terminated, std::string, text_query>> {
+ public:
+  explicit text_keeper(std::string key) : text_{std::move(key)} {}
+  void receive(context&, message_type received) override {
+    if (const auto* more = std::get_if<std::string>(&received)) text_ += *more;
+    if (const auto* query = std::get_if<text_query>(&received)) query->reply_to.tell(text_);
+  }
+
+ private:
+  std::string text_;
+};
+
+std::string refusal_of(const std::function<void()>& call) {
+  try {
+    call();
+  } catch (const refused& thrown) {
+    return thrown.what();
+  }
+  return {};
+}
+
+TEST_F(an_entity, starts_at_its_first_message_and_is_found_from_every_node) {
+  start_sender("A");
+  start_hosts({"B", "C"});
+  const std::string key = "any/bytes \xff";
+  EXPECT_EQ(histories_[key].starts, 0U);
+  for (const auto& [name, carts] : carts_) carts.tell(key, {7});
+  nodes_.run(seconds{1});
+  EXPECT_EQ(histories_[key].numbers, (numbers{7, 7, 7}));
+  EXPECT_EQ(histories_[key].running_on, names{carts_.at("A").node_of(key).value_or(actor_node{}).name});
+}
+
+TEST_F(an_entity, has_a_ref_that_works_on_a_node_without_entities) {
+  nodes_.start("A");
+  start_sender("B");
+  start_hosts({"C"});
+  EXPECT_EQ(carts_.at("B").ref("1"), carts_.at("B").ref("1"));
+  EXPECT_NE(carts_.at("B").ref("1"), carts_.at("B").ref("2"));
+  message::remote_ref_of<note>(nodes_.system("A").kernel(), carts_.at("B").ref("1").address()).tell({7});
+  nodes_.run(seconds{1});
+  EXPECT_EQ(histories_["1"].numbers, numbers{7});
+}
+
+TEST_F(an_entity, takes_each_alternative_of_a_variant_and_answers_an_ask) {
+  start_hosts({"A", "B"});
+  using request = std::variant<std::string, text_query>;
+  entities<request>{nodes_.system("A"), nodes_.at("A").handle, "text"}.host<text_keeper>();
+  const entities<request> texts{nodes_.system("B"), nodes_.at("B").handle, "text"};
+  texts.tell("key", std::string{" and more"});
+  auto answer = nodes_.system("B").ask<std::string>(
+      texts.ref("key"), [](auto reply_to) { return text_query{reply_to}; }, seconds{1});
+  nodes_.run(seconds{2});
+  EXPECT_EQ(answer.get().value_or(""), "key and more");
+}
+
+TEST_F(an_entity, gets_all_messages_in_order_while_nodes_come_and_go) {
+  start_hosts({"A", "B", "C"});
+  std::vector<actor_ref<note>> targets(12);
+  for (std::size_t i = 0; i < targets.size(); ++i) targets[i] = carts_.at("B").ref(std::to_string(i));
+  const auto sent = stream(targets, [&] {
+    start_sender("D");
+    host("D");
+    nodes_.leave("A");
+  });
+  for (std::size_t i = 0; i < targets.size(); ++i) {
+    EXPECT_EQ(histories_[std::to_string(i)].numbers, sent);
+    EXPECT_EQ(histories_[std::to_string(i)].most_at_once, 1U);
+  }
+  EXPECT_EQ(carts_.at("A").local_count(), 0U);
+}
+
+TEST_F(an_entity, stops_when_idle_and_loses_no_message_that_comes_meanwhile) {
+  options_.idle_timeout = seconds{4};
+  start_hosts({"A"});
+  history& cart = histories_["1"];
+  cart.during_stop = [&] { carts_.at("A").tell("1", {3}); };
+  for (const std::int32_t number : {1, 2}) {
+    carts_.at("A").tell("1", {number});
+    nodes_.run(milliseconds{3900});
+  }
+  EXPECT_EQ(cart.orderly_stops, 0U);
+  nodes_.run(milliseconds{1200});
+  EXPECT_EQ(cart.numbers, (numbers{1, 2, 3}));
+  EXPECT_EQ(cart.starts, 2U);
+  EXPECT_EQ(cart.most_at_once, 1U);
+  nodes_.run(seconds{6});
+  EXPECT_EQ(carts_.at("A").local_count(), 0U);
+}
+
+TEST_F(an_entity, that_failed_starts_again_at_its_next_message) {
+  start_hosts({"A"});
+  for (const std::int32_t number : {note::fails, 1}) {
+    carts_.at("A").tell("1", {number});
+    nodes_.run(milliseconds{1});
+  }
+  EXPECT_EQ(histories_["1"].numbers, numbers{1});
+}
+
+TEST_F(an_entity, without_a_host_has_its_messages_wait_within_bounds) {
+  options_.waiting_max = 4;
+  options_.waiting_bytes_max = 100;
+  start_sender("A");
+  const auto cart = carts_.at("A").ref("1");
+  cart.tell({0});
+  nodes_.run(options_.waiting_timeout + seconds{1});
+  EXPECT_EQ(nodes_.system("A").dead_letters().count(dead_letter_reason::unreachable), 1U);
+  EXPECT_EQ(cart.try_tell({0, std::string(100, 'x')}).error().code, errc::limit_exceeded);
+  for (const std::int32_t number : {1, 2, 3}) cart.tell({number});
+  EXPECT_EQ(nodes_.system("A").dead_letters().count(dead_letter_reason::mailbox_full), 1U);
+  EXPECT_TRUE(carts_.at("A").ref("2").try_tell({})) << "one key must not take all the room";
+  start_hosts({"B"});
+  EXPECT_EQ(histories_["1"].numbers, (numbers{1, 2}));
+}
+
+TEST_F(an_entity, beyond_entities_max_is_a_dead_letter_of_the_sender) {
+  options_.entities_max = 1;
+  start_sender("A");
+  start_hosts({"B"});
+  for (const char* key : {"1", "2"}) carts_.at("A").tell(key, {});
+  nodes_.run(seconds{1});
+  EXPECT_EQ(carts_.at("B").local_count(), 1U);
+  EXPECT_EQ(nodes_.at("A").log.values("dead_letter", "to"), std::vector<std::string>{"B/system/entities/cart/2#0"});
+}
+
+TEST_F(an_entity, does_not_deadlock_when_a_message_calls_its_handle) {
+  struct sink final : actor<meddler> {
+    explicit sink(const std::string&) {}
+    void receive(context&, meddler) override {}
+  };
+  start_hosts({"A", "B"});
+  const placement_options tight{.waiting_max = 4, .actors = {.mailbox = {.capacity = 1}}};
+  const entities<meddler> here{nodes_.system("A"), nodes_.at("A").handle, "sink", tight};
+  const entities<meddler> there{nodes_.system("B"), nodes_.at("B").handle, "sink", tight};
+  meddler::meddle = [&] { EXPECT_LE(here.local_count() + there.local_count(), 1U); };
+  here.host<sink>();
+  // In the first round the messages wait. In both, some are refused.
+  for (int round = 0; round < 2; ++round) {
+    for (const auto* from : {&here, &here, &here, &there}) from->tell("1", {});
+    nodes_.run(seconds{1});
+  }
+  EXPECT_EQ(here.local_count(), 1U);
+  EXPECT_EQ(dead_letters_of("A"), 4U);
+  meddler::meddle = nullptr;
+}
+
+TEST_F(an_entity, refuses_bad_arguments_with_a_sentence) {
+  start_hosts({"A"});
+  const auto refusal_for = [&](std::string_view name, const placement_options& options) {
+    return refusal_of([&] { (void)entities<note>{nodes_.system("A"), nodes_.at("A").handle, name, options}; });
+  };
+  EXPECT_EQ(refusal_for("cart", {}), "an actor lives at /system/entities/cart already");
+  EXPECT_TRUE(refusal_for("a/b", {}).starts_with("the name of entities"));
+  EXPECT_EQ(refusal_for("b", {.idle_timeout = {}}), "placement_options::idle_timeout must be above 0");
+  EXPECT_EQ(refusal_of([&] { carts_.at("A").tell("", {}); }), "a key of 'cart' has 0 bytes; allowed are 1 to 255");
+  EXPECT_EQ(refusal_of([&] { host("A"); }), "this node hosts 'notes' already");
+}
+
+}  // namespace
+}  // namespace muster::placement::testing

@@ -1,0 +1,45 @@
+#include "muster/placement/key_endpoint.hpp"
+
+#include "muster/actor/kernel_state.hpp"
+#include "muster/placement/dispatcher.hpp"
+
+namespace muster::placement {
+namespace {
+
+std::string path_of_key(std::string_view parent, std::string_view key) {
+  std::string path;
+  path.reserve(parent.size() + 1 + key.size());
+  path.append(parent).append(1, '/').append(key);
+  return path;
+}
+
+}  // namespace
+
+key_endpoint::key_endpoint(std::shared_ptr<dispatcher> owner, std::string_view key)
+    : endpoint{path_of_key(owner->setup().path, key), any_incarnation, std::hash<std::string_view>{}(key)},
+      dispatcher_{std::move(owner)},
+      key_{std::string_view{path()}.substr(path().size() - key.size())},
+      slot_{slot_of(dispatcher_->setup().kind, key)} {}
+
+actor_node key_endpoint::node() const { return kernel().node(); }
+
+const actor_kernel::kernel_state& key_endpoint::kernel() const noexcept { return *dispatcher_->setup().kernel; }
+
+actor_kernel::erased_acceptor key_endpoint::find_acceptor(const actor_kernel::message_type& wanted) const noexcept {
+  return dispatcher_->setup().find_acceptor(wanted);
+}
+
+actor_kernel::tell_outcome key_endpoint::send(letter_ptr& item, actor_kernel::on_refusal otherwise) {
+  const auto outcome = dispatcher_->send(*this, item);
+  if (outcome != actor_kernel::tell_outcome::accepted && otherwise == actor_kernel::on_refusal::dead_letter) {
+    publish_dead_letter(*item, outcome);
+  }
+  return outcome;
+}
+
+void key_endpoint::publish_dead_letter(const letter& item, actor_kernel::tell_outcome outcome) {
+  dispatcher_->setup().kernel->letters().publish(actor_kernel::refs::any(this), *item.type(),
+                                                 actor_kernel::reason_of(outcome));
+}
+
+}  // namespace muster::placement

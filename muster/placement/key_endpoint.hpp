@@ -1,0 +1,54 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+#include "muster/placement/letter.hpp"
+
+namespace muster::placement {
+
+class dispatcher;
+
+/// The target of a ref to a key. It stands for whichever actor has the key, so it never stops.
+class key_endpoint final : public actor_kernel::endpoint {
+ public:
+  /// An instance of `actor_kernel::acceptor_among`.
+  using acceptor_finder = actor_kernel::erased_acceptor (*)(const actor_kernel::message_type&) noexcept;
+
+  key_endpoint(std::shared_ptr<dispatcher> owner, std::string_view key);
+
+  template <typename A>
+  static actor_kernel::tell_outcome accept(endpoint& to, A&& content, actor_kernel::on_refusal otherwise) {
+    if constexpr (actor_kernel::is_variant<A>) {
+      return actor_kernel::accept_by_alternative<A>(to, std::forward<A>(content), otherwise);
+    } else {
+      auto item = actor_kernel::make_as<letter, typed_letter<A>>(std::forward<A>(content));
+      return static_cast<key_endpoint&>(to).send(item, otherwise);
+    }
+  }
+
+  [[nodiscard]] actor_node node() const override;
+  [[nodiscard]] const actor_kernel::kernel_state& kernel() const noexcept override;
+  [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
+      const actor_kernel::message_type& wanted) const noexcept override;
+  [[nodiscard]] bool is_stopped() const noexcept override { return false; }
+  void add_watcher(const actor_kernel::endpoint_ptr&) override {}
+  void remove_watcher(const actor_kernel::endpoint_ptr&) override {}
+
+  [[nodiscard]] std::string_view key() const noexcept { return key_; }
+  [[nodiscard]] std::size_t slot() const noexcept { return slot_; }
+  void publish_dead_letter(const letter& item, actor_kernel::tell_outcome outcome);
+
+ private:
+  [[nodiscard]] actor_kernel::tell_outcome send(letter_ptr& item, actor_kernel::on_refusal otherwise);
+
+  const std::shared_ptr<dispatcher> dispatcher_;
+  const std::string_view key_;  // the end of the path
+  const std::size_t slot_;
+};
+
+}  // namespace muster::placement

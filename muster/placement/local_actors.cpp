@@ -1,0 +1,77 @@
+#include "muster/placement/local_actors.hpp"
+
+#include <utility>
+
+#include "muster/actor/kernel_state.hpp"
+
+namespace muster::placement {
+
+void local_actors::entry::stop() {
+  is_stopping = true;
+  actor->handle_stop(stop_when::drained);
+}
+
+local_actors::local_actors(const region_setup& setup, actor_factory factory, actor_ref<actor_ended> region)
+    : setup_{setup}, factory_{std::move(factory)}, region_{std::move(region)}, by_slot_(slot_count(setup.kind)) {}
+
+bool local_actors::has_lease() const { return lease_ && !lease_->has_expired(setup_.kernel->executor()); }
+
+std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoint& to, letter_ptr& item) {
+  if (!has_lease()) return std::nullopt;
+  auto& actors = by_slot_[to.slot()];
+  auto found = actors.find(to.key());
+  if (found == actors.end()) {
+    if (setup_.kind == layout::singleton) return std::nullopt;  // the region starts and registers it
+    if (size_ >= setup_.options.entities_max) return actor_kernel::tell_outcome::full;
+    if (!start(to.slot(), to.key())) return actor_kernel::tell_outcome::stopped;
+    found = actors.find(to.key());
+  } else if (found->second.is_stopping || found->second.actor->is_stopped()) {
+    return std::nullopt;
+  }
+  found->second.idle_sweeps = 0;
+  item->set_opener(factory_.open);
+  const auto outcome = found->second.actor->offer(*item);
+  if (outcome == actor_kernel::tell_outcome::accepted) (void)item.release();
+  return outcome;
+}
+
+actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_view key) {
+  if (by_slot_[slot].contains(key)) return nullptr;
+  auto args = actor_kernel::prepare({.kernel = setup_.kernel}, setup_.options.actors, {}, true);
+  if (!args) return nullptr;
+  // The generated name makes the path unique. The rest is for readers of the log.
+  args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);
+  args->runs_under = lease_;
+  const auto made = factory_.make_cell(*std::move(args), key, region_);
+  if (!actor_kernel::enroll(made, nullptr)) return nullptr;
+  const std::string_view path = made->path();
+  by_slot_[slot].emplace(path.substr(path.size() - key.size()), entry{made});
+  all_stopping_.reset(slot);
+  ++size_;
+  return made;
+}
+
+void local_actors::handle_ended(const actor_ended& notice) {
+  auto& actors = by_slot_[slot_of(setup_.kind, notice.key)];
+  const auto found = actors.find(notice.key);
+  // An actor that could not start reports its end, too.
+  if (found == actors.end() || found->second.actor->incarnation() != notice.incarnation) return;
+  actors.erase(found);
+  --size_;
+}
+
+bool local_actors::stop_all(std::size_t slot) {
+  if (!all_stopping_[slot]) {
+    for (auto& [key, running] : by_slot_[slot]) running.stop();
+    all_stopping_.set(slot);
+  }
+  return by_slot_[slot].empty();
+}
+
+void local_actors::stop_idle(std::size_t slot) {
+  for (auto& [key, running] : by_slot_[slot]) {
+    if (!running.is_stopping && ++running.idle_sweeps > sweeps_per_timeout) running.stop();
+  }
+}
+
+}  // namespace muster::placement

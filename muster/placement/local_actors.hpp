@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "muster/actor/lease.hpp"
+#include "muster/placement/actor_factory.hpp"
+#include "muster/placement/setup.hpp"
+
+namespace muster::placement {
+
+/// The actors of one region on this node, by key. A key gets a new actor only after the former one has ended. Used
+/// under the dispatcher's lock.
+class local_actors {
+ public:
+  /// `stop_idle` is to be called so many times in each `idle_timeout`.
+  static constexpr std::uint8_t sweeps_per_timeout = 4;
+
+  local_actors(const region_setup& setup, actor_factory factory, actor_ref<actor_ended> region);
+
+  /// Sets the lease of future actors.
+  void set_lease(std::shared_ptr<const actor_kernel::lease> lease) noexcept { lease_ = std::move(lease); }
+
+  /// Starts an entity if necessary. Takes the letter if it is accepted, and returns nothing if it has to wait.
+  [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, letter_ptr& item);
+  /// Returns the new actor, or null if the key has one or none can start now.
+  [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key);
+  void handle_ended(const actor_ended& notice);
+
+  /// Lets the slot's actors finish their messages and stop. Returns true if none is left.
+  [[nodiscard]] bool stop_all(std::size_t slot);
+  void stop_idle(std::size_t slot);
+
+  [[nodiscard]] bool has_lease() const;
+  [[nodiscard]] std::size_t size() const noexcept { return size_; }
+
+ private:
+  struct entry {
+    boost::intrusive_ptr<actor_kernel::cell> actor;
+    std::uint8_t idle_sweeps{0};
+    bool is_stopping{false};
+
+    void stop();
+  };
+
+  const region_setup& setup_;
+  const actor_factory factory_;
+  const actor_ref<actor_ended> region_;
+  std::shared_ptr<const actor_kernel::lease> lease_;
+  std::vector<std::map<std::string_view, entry>> by_slot_;  // the keys view the actors' paths
+  slot_set all_stopping_;                                   // saves `stop_all` from visiting each actor again
+  std::size_t size_{0};
+};
+
+}  // namespace muster::placement

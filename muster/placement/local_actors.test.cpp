@@ -1,0 +1,48 @@
+#include "muster/placement/local_actors.hpp"
+
+#include <gtest/gtest.h>
+
+#include "muster/actor/test_system.hpp"
+
+namespace muster::placement {
+namespace {
+
+/// Counts the turns of its timer, of its child's timer and of an ask that times out.
+class busy_parent final : public actor<int> {
+ public:
+  explicit busy_parent(int& turns) : turns_{turns} {}
+
+  void on_start(context& self) override {
+    const auto child = self.spawn<int>("child", [this](context& own, int) {
+      ++turns_;
+      own.after(std::chrono::seconds{2}, 0);
+    });
+    self.ask<int>(
+        child, [](const auto&) { return 0; }, std::chrono::seconds{3}, [this](const auto&) { ++turns_; });
+    self.after(std::chrono::seconds{4}, 0);
+  }
+  void receive(context&, int) override { ++turns_; }
+  void on_stop(context&) override { ++turns_; }
+
+ private:
+  int& turns_;
+};
+
+TEST(an_expired_lease, stops_children_timers_and_answers_before_anybody_is_told) {
+  int turns = 0;
+  muster::testing::test_system process;
+  region_setup setup;
+  setup.kernel = process.system.kernel();
+  const auto make = [&](const std::string&) { return std::make_unique<busy_parent>(turns); };
+  local_actors actors{setup, factory_of<int, busy_parent>(make), {}};
+  const auto lease = std::make_shared<actor_kernel::lease>();
+  lease->set_expiry(process.system.now() + std::chrono::seconds{1});
+  actors.set_lease(lease);
+  ASSERT_TRUE(actors.start(0, singleton_key));
+  process.advance(std::chrono::seconds{5});
+  EXPECT_EQ(turns, 1) << "only the child's first message came in time";
+  EXPECT_EQ(process.system.actor_count(), 0U);
+}
+
+}  // namespace
+}  // namespace muster::placement

@@ -1,0 +1,158 @@
+#include "muster/placement/ownership.hpp"
+
+#include <algorithm>
+
+#include "muster/gossip/stable_hash.hpp"
+
+namespace muster::placement {
+
+// --- input ---
+
+void ownership::handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced) {
+  if (self_ != snapshot.self) {
+    self_ = snapshot.self;
+    peers_.clear();
+    share_ = share_of(kind_, self_, other_hosts_);
+  }
+  auto former = std::exchange(peers_, {});
+  members_hash_ = 0;
+  for (const cluster::member& member : snapshot.members) {
+    if (silenced.contains(member.node)) continue;
+    members_hash_ ^= gossip::hash_text(member.node.name, member.node.incarnation.value());
+    if (member.node == self_) continue;
+    peers_.emplace(member.node, former[member.node]).first->second.is_reachable = member.is_reachable;
+  }
+}
+
+void ownership::handle_lease(bool has_new_one) {
+  has_lease_ = has_new_one;
+  is_admitted_ = false;
+  stopping_ |= std::exchange(open_, {}) | std::exchange(closing_, {});
+  claiming_.reset();
+  if (!has_new_one) return;
+  // Others may have acted without this node, so ask them all again.
+  ++version_;
+  for (auto& [node, other] : peers_) {
+    other.is_absent = false;
+    other.is_due = true;
+  }
+}
+
+void ownership::handle_status(const status& received) {
+  // An answer would be a consent that this node does not remember. The sender will repeat its status.
+  const auto found = peers_.find(received.from);
+  if (found == peers_.end() || received.version < found->second.version) return;
+  peer& sender = found->second;
+  sender.is_absent = false;
+  sender.version = received.version;
+  sender.confirmed = received.confirmed;
+  sender.announced = received.announced;
+  // A sender that has seen nothing of ours has just started, or had silenced this node.
+  sender.is_due = sender.is_due || received.wants_answer || received.confirmed == 0;
+}
+
+void ownership::handle_absent(const actor_node& node) {
+  const auto found = peers_.find(node);
+  if (found != peers_.end() && found->second.version == 0) found->second.is_absent = true;
+}
+
+void ownership::handle_retry() {
+  for (auto& [node, other] : peers_) other.is_due = other.is_due || !other.has_seen(version_);
+}
+
+// --- decisions ---
+
+bool ownership::is_confirmed_by_reachable(std::uint64_t version) const {
+  return std::ranges::all_of(
+      peers_, [&](const auto& entry) { return !entry.second.is_reachable || entry.second.has_seen(version); });
+}
+
+bool ownership::is_confirmed_by_all(std::uint64_t version) const {
+  return std::ranges::all_of(peers_, [&](const auto& entry) { return entry.second.has_seen(version); });
+}
+
+bool ownership::reaches_all() const {
+  return std::ranges::all_of(peers_, [](const auto& entry) { return entry.second.is_reachable; });
+}
+
+void ownership::try_admit() {
+  if (is_admitted_ || !has_lease_ || peers_.size() + 1 < members_min_ || !is_confirmed_by_all(version_)) return;
+  // A newcomer may not know all members yet, and one that it misses may own a slot.
+  is_admitted_ = std::ranges::all_of(peers_, [&](const auto& entry) {
+    return entry.second.is_absent || entry.second.announced.members_hash == members_hash_;
+  });
+  if (is_admitted_) members_min_ = 0;
+}
+
+void ownership::update_share() {
+  std::vector<actor_node> hosts;
+  for (const auto& [node, other] : peers_) {
+    if (other.announced.is_host) hosts.push_back(node);
+  }
+  if (hosts == other_hosts_) return;
+  other_hosts_ = std::move(hosts);
+  share_ = share_of(kind_, self_, other_hosts_);
+}
+
+void ownership::advance_slots() {
+  const slot_set wanted = is_host() ? share_ : slot_set{};
+  slot_set contested;
+  for (const auto& [node, other] : peers_) contested |= other.announced.claimed;
+
+  const slot_set to_claim = wanted & ~(open_ | closing_ | stopping_);
+  if ((to_claim & ~claiming_).any()) claimed_in_ = version_ + 1;
+  claiming_ = to_claim;
+  if (is_confirmed_by_all(claimed_in_)) {
+    open_ |= claiming_ & ~contested;
+    claiming_ &= contested;
+  }
+
+  // A host keeps a slot until its successor asks for it and can get all consents.
+  slot_set to_close = open_ & ~wanted;
+  if (is_host()) to_close &= reaches_all() ? contested : slot_set{};
+  if (to_close.any()) closed_in_ = version_ + 1;
+  open_ &= ~to_close;
+  closing_ |= to_close;
+  // A confirmation travels behind its sender's last message for these slots.
+  if (is_confirmed_by_reachable(closed_in_)) stopping_ |= std::exchange(closing_, {});
+}
+
+void ownership::announce() {
+  const stance present{is_host(), members_hash_, claiming_ | open_ | closing_ | stopping_, open_};
+  if (present == announced_ && std::max(claimed_in_, closed_in_) <= version_) return;
+  announced_ = present;
+  ++version_;
+  handle_retry();
+}
+
+// --- output ---
+
+std::vector<std::string> ownership::awaited() const {
+  std::vector<std::string> names;
+  if (!is_willing_ || !has_lease_ || (is_admitted_ && claiming_.none())) return names;
+  for (const auto& [node, other] : peers_) {
+    const bool objects =
+        is_admitted_ ? (other.announced.claimed & claiming_).any() : other.announced.members_hash != members_hash_;
+    if (!other.is_absent && (objects || !other.has_seen(version_))) names.push_back(node.name);
+  }
+  return names;
+}
+
+ownership::effects ownership::poll_effects() {
+  try_admit();
+  update_share();
+  advance_slots();
+  announce();
+
+  effects out{.local = open_ | closing_, .remote = {}, .stopping = stopping_, .statuses = {}};
+  for (auto& [node, other] : peers_) {
+    if (!other.is_reachable) continue;
+    if (other.announced.open.any()) out.remote.emplace_back(node, other.announced.open);
+    if (std::exchange(other.is_due, false)) {
+      out.statuses.emplace_back(node, status{self_, version_, other.version, !other.has_seen(version_), announced_});
+    }
+  }
+  return out;
+}
+
+}  // namespace muster::placement

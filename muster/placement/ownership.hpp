@@ -1,0 +1,103 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "muster/cluster/members.hpp"
+#include "muster/placement/status.hpp"
+
+namespace muster::placement {
+
+/// The slots for which other nodes take messages.
+using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
+
+/// Agrees with the other nodes on who runs which slot of one kind of actors. A sans-IO object owned by one strand;
+/// docs/protocols/placement.md has the rules. On this node, a slot goes through these states:
+///
+///     free -> claiming -> open -> closing -> stopping -> free
+///
+/// Invariant: a slot opens only after each member that is not silenced has seen the claim and has none of its own.
+class ownership {
+ public:
+  explicit ownership(layout kind) noexcept : kind_{kind} {}
+
+  /// The node hosts nothing until it has reached so many members, itself included.
+  void set_members_min(std::size_t count) noexcept { members_min_ = count; }
+  void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced);
+  /// The former lease has ended, and with it all rights to slots.
+  void handle_lease(bool has_new_one);
+  /// Whether this node wants to run actors.
+  void set_willing(bool is_willing) noexcept { is_willing_ = is_willing; }
+  void handle_status(const status& received);
+  /// That member does not use this kind of actors, so it claims nothing.
+  void handle_absent(const actor_node& node);
+  /// No actor of these stopping slots is left.
+  void handle_stopped(const slot_set& slots) noexcept { stopping_ &= ~slots; }
+  /// Repeats the status to the members that have not confirmed it.
+  void handle_retry();
+
+  /// Carry these out in the order of the fields: a status promises that messages already take the new routes.
+  struct effects {
+    slot_set local;  ///< deliver their messages here
+    remote_slots remote;
+    slot_set stopping;  ///< stop their actors, then call `handle_stopped`
+    std::vector<std::pair<actor_node, status>> statuses;
+  };
+  [[nodiscard]] effects poll_effects();
+
+  /// True if all reachable members have confirmed this node's status.
+  [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
+  /// The names of the members whose answer this node needs before it can host, or open a slot.
+  [[nodiscard]] std::vector<std::string> awaited() const;
+  [[nodiscard]] bool has_claims() const noexcept { return announced_.claimed.any(); }
+  [[nodiscard]] bool has_other_hosts() const noexcept { return !other_hosts_.empty(); }
+
+ private:
+  struct peer {
+    bool is_reachable{true};
+    bool is_absent{false};
+    bool is_due{true};           ///< it gets a status at the next poll
+    std::uint64_t version{0};    ///< of `announced`; 0 before its first status
+    std::uint64_t confirmed{0};  ///< the latest of our versions that it has seen
+    stance announced{};
+
+    [[nodiscard]] bool has_seen(std::uint64_t ours) const noexcept { return is_absent || confirmed >= ours; }
+  };
+
+  [[nodiscard]] bool is_confirmed_by_reachable(std::uint64_t version) const;
+  [[nodiscard]] bool is_confirmed_by_all(std::uint64_t version) const;
+  [[nodiscard]] bool reaches_all() const;
+  [[nodiscard]] bool is_host() const noexcept { return is_willing_ && is_admitted_; }
+  void try_admit();
+  void update_share();
+  void advance_slots();
+  void announce();
+
+  const layout kind_;
+  std::size_t members_min_{0};  // 0 once it was reached
+  actor_node self_;
+  std::map<actor_node, peer> peers_;  // the other members, except silenced ones
+  std::uint64_t members_hash_{0};
+  bool has_lease_{false};
+  bool is_willing_{false};
+  bool is_admitted_{false};  // under this lease, all peers have answered and named the same members
+
+  std::vector<actor_node> other_hosts_;
+  slot_set share_;  // the slots that belong here while this node is a host
+
+  slot_set claiming_;
+  slot_set open_;
+  slot_set closing_;
+  slot_set stopping_;
+  std::uint64_t claimed_in_{0};  // the version that announces the latest addition to `claiming_`
+  std::uint64_t closed_in_{0};   // the same for `closing_`
+
+  stance announced_;
+  std::uint64_t version_{1};
+};
+
+}  // namespace muster::placement

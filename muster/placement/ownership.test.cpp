@@ -1,0 +1,97 @@
+#include "muster/placement/ownership.hpp"
+
+#include <gtest/gtest.h>
+
+#include "muster/message/test_content.hpp"
+#include "tests/support/golden.hpp"
+
+namespace muster::placement {
+namespace {
+
+const std::vector<actor_node> five{{"A", node_incarnation{1}},
+                                   {"B", node_incarnation{2}},
+                                   {"C", node_incarnation{3}},
+                                   {"D", node_incarnation{4}},
+                                   {"E", node_incarnation{5}}};
+
+slot_set share_among(std::size_t count, std::size_t host) {
+  return share_of(layout::entities, five[host], std::span{five}.first(count));
+}
+
+TEST(slots, are_spread_evenly_and_move_only_to_a_new_host) {
+  slot_set taken = share_among(5, 4);
+  for (std::size_t host = 0; host < 4; ++host) {
+    const slot_set share = share_among(5, host);
+    EXPECT_NEAR(static_cast<double>(share.count()), 205, 30);
+    EXPECT_EQ(share, share_among(4, host) & ~share_among(5, 4));
+    EXPECT_TRUE((taken & share).none());
+    taken |= share;
+  }
+  EXPECT_TRUE(taken.all());
+}
+
+TEST(slots, are_the_same_in_every_build) {
+  EXPECT_EQ(slot_of(layout::entities, "4711"), 594U);
+  EXPECT_EQ((share_among(2, 0) >> 992).to_ulong(), 2899504015U);
+}
+
+TEST(a_status, has_the_golden_bytes) {
+  const status sample{five[0], 2, 3, true, {true, 4, slot_set{5}.set(64), slot_set{1}}};
+  const bytes content = tests::golden("placement-1").at("status");
+  EXPECT_EQ(tests::as_hex(message::testing::content_of(sample)), tests::as_hex(content));
+  EXPECT_EQ(message::testing::message_of<status>(content), sample);
+}
+
+/// A wants the singleton; B only answers.
+class a_claim : public ::testing::Test {
+ protected:
+  a_claim() {
+    show(a_, 0, 2);
+    show(b_, 1, 2);
+    a_.handle_lease(true);
+    a_.set_willing(true);
+  }
+  static void show(ownership& to, std::size_t self, std::size_t count, const std::set<actor_node>& silenced = {}) {
+    cluster::member_snapshot snapshot;
+    snapshot.self = five[self];
+    for (std::size_t i = 0; i < count; ++i) snapshot.members.emplace_back().node = five[i];
+    to.handle_members(snapshot, silenced);
+  }
+  bool succeeds() {
+    for (int round = 0; round < 5; ++round) {
+      a_.handle_retry();
+      for (const auto& [to, sent] : a_.poll_effects().statuses) b_.handle_status(sent);
+      for (const auto& [to, sent] : b_.poll_effects().statuses) {
+        if (to == five[0]) a_.handle_status(sent);
+      }
+    }
+    return a_.poll_effects().local.any();
+  }
+
+  ownership a_{layout::singleton};
+  ownership b_{layout::singleton};
+};
+
+TEST_F(a_claim, waits_while_a_peer_knows_more_members) {
+  show(b_, 1, 3);
+  EXPECT_FALSE(succeeds());
+  show(b_, 1, 2);
+  EXPECT_TRUE(succeeds());
+}
+
+TEST_F(a_claim, gets_no_consent_from_a_peer_that_has_silenced_the_claimer) {
+  show(b_, 1, 2, {five[0]});
+  EXPECT_FALSE(succeeds());
+}
+
+TEST_F(a_claim, under_a_new_lease_asks_an_absent_member_again) {
+  a_.handle_absent(five[1]);
+  ASSERT_TRUE(a_.poll_effects().local.any());
+  a_.handle_lease(true);
+  a_.handle_stopped(a_.poll_effects().stopping);
+  EXPECT_FALSE(a_.poll_effects().local.any());
+  EXPECT_TRUE(succeeds());
+}
+
+}  // namespace
+}  // namespace muster::placement

@@ -1,0 +1,57 @@
+#include "muster/placement/region.hpp"
+
+#include <utility>
+
+#include "muster/actor/kernel_state.hpp"
+#include "muster/placement/region_actor.hpp"
+
+namespace muster::placement {
+namespace {
+
+template <typename T>
+void throw_if_failed(const result<T>& checked) {
+  if (!checked) throw refused{checked.error()};
+}
+
+}  // namespace
+
+region::region(actor_system& system, const std::shared_ptr<cluster::node>& joined, layout kind, std::string_view name,
+               placement_options options, key_endpoint::acceptor_finder find_acceptor)
+    : is_host_{std::make_shared<std::atomic<bool>>(false)} {
+  const bool is_singleton = kind == layout::singleton;
+  throw_if_failed(actor_kernel::check_name(is_singleton ? "the key of a singleton" : "the name of entities", name));
+  throw_if_failed(validate(options));
+  options.actors.name = name;  // for the error message
+  throw_if_failed(actor_kernel::prepare(system.here(), options.actors, {}, true));
+  options.actors.name.clear();
+  if (joined == nullptr || joined->members()->phase == cluster::phase::ended) {
+    throw refused{{errc::unavailable, fmt::format("'{}' needs a node of a cluster; call cluster::join first", name)}};
+  }
+
+  const std::string actor_name = fmt::format("{}/{}", is_singleton ? "singleton" : "entities", name);
+  dispatcher_ = std::make_shared<dispatcher>(region_setup{system.kernel(), kind, std::string{name},
+                                                          "/system/" + actor_name, std::move(options), find_acceptor});
+  const auto started = system.spawn_system<region_actor>({.name = actor_name, .is_brief = true}, dispatcher_);
+  actor_ = started;
+  system.kernel()->add_mount(started.path() + '/', dispatcher_);
+  joined->add_tenant(started);
+}
+
+void region::host(host_request request) const {
+  if (is_host_->exchange(true)) {
+    throw refused{{errc::already_exists, fmt::format("this node hosts '{}' already", dispatcher_->setup().name)}};
+  }
+  throw_if_failed(actor_.try_tell(std::move(request)));
+}
+
+actor_kernel::endpoint_ptr region::endpoint_of(std::string_view key) const {
+  if (auto found = dispatcher_->find(key)) return found;
+  throw refused{{errc::invalid_argument, fmt::format("a key of '{}' has {} bytes; allowed are 1 to {}",
+                                                     dispatcher_->setup().name, key.size(), key_bytes_max)}};
+}
+
+std::optional<actor_node> region::node_of(std::string_view key) const { return dispatcher_->node_of(key); }
+
+std::size_t region::actor_count() const { return dispatcher_->actor_count(); }
+
+}  // namespace muster::placement

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "muster/cluster/node.hpp"
+#include "muster/message/inbound.hpp"
+#include "muster/message/required.hpp"
+#include "muster/placement/actor_factory.hpp"
+#include "muster/placement/setup.hpp"
+
+namespace muster::placement {
+
+/// Makes a region run actors.
+struct host_request {
+  actor_factory factory;
+  std::function<void(const any_ref&)> on_singleton_start{};
+};
+
+/// A handle to one node's part in one singleton or one kind of entities, without the message type. The region lives as
+/// long as the actor system. Any thread; errors are thrown as `refused`.
+class region {
+ public:
+  region(actor_system& system, const std::shared_ptr<cluster::node>& joined, layout kind, std::string_view name,
+         placement_options options, key_endpoint::acceptor_finder find_acceptor);
+
+  /// The last argument of the constructor, for messages of type T.
+  template <typename T>
+  [[nodiscard]] static key_endpoint::acceptor_finder acceptors_for() noexcept {
+    message::require_sendable<T>();
+    message::learn<T>();
+    return &actor_kernel::acceptor_among<T, key_endpoint>;
+  }
+
+  void host(host_request request) const;
+
+  template <typename T>
+  [[nodiscard]] actor_ref<T> ref(std::string_view key) const {
+    return actor_kernel::refs::typed<T>(endpoint_of(key), &key_endpoint::accept<T>);
+  }
+  [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
+  [[nodiscard]] std::size_t actor_count() const;
+
+ private:
+  [[nodiscard]] actor_kernel::endpoint_ptr endpoint_of(std::string_view key) const;
+
+  std::shared_ptr<dispatcher> dispatcher_;
+  actor_ref<host_request> actor_;
+  std::shared_ptr<std::atomic<bool>> is_host_;
+};
+
+}  // namespace muster::placement

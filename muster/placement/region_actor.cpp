@@ -1,0 +1,138 @@
+#include "muster/placement/region_actor.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "muster/message/inbound.hpp"
+
+namespace muster::placement {
+namespace {
+
+/// For statuses that are not confirmed, and for messages that wait.
+constexpr std::chrono::milliseconds retry_interval{200};
+/// The least time from the start of a singleton to its restart. Otherwise one that fails at its start would spin.
+constexpr std::chrono::seconds restart_interval{1};
+constexpr duration stall_warning_delay = 25 * retry_interval;
+constexpr duration sweep_interval_min = std::chrono::milliseconds{1};
+
+}  // namespace
+
+region_actor::region_actor(std::shared_ptr<dispatcher> shared)
+    : dispatcher_{std::move(shared)}, setup_{dispatcher_->setup()}, core_{setup_.kind} {
+  message::learn<status>();
+}
+
+void region_actor::on_start(context& self) { self.every(retry_interval, region_timer::retry); }
+
+// --- input ---
+
+void region_actor::receive(context& self, region_message input) {
+  std::visit([&](auto& item) { this->handle(self, item); }, input);
+  self.call_when_drained();
+}
+
+void region_actor::handle(context& self, cluster::tenant_news& news) {
+  if (!std::exchange(has_news_, true)) {
+    const std::size_t needed = setup_.options.members_min.value_or(news.seed_majority);
+    core_.set_members_min(needed);
+    if (news.members->members.size() < needed) {
+      self.write(event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed));
+    }
+  }
+  core_.handle_members(*news.members, news.silenced);
+  if (news.lease != lease_) {
+    lease_ = std::move(news.lease);
+    core_.handle_lease(lease_ != nullptr);
+    dispatcher_->set_lease(lease_);
+  }
+  if (news.leave_guard && !is_leaving_) {
+    is_leaving_ = true;
+    leave_guard_ = std::move(news.leave_guard);
+    self.cancel(handover_timer_);
+    handover_timer_ = self.after(setup_.options.handover_timeout, region_timer::handover);
+  }
+  if (news.members->phase == cluster::phase::ended) is_leaving_ = false;  // the system may join again
+}
+
+void region_actor::handle(context& self, host_request& request) {
+  has_factory_ = true;
+  on_singleton_start_ = std::move(request.on_singleton_start);
+  dispatcher_->host(std::move(request.factory), self.self());
+  dispatcher_->set_lease(lease_);
+  if (setup_.kind == layout::entities) {
+    self.every(std::max(setup_.options.idle_timeout / local_actors::sweeps_per_timeout, sweep_interval_min),
+               region_timer::sweep);
+  }
+}
+
+void region_actor::handle(context& self, const actor_ended& notice) {
+  dispatcher_->handle_ended(notice);
+  if (setup_.kind == layout::singleton) {
+    self.write(event{severity::info, "singleton_stopped"}.with("name", setup_.name));
+  }
+}
+
+void region_actor::handle(context& self, region_timer timer) {
+  switch (timer) {
+    case region_timer::retry: core_.handle_retry(); return warn_if_stalled(self);
+    case region_timer::sweep: dispatcher_->stop_idle(); return;
+    case region_timer::restart: has_just_started_singleton_ = false; return;
+    case region_timer::handover:
+      if (std::exchange(leave_guard_, nullptr) == nullptr) return;
+      self.write(event{severity::warning, "handover_timed_out"}
+                     .with("name", setup_.name)
+                     .with("actors", dispatcher_->actor_count())
+                     .with("waiting", dispatcher_->waiting_count()));
+      return;
+  }
+}
+
+// --- effects ---
+
+void region_actor::on_drained(context& self) {
+  core_.set_willing(has_factory_ && !is_leaving_);
+  while (apply(self, core_.poll_effects())) {
+  }
+  if (leave_guard_ && has_handed_over()) leave_guard_.reset();
+}
+
+bool region_actor::apply(context& self, ownership::effects effects) {
+  dispatcher_->set_routes(effects.local, std::move(effects.remote));
+  if (effects.local.none()) has_just_started_singleton_ = false;
+  if (setup_.kind == layout::singleton && effects.local.any()) start_singleton(self);
+  dispatcher_->flush();
+  const slot_set stopped = dispatcher_->vacate(effects.stopping);
+  for (auto& [node, own] : effects.statuses) {
+    // A status that cannot be sent now is repeated.
+    (void)message::remote_ref_of<status>(setup_.kernel, {node, setup_.path, any_incarnation}).try_tell(std::move(own));
+  }
+  core_.handle_stopped(stopped);
+  return stopped.any();
+}
+
+void region_actor::start_singleton(context& self) {
+  if (has_just_started_singleton_ || dispatcher_->actor_count() != 0) return;
+  has_just_started_singleton_ = true;
+  self.after(restart_interval, region_timer::restart);
+  if (const any_ref started = dispatcher_->start_singleton()) {
+    self.write(event{severity::info, "singleton_started"}.with("name", setup_.name).with("actor", started.address()));
+    on_singleton_start_(started);
+  }
+}
+
+void region_actor::warn_if_stalled(context& self) {
+  const auto awaited = core_.awaited();
+  stalled_for_ = awaited.empty() ? duration{0} : stalled_for_ + retry_interval;
+  if (stalled_for_ != stall_warning_delay) return;
+  self.write(event{severity::warning, "placement_stalled"}
+                 .with("name", setup_.name)
+                 .with("awaited", fmt::format("{}", fmt::join(awaited, ","))));
+}
+
+bool region_actor::has_handed_over() const {
+  // This node's own waiting messages must reach the successor, if there is one.
+  return !core_.has_claims() && core_.is_confirmed() && (dispatcher_->waiting_count() == 0 || !core_.has_other_hosts());
+}
+
+}  // namespace muster::placement

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <memory>
+#include <variant>
+
+#include "muster/cluster/tenant.hpp"
+#include "muster/placement/dispatcher.hpp"
+#include "muster/placement/region.hpp"
+
+namespace muster::placement {
+
+enum class region_timer : std::uint8_t { retry, sweep, restart, handover };
+
+using region_message =
+    std::variant<cluster::tenant_news, cluster::tenant_absent, status, host_request, actor_ended, region_timer>;
+
+/// Drives the `ownership` of one region, and applies its effects to the dispatcher. Users' messages do not pass through
+/// this actor. Internal to this folder.
+class region_actor final : public actor<region_message> {
+ public:
+  explicit region_actor(std::shared_ptr<dispatcher> shared);
+
+  void on_start(context& self) override;
+  void receive(context& self, region_message input) override;
+  void on_drained(context& self) override;
+  void on_stop(context&) override { dispatcher_->close(); }
+
+ private:
+  void handle(context& self, cluster::tenant_news& news);
+  void handle(context&, const cluster::tenant_absent& notice) { core_.handle_absent(notice.node); }
+  void handle(context&, const status& received) { core_.handle_status(received); }
+  void handle(context& self, host_request& request);
+  void handle(context& self, const actor_ended& notice);
+  void handle(context& self, region_timer timer);
+
+  /// Returns true if the core has new input.
+  bool apply(context& self, ownership::effects effects);
+  void warn_if_stalled(context& self);
+  void start_singleton(context& self);
+  [[nodiscard]] bool has_handed_over() const;
+
+  const std::shared_ptr<dispatcher> dispatcher_;
+  const region_setup& setup_;
+  ownership core_;
+  std::shared_ptr<const actor_kernel::lease> lease_;
+  std::function<void(const any_ref&)> on_singleton_start_;
+  duration stalled_for_{0};
+  bool has_news_{false};
+  bool has_factory_{false};
+  bool has_just_started_singleton_{false};
+  bool is_leaving_{false};
+  std::shared_ptr<void> leave_guard_;
+  timer_id handover_timer_;
+};
+
+}  // namespace muster::placement

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "muster/placement/key_endpoint.hpp"
+#include "muster/placement/options.hpp"
+#include "muster/placement/slots.hpp"
+
+namespace muster::placement {
+
+inline constexpr std::size_t key_bytes_max = 255;
+inline constexpr std::string_view singleton_key = "instance";
+
+/// The parts of a region that never change.
+struct region_setup {
+  std::shared_ptr<actor_kernel::kernel_state> kernel;
+  layout kind{};
+  std::string name;
+  std::string path;  ///< of the region's actor, the same on all nodes
+  placement_options options;
+  key_endpoint::acceptor_finder find_acceptor{nullptr};
+};
+
+}  // namespace muster::placement

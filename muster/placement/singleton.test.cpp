@@ -1,0 +1,137 @@
+#include "muster/placement/test_hosts.hpp"
+
+namespace muster::placement::testing {
+namespace {
+
+using a_singleton = hosts;
+
+TEST_F(a_singleton, runs_on_the_oldest_host_and_is_listed_everywhere) {
+  start_sender("A");
+  start_hosts({"D", "B", "C"});
+  EXPECT_EQ(singleton_.running_on, names{"D"});
+  EXPECT_EQ(singleton_.starts, 1U);
+  for (const std::string& name : nodes_.running()) {
+    const auto found = services(name).lookup(note_key);
+    ASSERT_EQ(found.refs.size(), 1U);
+    EXPECT_EQ(singletons_.at(name).location(), found.refs[0].address().node);
+  }
+}
+
+TEST_F(a_singleton, needs_nothing_of_a_member_that_does_not_use_it) {
+  nodes_.start("A");
+  start_hosts({"B"});
+  EXPECT_EQ(singleton_.running_on, names{"B"});
+  EXPECT_EQ(nodes_.look("A", [](const auto& core) { return core.counted().actors.undelivered; }), 2U);
+  EXPECT_EQ(dead_letters_of("B"), 0U);
+}
+
+TEST_F(a_singleton, gets_all_messages_in_order_while_its_node_leaves) {
+  start_hosts({"A", "B", "C"});
+  const auto sent = stream({singletons_.at("C").ref()}, [&] { nodes_.leave("A"); });
+  EXPECT_EQ(singleton_.numbers, sent);
+  EXPECT_EQ(singleton_.running_on, names{"B"});
+  EXPECT_EQ(singleton_.most_at_once, 1U);
+  EXPECT_EQ(singleton_.orderly_stops, 1U);
+  EXPECT_EQ(nodes_.at("A").last_phase, cluster::phase::ended);
+}
+
+TEST_F(a_singleton, gets_the_messages_of_its_own_node_while_that_shuts_down) {
+  start_hosts({"A", "B"});
+  const auto sent = stream({singletons_.at("A").ref()}, [&] { nodes_.system("A").begin_shutdown(); });
+  EXPECT_EQ(singleton_.numbers, sent);
+  EXPECT_TRUE(nodes_.system("A").has_stopped());
+  EXPECT_EQ(singletons_.at("A").ref().try_tell({}).error().code, errc::unavailable);
+}
+
+TEST_F(a_singleton, starts_anew_within_100_ms_after_its_node_is_killed) {
+  nodes_.settings.membership.keep_majority = true;
+  start_hosts({"A", "B", "C"});
+  nodes_.network.kill("at-A");
+  EXPECT_TRUE(nodes_.run_until([&] { return singleton_.running_on.contains("B"); }, milliseconds{100}));
+}
+
+TEST_F(a_singleton, stops_in_the_minority_before_the_majority_starts_it) {
+  nodes_.settings.membership.keep_majority = true;
+  start_hosts({"A", "B", "C"});
+  nodes_.split({"A"});
+  nodes_.run(seconds{20});
+  EXPECT_EQ(singleton_.running_on, names{"B"});
+  EXPECT_EQ(singleton_.most_at_once, 1U);
+  EXPECT_EQ(singleton_.orderly_stops, 0U) << "on_stop could overwrite the successor's data";
+}
+
+TEST_F(a_singleton, runs_on_both_sides_without_keep_majority_until_they_meet_again) {
+  start_hosts({"A", "B", "C"});
+  nodes_.split({"A"});
+  ASSERT_TRUE(nodes_.run_until([&] { return singleton_.running_on == names{"A", "B"}; }, seconds{10}));
+  nodes_.network.heal_all();
+  nodes_.run(seconds{20});
+  EXPECT_EQ(singleton_.running_on.size(), 1U);
+}
+
+TEST_F(a_singleton, does_not_start_twice_when_new_processes_are_cut_off_from_their_seeds) {
+  nodes_.settings.membership.keep_majority = true;
+  seeds_ = {"A", "B", "C", "D", "E"};
+  start_hosts({"A", "B", "C"});
+  nodes_.split({"D", "E", "F"});
+  start_hosts({"D", "E"});
+  seeds_ = {"A"};
+  start_hosts({"F"});
+  EXPECT_EQ(singleton_.running_on, names{"A"});
+  EXPECT_EQ(nodes_.at("E").log.values("waiting_for_members", "members_min").at(0), "3");
+}
+
+TEST_F(a_singleton, names_the_member_whose_broken_link_delays_its_start) {
+  start_hosts({"A", "B", "C", "D"});
+  nodes_.network.cut("at-B", "at-D");
+  nodes_.leave("A");
+  nodes_.run(seconds{12});
+  EXPECT_EQ(nodes_.at("B").log.values("placement_stalled", "awaited"), (std::vector<std::string>{"D", "D"}));
+  nodes_.network.heal_all();
+  nodes_.run(seconds{1});
+  EXPECT_EQ(singleton_.running_on, names{"B"});
+}
+
+TEST_F(a_singleton, waits_for_members_min_only_at_the_start) {
+  options_.members_min = 2;
+  start_hosts({"A"});
+  EXPECT_EQ(singleton_.starts, 0U);
+  start_hosts({"B"});
+  nodes_.kill("A");
+  nodes_.run(seconds{1});
+  EXPECT_EQ(singleton_.running_on, names{"B"});
+}
+
+TEST_F(a_singleton, restarts_after_a_failure_at_most_once_a_second) {
+  start_hosts({"A"});
+  for (int i = 0; i < 25; ++i) {
+    singletons_.at("A").tell({note::fails});
+    nodes_.run(milliseconds{100});
+  }
+  EXPECT_EQ(singleton_.starts, 4U);
+  nodes_.run(seconds{3});
+  EXPECT_EQ(services("A").lookup(note_key).refs.size(), 1U);
+}
+
+TEST_F(a_singleton, runs_again_when_its_node_joins_again) {
+  start_hosts({"A"});
+  nodes_.leave("A");
+  nodes_.run(seconds{3});
+  EXPECT_EQ(singleton_.running_on, names{});
+  nodes_.join_again("A", {});
+  nodes_.run(seconds{3});
+  EXPECT_EQ(services("A").lookup(note_key).refs.size(), 1U);
+}
+
+TEST_F(a_singleton, delays_a_leave_only_until_the_handover_timeout) {
+  options_.handover_timeout = milliseconds{500};
+  start_hosts({"A", "B"});
+  nodes_.split({"A"});
+  nodes_.leave("A");
+  nodes_.run(seconds{1});
+  EXPECT_EQ(singleton_.running_on, names{});
+  EXPECT_EQ(nodes_.at("A").log.values("handover_timed_out", "name").size(), 2U);
+}
+
+}  // namespace
+}  // namespace muster::placement::testing

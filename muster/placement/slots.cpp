@@ -1,0 +1,30 @@
+#include "muster/placement/slots.hpp"
+
+#include <tuple>
+
+#include "muster/gossip/stable_hash.hpp"
+
+namespace muster::placement {
+
+std::size_t slot_of(layout kind, std::string_view key) noexcept {
+  return kind == layout::singleton ? 0 : gossip::hash_text(key) % slots_max;
+}
+
+slot_set share_of(layout kind, const actor_node& host, std::span<const actor_node> others) {
+  slot_set share = ~slot_set{} >> (slots_max - slot_count(kind));
+  const std::uint64_t own_hash = gossip::hash_text(host.name);
+  for (const actor_node& other : others) {
+    if (kind == layout::singleton) {
+      if (std::tie(other.incarnation, other.name) < std::tie(host.incarnation, host.name)) share.reset();
+      continue;
+    }
+    // Rendezvous hashing (Thaler, Ravishankar, 1998): a host that comes or goes moves only its own share.
+    const std::uint64_t other_hash = gossip::hash_text(other.name);
+    for (std::size_t slot = 0; slot < slots_max; ++slot) {
+      if (gossip::mixed(other_hash + slot) > gossip::mixed(own_hash + slot)) share.reset(slot);
+    }
+  }
+  return share;
+}
+
+}  // namespace muster::placement

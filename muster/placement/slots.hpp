@@ -1,0 +1,31 @@
+#pragma once
+
+#include <bitset>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "muster/actor/actor_address.hpp"
+
+/// Keys are grouped into slots, and slots are assigned to nodes. All nodes must compute the same, so these functions
+/// are a part of the protocol.
+namespace muster::placement {
+
+inline constexpr std::size_t slots_max = 1024;
+using slot_set = std::bitset<slots_max>;
+
+enum class layout : std::uint8_t {
+  singleton,  ///< one slot, on the oldest host
+  entities,   ///< `slots_max` slots, spread over all hosts
+};
+
+[[nodiscard]] constexpr std::size_t slot_count(layout kind) noexcept {
+  return kind == layout::singleton ? 1 : slots_max;
+}
+[[nodiscard]] std::size_t slot_of(layout kind, std::string_view key) noexcept;
+
+/// The slots that belong on `host` if `others` are the other hosts.
+[[nodiscard]] slot_set share_of(layout kind, const actor_node& host, std::span<const actor_node> others);
+
+}  // namespace muster::placement

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "muster/message/codec.hpp"
+#include "muster/placement/slots.hpp"
+
+namespace muster::placement {
+
+/// What a node announces about itself.
+struct stance {
+  bool is_host{false};
+  std::uint64_t members_hash{0};  ///< of the members that it has not silenced, itself included
+  slot_set claimed{};             ///< it runs actors for these slots, or wants to
+  slot_set open{};                ///< it takes messages for these
+
+  friend bool operator==(const stance&, const stance&) = default;
+};
+
+/// The only message of the protocol (docs/protocols/placement.md). It holds the sender's whole state, so a later one
+/// makes up for any loss.
+struct status {
+  static constexpr std::string_view message_name = "muster.placement.status";
+  static constexpr bool dies_with_actor = true;
+
+  actor_node from;
+  std::uint64_t version{0};    ///< rises with each change of `announced`
+  std::uint64_t confirmed{0};  ///< the receiver's latest version that the sender has acted on
+  bool wants_answer{false};
+  stance announced{};
+
+  friend bool operator==(const status&, const status&) = default;
+};
+
+}  // namespace muster::placement
+
+template <>
+struct muster::codec<muster::placement::status> {
+  static void write(const placement::status& value, message::writer& into);
+  static placement::status read(message::reader& from);
+};

@@ -1,0 +1,103 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "muster/actor/actor_ref.hpp"
+#include "muster/actor/conflated_ref.hpp"
+#include "muster/receptionist/roster.hpp"
+#include "muster/receptionist/service_key.hpp"
+#include "muster/receptionist/typed_rows.hpp"
+
+namespace muster::receptionist {
+
+/// Which bound a subscription would exceed.
+enum class rejection : std::uint8_t { max_subscribers_per_key, max_subscribers_total };
+[[nodiscard]] std::string_view to_string(rejection why) noexcept;
+
+/// Sends the listings of one key to one subscriber. A new listing replaces one that is still in the mailbox.
+class listing_channel {
+ public:
+  listing_channel() = default;
+  listing_channel(const listing_channel&) = delete;
+  listing_channel& operator=(const listing_channel&) = delete;
+  virtual ~listing_channel() = default;
+  virtual void tell(const any_key& key, const roster_ptr& rows) const = 0;
+  /// Sends a changed roster. Sends nothing and returns false if only registrations of other message types changed.
+  virtual bool tell_change(const any_key& key, const roster_ptr& before, const roster_ptr& rows) const = 0;
+};
+
+/// Lets the receptionist, which has no type parameters, send one type of listing.
+class listing_sender {
+ public:
+  listing_sender(const listing_sender&) = delete;
+  listing_sender& operator=(const listing_sender&) = delete;
+
+  virtual void tell(const any_ref& to, const any_key& key, const roster_ptr& rows) const = 0;
+  [[nodiscard]] virtual std::unique_ptr<listing_channel> open_channel(const any_ref& to) const = 0;
+  /// Sends a `subscribe_rejected`. Returns false if the subscriber does not accept that type.
+  virtual bool reject(const any_ref& to, const any_key& key, rejection reason, std::size_t limit) const = 0;
+  [[nodiscard]] virtual const actor_kernel::message_type& rejected_type() const noexcept = 0;
+
+ protected:
+  constexpr listing_sender() = default;
+  ~listing_sender() = default;
+};
+
+/// The ref for messages of type A, if that actor takes them; else null.
+template <typename A>
+[[nodiscard]] actor_ref<A> ref_for(const any_ref& of) {
+  const auto& target = actor_kernel::refs::target(of);
+  const auto accept_message = target ? actor_kernel::acceptor_of<A>(*target) : nullptr;
+  return accept_message ? actor_kernel::refs::typed<A>(target, accept_message) : actor_ref<A>{};
+}
+
+template <typename Listing>
+class typed_channel final : public listing_channel {
+ public:
+  explicit typed_channel(actor_ref<Listing> to) : to_{std::move(to)} {}
+  void tell(const any_key& key, const roster_ptr& rows) const override { to_.tell(Listing{key, rows}); }
+  bool tell_change(const any_key& key, const roster_ptr& before, const roster_ptr& rows) const override {
+    // Only typed listings filter changes. An `any_listing` shows them all.
+    if constexpr (requires { typename decltype(Listing::key)::message_type; }) {
+      using asked_for = typename decltype(Listing::key)::message_type;
+      if (!differs_for(before, rows, message_name<asked_for>)) {
+        // Log type mismatches even if no listing is sent.
+        if (rows) typed_rows<asked_for>::note_left_out(*rows);
+        return false;
+      }
+    }
+    tell(key, rows);
+    return true;
+  }
+
+ private:
+  conflated_ref<Listing> to_;
+};
+
+/// The implementation for the message types `Listing` and `Rejected`.
+template <typename Listing, typename Rejected>
+class typed_sender final : public listing_sender {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
+ public:
+  constexpr typed_sender() = default;
+
+  void tell(const any_ref& to, const any_key& key, const roster_ptr& rows) const override {
+    ref_for<Listing>(to).tell(Listing{key, rows});
+  }
+  [[nodiscard]] std::unique_ptr<listing_channel> open_channel(const any_ref& to) const override {
+    return std::make_unique<typed_channel<Listing>>(ref_for<Listing>(to));
+  }
+  bool reject(const any_ref& to, const any_key& key, rejection reason, std::size_t limit) const override {
+    const auto place = ref_for<Rejected>(to);
+    if (place) place.tell(Rejected{decltype(Rejected::key){key}, reason, limit});
+    return static_cast<bool>(place);
+  }
+  [[nodiscard]] const actor_kernel::message_type& rejected_type() const noexcept override {
+    return actor_kernel::type_of<Rejected>;
+  }
+};
+
+}  // namespace muster::receptionist

@@ -1,0 +1,361 @@
+#include "muster/receptionist/listing_table.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace muster::receptionist {
+
+listing_table::listing_table(const bounds& settings, std::shared_ptr<published> rosters, gossip::node_id own,
+                             std::shared_ptr<row_resolver> resolver)
+    : bounds_{settings},
+      published_{std::move(rosters)},
+      resolver_{std::move(resolver)},
+      own_name_{std::move(own)},
+      own_{new origin_record{{own_name_, gossip::incarnation{0}}, true, resolver_}} {}
+
+listing_table::known_origin& listing_table::origin_of(const gossip::origin_id& id) {
+  known_origin& found = origins_[id];
+  if (!found.record) found.record = new origin_record{id, false, resolver_};
+  return found;
+}
+
+// --- registrations ---
+
+bool listing_table::holds(const any_key& key, const row& value) const {
+  if (const auto found = changes_.find(key); found != changes_.end()) {
+    if (const auto change = found->second.edits.find(value); change != found->second.edits.end()) {
+      return !change->second;
+    }
+  }
+  const roster* const rows = published_->peek(key);
+  return rows != nullptr && rows->contains(value);
+}
+
+listing_table::changes& listing_table::touch(const any_key& key) {
+  const auto [found, is_new] = changes_.try_emplace(key);
+  if (is_new) touched_.push_back(key);
+  return found->second;
+}
+
+bool listing_table::apply(const any_key& key, row value, bool vanishes) {
+  // Ignore a duplicate addition, and the removal of an absent row.
+  if (holds(key, value) != vanishes) return false;
+  change(key, std::move(value), vanishes);
+  return true;
+}
+
+void listing_table::change(const any_key& key, row value, bool vanishes) {
+  changes& of = touch(key);
+  of.preview = nullptr;
+  const auto [place, is_new] = of.edits.try_emplace(std::move(value), vanishes);
+  // This edit cancels the pending opposite one.
+  if (!is_new) of.edits.erase(place);
+  ++pending_;
+}
+
+bool listing_table::has_own(const any_key& key, const gossip::entry& entry) const { return holds(key, own_row(entry)); }
+bool listing_table::add_own(const any_key& key, const gossip::entry& entry) {
+  return apply(key, own_row(entry), false);
+}
+bool listing_table::remove_own(const any_key& key, const gossip::entry& entry) {
+  return apply(key, own_row(entry), true);
+}
+
+std::vector<gossip::entry> listing_table::own_entries(const any_key& key, const gossip::shared_text& path,
+                                                      std::uint64_t incarnation) const {
+  const row first{own_, path, incarnation, {}};
+  const auto is_of_actor = [&](const row& one) {
+    return one.origin == own_ && one.incarnation == incarnation && one.path == path;
+  };
+  const auto entry_of = [](const row& one) { return gossip::entry{one.path, one.incarnation, one.type}; };
+  std::vector<gossip::entry> out;
+  if (const roster* const rows = published_->peek(key); rows != nullptr) {
+    rows->visit_from(first, [&](const row& one) {
+      if (is_of_actor(one)) out.push_back(entry_of(one));
+      return is_of_actor(one);
+    });
+  }
+  if (const auto found = changes_.find(key); found != changes_.end()) {
+    for (auto edit = found->second.edits.lower_bound(first);
+         edit != found->second.edits.end() && is_of_actor(edit->first); ++edit) {
+      if (edit->second) {
+        std::erase(out, entry_of(edit->first));
+      } else {
+        out.push_back(entry_of(edit->first));
+      }
+    }
+  }
+  return out;
+}
+
+std::vector<gossip::registration> listing_table::own_registrations() const {
+  while (!published_->is_settled_after(std::numeric_limits<std::size_t>::max() / 2)) {
+  }
+  std::set<std::pair<any_key, row>> all;
+  published_->for_each([&](const roster& rows) {
+    rows.visit_from({own_, {}, 0, {}}, [&](const row& one) {
+      if (one.origin == own_) all.emplace(any_key{rows.key()}, one);
+      return one.origin == own_;
+    });
+  });
+  for (const auto& [key, of] : changes_) {
+    for (const auto& [value, vanishes] : of.edits) {
+      if (value.origin != own_) continue;
+      if (vanishes) {
+        all.erase({key, value});
+      } else {
+        all.emplace(key, value);
+      }
+    }
+  }
+  std::vector<gossip::registration> out;
+  out.reserve(all.size());
+  for (const auto& [key, value] : all) out.push_back({key.text(), {value.path, value.incarnation, value.type}});
+  return out;
+}
+
+void listing_table::handle(directory_news news) {
+  pending_news all{std::move(news)};
+  (void)handle_some(all, all.news.changes.size());
+}
+
+bool listing_table::handle_some(pending_news& batch, std::size_t changes_max) {
+  if (!batch.hidden) batch.hidden = hide_removed_origins(batch.news);
+  const std::size_t end = batch.next + std::min(changes_max, batch.news.changes.size() - batch.next);
+  while (batch.next < end) {
+    // Free each change now. Freeing them all at the end would make that turn long.
+    const gossip::change one = std::exchange(batch.news.changes[batch.next++], {});
+    if (one.origin.node == own_name_ || std::ranges::find(*batch.hidden, one.origin) != batch.hidden->end()) continue;
+    known_origin& of = origin_of(one.origin);
+    if (apply(any_key{one.key}, {of.record, one.entry.path, one.entry.incarnation, one.entry.type}, one.vanished)) {
+      of.rows += one.vanished ? 0 - std::size_t{1} : 1;
+    }
+  }
+  if (batch.next < batch.news.changes.size()) return false;
+  // Apply reachability last: a removed node must not appear reachable while it still has rows.
+  for (const reachability& one : batch.news.reach) set_reach(one);
+  return true;
+}
+
+std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directory_news& news) {
+  std::map<gossip::origin_id, std::size_t> going;  // the number of rows that each loses
+  for (const reachability& one : news.reach) {
+    if (one.now == reachability::state::gone && origins_.contains(one.origin)) going[one.origin] = 0;
+  }
+  std::vector<gossip::origin_id> out;
+  if (going.empty()) return out;
+  const gossip::origin_id* last = nullptr;
+  auto of = going.end();
+  for (const gossip::change& one : news.changes) {
+    if (last == nullptr || *last != one.origin) of = going.find(one.origin);
+    last = &one.origin;
+    if (of == going.end()) continue;
+    if (one.vanished) {
+      ++of->second;
+    } else {
+      of = going.erase(of);  // it has rejoined within this batch and still has registrations
+      of = going.end();
+    }
+  }
+  for (const auto& [origin, vanishing] : going) {
+    const auto found = origins_.find(origin);
+    if (vanishing == 0 || vanishing != found->second.rows) continue;
+    hide(found->second.record);
+    // If the node rejoins, it gets a new record.
+    origins_.erase(found);
+    out.push_back(origin);
+  }
+  return out;
+}
+
+void listing_table::hide(const origin_ptr& which) {
+  const boost::intrusive_ptr<unreachable_origins> next{new unreachable_origins};
+  if (unreachable_) {
+    next->origins = unreachable_->origins;
+    next->gone = unreachable_->gone;
+  }
+  std::erase(next->origins, which);
+  next->gone.insert(std::lower_bound(next->gone.begin(), next->gone.end(), which), which);
+  unreachable_ = next;
+  reach_changed_ = true;
+  ++age_;
+}
+
+void listing_table::end_hiding() {
+  const boost::intrusive_ptr<unreachable_origins> next{new unreachable_origins};
+  next->origins = unreachable_->origins;
+  unreachable_ = next->origins.empty() ? nullptr : next;
+  unreachable_published_ = unreachable_;
+  published_->set_unreachable(unreachable_);
+}
+
+void listing_table::set_reach(const reachability& update) {
+  const bool is_own = update.origin.node == own_name_;
+  if (!is_own && update.now != reachability::state::unreachable && !origins_.contains(update.origin)) return;
+  const origin_ptr origin = is_own ? own_ : origin_of(update.origin).record;
+  const bool before = unreachable_ && unreachable_->contains(origin);
+  const bool now = update.now == reachability::state::unreachable;
+  if (before == now) return;
+  const boost::intrusive_ptr<unreachable_origins> next{new unreachable_origins};
+  if (unreachable_) {
+    next->origins = unreachable_->origins;
+    next->gone = unreachable_->gone;
+  }
+  const auto place = std::lower_bound(next->origins.begin(), next->origins.end(), origin);
+  if (now) {
+    next->origins.insert(place, origin);
+  } else {
+    next->origins.erase(place);
+  }
+  unreachable_ = next->origins.empty() && next->gone.empty() ? nullptr : next;
+  reach_changed_ = true;
+  ++age_;
+}
+
+// --- publishing ---
+
+roster_ptr listing_table::preview(const any_key& key, changes& of) {
+  if (of.preview && of.preview_age == age_) return of.preview;
+  const roster_ptr base{published_->peek(key)};
+  of.preview_age = age_;
+  if (of.edits.size() == 1 && !is_hidden(of.edits.begin()->first.origin)) {
+    const auto& [value, vanishes] = *of.edits.begin();
+    of.preview = roster::merged_with(key.text(), base, value, vanishes, unreachable_);
+    return of.preview;
+  }
+  std::vector<edit> edits;
+  edits.reserve(of.edits.size());
+  for (const auto& [value, vanishes] : of.edits) {
+    if (!is_hidden(value.origin)) edits.push_back({value, vanishes});
+  }
+  of.preview = roster::merged(key.text(), base, edits, unreachable_);
+  return of.preview;
+}
+
+roster_ptr listing_table::current(const any_key& key) {
+  const auto found = changes_.find(key);
+  if (found != changes_.end() && !found->second.edits.empty()) return preview(key, found->second);
+  roster_ptr rows{published_->peek(key)};
+  return rows && reach_differs(*rows, unreachable_.get()) ? preview(key, touch(key)) : rows;
+}
+
+void listing_table::publish_reach() {
+  if (!std::exchange(reach_changed_, false)) return;
+  const auto gone_count = [](const unreachable_ptr& of) { return of ? of->gone.size() : 0; };
+  if (gone_count(unreachable_) == gone_count(unreachable_published_) &&
+      !any_of_difference(unreachable_.get(), unreachable_published_.get(), [](const auto&) { return true; })) {
+    unreachable_ = unreachable_published_;  // the changes of this turn cancel out
+    return;
+  }
+  // Publish the set before any roster that refers to it.
+  published_->set_unreachable(unreachable_);
+  unreachable_published_ = unreachable_;
+  for (const auto& [key, subscribers] : subscriptions_) {
+    const roster* const rows = published_->peek(key);
+    if (rows != nullptr && reach_differs(*rows, unreachable_.get())) (void)touch(key);
+  }
+  renewal_ = renewal{0, published_->bucket_count()};
+}
+
+void listing_table::renew_some() {
+  constexpr std::size_t buckets_at_once = 2048;
+  if (!renewal_ || !published_->is_settled_after(buckets_at_once)) return;
+  // A resize moves keys between buckets, so start again.
+  if (renewal_->of_buckets != published_->bucket_count()) renewal_ = renewal{0, published_->bucket_count()};
+  const auto outdated = published_->find_outdated(renewal_->next_bucket, buckets_at_once);
+  for (const any_key& key : outdated.keys) {
+    const roster_ptr before{published_->peek(key)};
+    const roster_ptr now = seen_with(before, unreachable_);
+    rows_ -= before->size() - (now ? now->size() : 0);
+    published_->put(key, now);
+  }
+  renewal_->next_bucket = outdated.next;
+  if (outdated.next != 0) return;
+  renewal_.reset();
+  if (unreachable_ && !unreachable_->gone.empty()) end_hiding();
+}
+
+std::vector<listing_table::notice> listing_table::poll_notices() {
+  publish_reach();
+  pending_ = 0;
+  std::vector<notice> out;
+  for (const any_key& key : std::exchange(touched_, {})) {
+    const auto of = changes_.find(key);
+    const roster_ptr before{published_->peek(key)};
+    roster_ptr now = before;
+    if (!of->second.edits.empty() || (before && reach_differs(*before, unreachable_.get()))) {
+      now = preview(key, of->second);
+    }
+    changes_.erase(of);
+    rows_ += now ? now->size() : 0;
+    rows_ -= before ? before->size() : 0;
+    if (now != before) published_->put(key, now);
+    collect(key, before, now, out);
+  }
+  renew_some();
+  published_->sweep();
+  drop_unused_origins();
+  return out;
+}
+
+void listing_table::collect(const any_key& key, const roster_ptr& before, const roster_ptr& now,
+                            std::vector<notice>& out) {
+  const auto found = subscriptions_.find(key);
+  if (found == subscriptions_.end()) return;
+  notice one{key, now, {}};
+  // A node can be removed and rejoin with the same registrations within one turn.
+  const bool hides = unreachable_ && !unreachable_->gone.empty();
+  for (auto& [id, told] : found->second) {
+    // For a subscriber that last saw the published roster, comparing pointers is enough. One that subscribed during
+    // this turn needs a comparison of contents.
+    const bool differs = told != now && (told == before && !hides ? now != before : !same_content(told, now));
+    roster_ptr last = std::exchange(told, now);
+    if (differs) one.to.push_back({id, std::move(last)});
+  }
+  if (!one.to.empty()) out.push_back(std::move(one));
+}
+
+void listing_table::drop_unused_origins() {
+  if (origins_.size() <= origins_max_) return;
+  std::erase_if(origins_, [](const auto& one) { return one.second.record->use_count() == 1; });
+  origins_max_ = std::max<std::size_t>(64, origins_.size() * 2);
+}
+
+// --- subscriptions ---
+
+listing_table::subscribed listing_table::subscribe(const any_key& key, subscriber_id id) {
+  const auto found = subscriptions_.find(key);
+  if (found != subscriptions_.end()) {
+    if (const auto own = found->second.find(id); own != found->second.end()) {
+      own->second = current(key);
+      return {outcome::again, own->second};
+    }
+    if (found->second.size() >= bounds_.subscribers_per_key_max) return {outcome::over_per_key, {}};
+  }
+  if (subscription_count_ >= bounds_.subscribers_total_max) return {outcome::over_total, {}};
+  ++subscription_count_;
+  keys_of_[id].insert(key);
+  roster_ptr& told = subscriptions_[key][id];
+  told = current(key);
+  return {outcome::subscribed, told};
+}
+
+bool listing_table::unsubscribe(const any_key& key, subscriber_id id) {
+  const auto found = subscriptions_.find(key);
+  if (found == subscriptions_.end() || found->second.erase(id) == 0) return false;
+  if (found->second.empty()) subscriptions_.erase(found);
+  --subscription_count_;
+  const auto keys = keys_of_.find(id);
+  keys->second.erase(key);
+  if (keys->second.empty()) keys_of_.erase(keys);
+  return true;
+}
+
+void listing_table::forget(subscriber_id id) {
+  const auto keys = keys_of_.find(id);
+  if (keys == keys_of_.end()) return;
+  for (const any_key& key : std::set<any_key>{keys->second}) (void)unsubscribe(key, id);
+}
+
+}  // namespace muster::receptionist

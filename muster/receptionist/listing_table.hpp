@@ -1,0 +1,195 @@
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "muster/base/strong.hpp"
+#include "muster/gossip/identity.hpp"
+#include "muster/gossip/ready.hpp"
+#include "muster/receptionist/directory.hpp"
+#include "muster/receptionist/published.hpp"
+#include "muster/receptionist/roster.hpp"
+#include "muster/receptionist/service_key.hpp"
+
+namespace muster::receptionist {
+
+/// Identifies a subscriber. The driver assigns the numbers.
+using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
+
+/// The receptionist's sans-IO state: the registrations under each key, the subscribers, and the roster that each last
+/// received. It has one owner. Other threads read the results from `published`.
+///
+/// The owner passes any number of inputs (a *turn*) and then calls `poll_notices`, which publishes the changes and
+/// returns the subscribers to notify. Invariants:
+/// - `current` reflects each input at once. Published rosters change only in `poll_notices`.
+/// - A subscriber is notified exactly when the roster differs from its last one. Duplicates, and changes that cancel
+///   out within a turn, cause no notice.
+/// - Subscriptions stay within the bounds. A rejected or ended subscription keeps no memory.
+class listing_table {
+ public:
+  struct bounds {
+    std::size_t subscribers_per_key_max{1'000};
+    std::size_t subscribers_total_max{10'000};
+  };
+
+  /// `own` is this node's name. `resolver` may be null if rows are never turned into refs.
+  listing_table(const bounds& settings, std::shared_ptr<published> rosters, gossip::node_id own,
+                std::shared_ptr<row_resolver> resolver);
+  listing_table(const listing_table&) = delete;
+  listing_table& operator=(const listing_table&) = delete;
+  ~listing_table() = default;
+
+  // --- registrations ---
+
+  [[nodiscard]] bool has_own(const any_key& key, const gossip::entry& entry) const;
+  /// False when it is there already.
+  bool add_own(const any_key& key, const gossip::entry& entry);
+  bool remove_own(const any_key& key, const gossip::entry& entry);
+  /// Unchecked versions, for a caller that already knows whether the entry exists.
+  void add_new_own(const any_key& key, gossip::entry entry) { change(key, own_row(std::move(entry)), false); }
+  void remove_present_own(const any_key& key, gossip::entry entry) { change(key, own_row(std::move(entry)), true); }
+  /// The registrations of one local actor under a key: one entry for each type name.
+  [[nodiscard]] std::vector<gossip::entry> own_entries(const any_key& key, const gossip::shared_text& path,
+                                                       std::uint64_t incarnation) const;
+  /// All local registrations. Takes time proportional to the number of keys.
+  [[nodiscard]] std::vector<gossip::registration> own_registrations() const;
+  /// Applies the changes of other nodes, ignoring those of this node. A removed node is hidden under all keys at once.
+  /// Its rows are then deleted gradually, some in each `poll_notices`.
+  void handle(directory_news news);
+  /// A batch of news that is applied over several calls.
+  struct pending_news {
+    directory_news news;
+    std::size_t next{0};  ///< the index of the next change
+    /// Origins that are already hidden, so that their changes can be skipped.
+    std::optional<std::vector<gossip::origin_id>> hidden{};
+  };
+  /// Applies up to `changes_max` changes, and returns true when the batch is done. The driver handles `refused`.
+  bool handle_some(pending_news& batch, std::size_t changes_max);
+
+  /// The key's roster, including unpublished changes; null if it is empty.
+  [[nodiscard]] roster_ptr current(const any_key& key);
+
+  // --- subscriptions ---
+
+  enum class outcome : std::uint8_t {
+    subscribed,
+    again,         ///< already subscribed; it counts only once
+    over_per_key,  ///< checked first
+    over_total,
+  };
+  struct subscribed {
+    listing_table::outcome status{};
+    roster_ptr rows;  ///< the first roster to send, unless the subscription was rejected
+  };
+  [[nodiscard]] subscribed subscribe(const any_key& key, subscriber_id id);
+  bool unsubscribe(const any_key& key, subscriber_id id);
+  /// Ends all subscriptions of this subscriber.
+  void forget(subscriber_id id);
+
+  // --- effects ---
+
+  struct notice {
+    struct addressee {
+      subscriber_id id;
+      roster_ptr told;  ///< the previous roster that it received
+    };
+    any_key key;
+    roster_ptr rows;
+    std::vector<addressee> to;
+  };
+  /// True if `poll_notices` has work. Large jobs take several calls, so that each stays short.
+  [[nodiscard]] bool has_changes() const noexcept {
+    return !touched_.empty() || reach_changed_ || renewal_.has_value();
+  }
+  /// The number of changes since the last `poll_notices`.
+  [[nodiscard]] std::size_t pending() const noexcept { return pending_; }
+  /// The number of published rows.
+  [[nodiscard]] std::size_t row_count() const noexcept { return rows_; }
+  /// Publishes the changes and returns the notices, in the order in which the keys first changed.
+  [[nodiscard]] std::vector<notice> poll_notices();
+
+  [[nodiscard]] std::size_t subscription_count() const noexcept { return subscription_count_; }
+  [[nodiscard]] std::size_t subscriber_count() const noexcept { return keys_of_.size(); }
+  /// The number of keys with subscribers. Tests use it to find leaks.
+  [[nodiscard]] std::size_t subscribed_key_count() const noexcept { return subscriptions_.size(); }
+  [[nodiscard]] const listing_table::bounds& limits() const noexcept { return bounds_; }
+  [[nodiscard]] std::size_t origin_count() const noexcept { return origins_.size(); }
+
+ private:
+  /// The unpublished changes of a key.
+  struct changes {
+    std::map<row, bool> edits;  ///< differences from the published roster; true means removal
+    roster_ptr preview;         ///< the cached result of the edits, or null
+    std::uint64_t preview_age{0};
+  };
+
+  struct known_origin {
+    origin_ptr record;
+    std::size_t rows{0};  ///< including unpublished changes
+  };
+
+  [[nodiscard]] known_origin& origin_of(const gossip::origin_id& id);
+  [[nodiscard]] row own_row(gossip::entry entry) const {
+    return {own_, std::move(entry.path), entry.incarnation, std::move(entry.type)};
+  }
+  [[nodiscard]] bool holds(const any_key& key, const row& value) const;
+  /// True if it changes anything.
+  bool apply(const any_key& key, row value, bool vanishes);
+  /// Records an edit. A removed row must exist, and an added row must not.
+  void change(const any_key& key, row value, bool vanishes);
+  changes& touch(const any_key& key);
+  /// Hides and returns the origins that the news removes with all their rows.
+  [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_news& news);
+  void hide(const origin_ptr& which);
+  /// Called when the last row of the hidden origins has been deleted.
+  void end_hiding();
+  [[nodiscard]] bool is_hidden(const origin_ptr& which) const noexcept {
+    return unreachable_ && unreachable_->is_gone(which);
+  }
+  void set_reach(const reachability& update);
+  /// Publishes the unreachable set. Only subscribed keys are rebuilt at once; readers correct the others on lookup.
+  void publish_reach();
+  void renew_some();
+  [[nodiscard]] roster_ptr preview(const any_key& key, changes& of);
+  void collect(const any_key& key, const roster_ptr& before, const roster_ptr& now, std::vector<notice>& out);
+  void drop_unused_origins();
+
+  const listing_table::bounds bounds_;
+  const std::shared_ptr<published> published_;
+  const std::shared_ptr<row_resolver> resolver_;
+  const gossip::node_id own_name_;
+  const origin_ptr own_;
+  std::map<gossip::origin_id, known_origin> origins_;
+  std::size_t origins_max_{64};  ///< above this count, origins without rows are dropped
+
+  unreachable_ptr unreachable_;  ///< including unpublished changes
+  unreachable_ptr unreachable_published_;
+  bool reach_changed_{false};
+  /// The position of the scan that rebuilds rosters with outdated reachability.
+  struct renewal {
+    std::size_t next_bucket{0};
+    std::size_t of_buckets{0};
+  };
+  std::optional<renewal> renewal_;
+  std::uint64_t age_{1};  ///< increases when reachability changes, which invalidates previews
+
+  std::vector<any_key> touched_;
+  std::unordered_map<any_key, changes> changes_;
+  std::size_t pending_{0};
+  std::size_t rows_{0};
+
+  std::unordered_map<any_key, std::map<subscriber_id, roster_ptr>> subscriptions_;  ///< with the last roster sent
+  std::map<subscriber_id, std::set<any_key>> keys_of_;
+  std::size_t subscription_count_{0};
+};
+
+}  // namespace muster::receptionist

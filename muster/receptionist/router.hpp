@@ -1,0 +1,117 @@
+#pragma once
+
+#include <atomic>
+#include <concepts>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "muster/actor/actor_ref.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/gossip/stable_hash.hpp"
+#include "muster/receptionist/routing.hpp"
+
+namespace muster {
+
+/// A token from `router::pick_least_in_flight`. The message counts as in flight until the last copy of the token
+/// is destroyed. Keep it until the answer arrives, for example in the callback of an `ask`.
+using in_flight = std::shared_ptr<const void>;
+
+/// What `group_router` and `path_router` share: the ways to choose among routees and send to them. A router is not an
+/// actor: any thread may use it, and it never blocks.
+///
+/// `Derived` supplies `routees()`, `publish_unrouted()` and `no_actor_error()`.
+template <typename T, typename Derived>
+class router {
+ public:
+  /// A routing strategy: returns an index into `refs`, which is never empty.
+  using choice = std::function<std::size_t(std::span<const actor_ref<T>> refs, const T& message)>;
+
+  /// Chooses each actor in turn.
+  [[nodiscard]] static choice round_robin() {
+    return [next = std::make_shared<std::atomic<std::uint64_t>>(0)](auto refs, const T&) {
+      return static_cast<std::size_t>(next->fetch_add(1, std::memory_order_relaxed) % refs.size());
+    };
+  }
+  /// Chooses uniformly at random. The same seed gives the same sequence.
+  [[nodiscard]] static choice random(std::uint64_t seed) {
+    return [state = std::make_shared<std::atomic<std::uint64_t>>(seed)](auto refs, const T&) {
+      prng draw{state->fetch_add(1, std::memory_order_relaxed)};
+      return static_cast<std::size_t>(draw.below(refs.size()));
+    };
+  }
+  /// Sends messages with equal keys to the same actor, from every node. When an actor joins or leaves, only its keys
+  /// move (rendezvous hashing: Thaler and Ravishankar, 1998). `key_of(message)` returns a string.
+  template <std::invocable<const T&> KeyOf>
+  [[nodiscard]] static choice by_hash(KeyOf key_of) {
+    return [key_of = std::move(key_of)](auto refs, const T& message) {
+      const auto& key = key_of(message);
+      const std::uint64_t hash = gossip::hash_text(std::string_view{key});
+      std::size_t best = 0;
+      std::uint64_t highest = 0;
+      for (std::size_t i = 0; i < refs.size(); ++i) {
+        const std::uint64_t rank = receptionist::rendezvous_rank(hash, refs[i].address());
+        if (rank > highest) {
+          highest = rank;
+          best = i;
+        }
+      }
+      return best;
+    };
+  }
+
+  /// Sends to one actor. If there is none, the message becomes a dead letter.
+  void tell(T message) const {
+    const auto to = pick(message);
+    if (to) return to.tell(std::move(message));
+    derived().publish_unrouted();
+  }
+  /// Like `actor_ref::try_tell`. Also fails with `unavailable` if there is no actor.
+  [[nodiscard]] result<void> try_tell(T message) const {
+    const auto to = pick(message);
+    if (!to) return derived().no_actor_error();
+    return to.try_tell(std::move(message));
+  }
+  /// Sends a copy to every reachable actor, and returns their number.
+  std::size_t broadcast(const T& message) const requires std::copy_constructible<T> {
+    const auto refs = derived().routees();
+    const auto to = refs.view();
+    for (const auto& one : to) one.tell(message);
+    if (to.empty()) derived().publish_unrouted();
+    return to.size();
+  }
+  /// Chooses an actor without sending, for an `ask` or a `watch`. Returns a null ref if there is none.
+  [[nodiscard]] actor_ref<T> pick(const T& message) const {
+    const auto refs = derived().routees();
+    const auto all = refs.view();
+    return all.empty() ? actor_ref<T>{} : all[choose_(all, message)];
+  }
+
+  /// Ignores the strategy and chooses the actor with the fewest messages in flight from this router and its copies. The
+  /// returned token counts as one more. Returns a null ref if there is no actor.
+  [[nodiscard]] std::pair<actor_ref<T>, in_flight> pick_least_in_flight() const {
+    const auto refs = derived().routees();
+    const auto all = refs.view();
+    if (all.empty()) return {};
+    const std::vector<any_ref> candidates{all.begin(), all.end()};
+    const actor_ref<T>& chosen = all[loads_->take_least(candidates)];
+    return {chosen, in_flight{static_cast<const void*>(nullptr),
+                              [loads = loads_, chosen](const void*) { loads->give_back(chosen); }}};
+  }
+  [[nodiscard]] std::size_t in_flight_to(const any_ref& ref) const { return loads_->in_flight(ref); }
+
+ protected:
+  explicit router(choice strategy) : choose_{std::move(strategy)} {}
+
+ private:
+  [[nodiscard]] const Derived& derived() const noexcept { return static_cast<const Derived&>(*this); }
+
+  choice choose_;
+  std::shared_ptr<receptionist::load_table> loads_{std::make_shared<receptionist::load_table>()};
+};
+
+}  // namespace muster

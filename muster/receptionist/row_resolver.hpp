@@ -1,0 +1,54 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+
+#include "muster/actor/endpoint.hpp"
+#include "muster/actor/guarded.hpp"
+#include "muster/receptionist/roster.hpp"
+
+namespace muster::receptionist {
+
+/// Totals since the receptionist started.
+struct counters {
+  std::uint64_t registered{0};    ///< new registrations of this node
+  std::uint64_t deregistered{0};  ///< removed registrations of this node, for any reason
+  std::uint64_t refused{0};       ///< registrations that were refused
+  std::uint64_t subscriptions_rejected{0};
+  std::uint64_t listings_told{0};         ///< answers and notifications
+  std::uint64_t mismatched_types{0};      ///< distinct combinations of key, requested type and registered type
+  std::uint64_t messages_without_use{0};  ///< `find` or `subscribe` with a null ref
+  std::uint64_t failures{0};              ///< exceptions while a message was handled: each is an error in the log
+};
+
+/// Connects listings to their actor system: resolves rows to actors, and logs type mismatches. Any thread.
+class row_resolver {
+ public:
+  explicit row_resolver(std::shared_ptr<actor_kernel::kernel_state> system) noexcept;
+  row_resolver(const row_resolver&) = delete;
+  row_resolver& operator=(const row_resolver&) = delete;
+  ~row_resolver();
+
+  [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& system() const noexcept { return system_; }
+  [[nodiscard]] actor_address address_of(const row& which) const;
+  /// The actor of a row of this node, or null if it has stopped.
+  [[nodiscard]] actor_kernel::endpoint_ptr find_own(const row& which) const;
+
+  /// Records a registration whose type differs from the requested one. Logs once for each combination of key and types.
+  void note_mismatch(const gossip::shared_text& key, std::string_view asked_for, const row& found);
+  [[nodiscard]] std::uint64_t mismatches() const noexcept { return mismatches_.load(std::memory_order_relaxed); }
+
+ private:
+  const std::shared_ptr<actor_kernel::kernel_state> system_;
+  std::atomic<std::uint64_t> mismatches_{0};
+  /// When this set is full, new mismatches are neither counted nor logged.
+  actor_kernel::guarded<std::set<std::tuple<std::string, std::string, std::string>>> noted_;
+};
+
+}  // namespace muster::receptionist

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+
+#include "muster/receptionist/directory.hpp"
+#include "muster/receptionist/options.hpp"
+#include "muster/receptionist/published.hpp"
+#include "muster/receptionist/row_resolver.hpp"
+
+namespace muster::receptionist {
+
+/// The state that the receptionist's actor shares with its handles. The actor writes; any thread reads.
+struct shared_state {
+  struct atomic_counters {
+    std::atomic<std::uint64_t> registered{0};
+    std::atomic<std::uint64_t> deregistered{0};
+    std::atomic<std::uint64_t> refused{0};
+    std::atomic<std::uint64_t> subscriptions_rejected{0};
+    std::atomic<std::uint64_t> listings_told{0};
+    std::atomic<std::uint64_t> messages_without_use{0};
+    std::atomic<std::uint64_t> failures{0};
+  };
+
+  receptionist::settings settings;
+  std::shared_ptr<row_resolver> resolver;
+  std::shared_ptr<published> rosters;
+  std::shared_ptr<receptionist::directory> directory;
+  bool is_local{true};  ///< started for this node alone
+  atomic_counters counted;
+};
+
+}  // namespace muster::receptionist

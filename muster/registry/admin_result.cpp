@@ -1,0 +1,17 @@
+#include "muster/registry/admin_result.hpp"
+
+#include <algorithm>
+#include <cstddef>
+
+#include <fmt/format.h>
+
+namespace muster::registry {
+
+std::string join_some(std::span<const std::string> items, std::string_view separator) {
+  constexpr std::size_t shown_max = 100;
+  auto text = fmt::format("{}", fmt::join(items.first(std::min(items.size(), shown_max)), separator));
+  if (items.size() > shown_max) text += fmt::format("{}and {} more", separator, items.size() - shown_max);
+  return text;
+}
+
+}  // namespace muster::registry

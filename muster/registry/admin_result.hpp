@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <Ice/Identity.h>
+
+#include "muster/base/result.hpp"
+
+namespace muster::registry {
+
+/// How an administrator's request failed. `IceGrid::Admin` has an exception for each value.
+enum class admin_failure : std::uint8_t {
+  refused,  ///< any failure without a value of its own
+  locked,
+  object_exists,
+  object_unknown,
+  adapter_unknown,
+  application_unknown,
+  server_unknown,
+  server_not_started,
+  server_not_stopped,
+  server_not_signalled,
+  node_unknown,
+  node_unreachable,
+  not_patched,
+  replica_unknown,
+  replica_unreachable,
+  not_inspected,  ///< the file or the facet is not available
+};
+
+/// An error, with the thing that it is about.
+struct admin_error {
+  error cause{};
+  admin_failure failure{admin_failure::refused};
+  std::string name{};      ///< of the thing that `failure` names; for `locked`, the user who holds the lock
+  Ice::Identity object{};  ///< takes the place of `name` for objects
+};
+
+template <typename T>
+using admin_result = tl::expected<T, admin_error>;
+
+template <typename T>
+using admin_answer = std::function<void(const admin_result<T>&)>;
+
+/// Makes the error side of an `admin_result`.
+[[nodiscard]] inline tl::unexpected<admin_error> refuse(error cause, admin_failure failure = admin_failure::refused,
+                                                        std::string name = {}) {
+  return tl::unexpected<admin_error>{{std::move(cause), failure, std::move(name)}};
+}
+
+/// Joins the first items and counts the others, so that an error about very many servers fits into a reply.
+[[nodiscard]] std::string join_some(std::span<const std::string> items, std::string_view separator);
+
+}  // namespace muster::registry

@@ -1,0 +1,167 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <IceGrid/Admin.h>
+
+#include "muster/config/programs/registry_settings.hpp"
+#include "muster/registry/admin_result.hpp"
+#include "muster/registry/change_queue.hpp"
+#include "muster/registry/requester.hpp"
+#include "muster/registry/service.hpp"
+
+namespace muster::registry {
+
+/// Whether a change of an application may stop servers (restart_check.hpp).
+enum class restarts : std::uint8_t { allowed, refused };
+
+struct node_description {
+  descriptor::node_facts facts;
+  node_protocol::load_averages load;
+};
+
+enum class process_kind : std::uint8_t { server, node, replica };
+
+struct process_name {
+  process_kind kind{};
+  std::string name;
+};
+
+/// Port: reads the templates and property sets in an XML file.
+using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(const std::string& path)>;
+
+/// The requests of administrators to one replica, and the rules for them, independent of the interface that they arrive
+/// through. Make one for a service, in a `shared_ptr`.
+///
+/// Any thread may call it. Each `answer` runs once, within a bounded time, on the strand or within the call, and must
+/// not block.
+class administration : public std::enable_shared_from_this<administration> {
+ public:
+  struct ports {
+    registry::service& service;
+    event_log& log;
+    std::function<std::int64_t()> wall_clock_ms;
+    std::function<std::string()> make_uuid;
+    template_reader read_templates;  ///< needed only if the settings name default templates
+  };
+
+  using done = admin_answer<void>;
+
+  /// The settings must outlive this object.
+  administration(const config::registry_settings& settings, ports used);
+
+  /// `not_master`, with the master's name, unless this replica takes changes. Each change checks this first.
+  [[nodiscard]] result<void> may_change() const;
+
+  // --- Objects and adapters ---
+
+  /// The checks of `add_object`, for a caller that has to ask the object for its type first.
+  [[nodiscard]] result<void> may_add_object(const catalog::encoded_proxy& proxy) const;
+  /// These three refuse the category of the registry's own objects.
+  void add_object(const requester& by, catalog::encoded_proxy proxy, std::string type, done answer);
+  void update_object(const requester& by, catalog::encoded_proxy proxy, done answer);
+  void remove_object(const requester& by, const Ice::Identity& id, done answer);
+  void remove_adapter(const requester& by, const std::string& id, done answer);
+
+  // --- Applications ---
+
+  /// Takes the update lock: until it is released, other sessions cannot change applications. Answers with the serial
+  /// that observers of applications see, once the changes that they were allowed to make before are visible.
+  void start_update(const requester& by, admin_answer<std::int32_t> answer);
+  void finish_update(const requester& by, done answer);
+
+  /// These five answer once the connected nodes have applied the change. A node that is away or silent does not fail
+  /// it. If a node cannot install a server, the change stays stored, and the answer is an error that says so.
+  void add_application(const requester& by, IceGrid::ApplicationDescriptor application, done answer);
+  void sync_application(const requester& by, IceGrid::ApplicationDescriptor application, restarts policy, done answer);
+  void update_application(const requester& by, IceGrid::ApplicationUpdateDescriptor update, restarts policy,
+                          done answer);
+  void remove_application(const requester& by, const std::string& name, done answer);
+  void instantiate_server(const requester& by, const std::string& application, const std::string& node,
+                          IceGrid::ServerInstanceDescriptor instance, done answer);
+
+  /// Never null.
+  [[nodiscard]] admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> application_info(
+      const std::string& name) const;
+  /// Reads the file of `IceGrid.Registry.DefaultTemplates`, so it blocks.
+  [[nodiscard]] admin_result<IceGrid::ApplicationDescriptor> default_templates() const;
+  /// These two succeed only if there are no files to distribute.
+  [[nodiscard]] admin_result<void> patch_application(const std::string& name) const;
+  [[nodiscard]] admin_result<void> patch_server(const std::string& id) const;
+
+  // --- Servers and nodes. These work on every replica, also without a master. ---
+
+  /// The descriptor has the facts of the server's node filled in if that is connected.
+  [[nodiscard]] admin_result<IceGrid::ServerInfo> server_info(const std::string& id) const;
+  /// The node's last report of the server.
+  void server_status(const std::string& id, admin_answer<node_protocol::server_status> answer) const;
+  /// Answers when the server is active.
+  void start_server(const requester& by, const std::string& id, done answer) const;
+  /// Answers when the process has ended.
+  void stop_server(const requester& by, const std::string& id, done answer) const;
+  /// `signal` is a name or a number.
+  void signal_server(const requester& by, const std::string& id, const std::string& signal, done answer) const;
+  void enable_server(const requester& by, const std::string& id, bool is_enabled, done answer) const;
+
+  /// The connected nodes and those that applications name, sorted.
+  [[nodiscard]] std::vector<std::string> node_names() const;
+  /// Answers from memory if the node is connected.
+  void describe_node(const std::string& name, admin_answer<node_description> answer) const;
+  /// Asks the node for its present load.
+  void measure_node(const std::string& name, admin_answer<node_description> answer) const;
+  void ping_node(const std::string& name, done answer) const;
+  void shut_down_node(const requester& by, const std::string& name, done answer) const;
+
+  // --- Facets and files. A slave reaches all servers and nodes, but no other replica. ---
+
+  /// The name of the node or replica that answers for this process, if the process is known.
+  [[nodiscard]] admin_result<std::string> host_of(const process_name& process) const;
+  /// These two may answer on any thread.
+  void call_facet(const requester& by, const process_name& process, node_protocol::facet_call call,
+                  admin_answer<node_protocol::facet_reply> answer) const;
+  void read_file(const process_name& process, node_protocol::file_read wanted,
+                 admin_answer<node_protocol::file_chunk> answer) const;
+
+ private:
+  struct application_request {
+    requester by;
+    std::string application;
+    change_queue::kind kind;
+    std::function<result<catalog::change>(const published&)> make_change;
+    done answer;
+  };
+
+  /// Proposes a change, records it in the event log, and logs it if its kind is traced.
+  void propose(const requester& by, catalog::change change, service::change_done answer);
+
+  /// `doing` is "adding", "updating" or "removing".
+  [[nodiscard]] result<void> may_change_object(const Ice::Identity& id, std::string_view doing) const;
+  [[nodiscard]] result<void> may_change_object(const catalog::encoded_proxy& proxy, std::string_view doing) const;
+
+  [[nodiscard]] catalog::edited edited_now(const requester& by) const;
+  void change_application(const requester& by, const std::string& name, catalog::change change, restarts policy,
+                          done answer);
+  void enqueue(application_request request);
+  // These two run on the strand.
+  void begin_change(const application_request& request);
+  void roll_out(const std::string& application, replication::serial change, done answer);
+
+  /// Wraps `answer`, so that the command is recorded in the event log unless it is refused.
+  [[nodiscard]] done recording(audit_record record, done answer) const;
+  void command_server(const std::string& id, node_protocol::command command, admin_failure if_refused,
+                      done answer) const;
+  void command_node(const std::string& name, node_protocol::command command, done answer) const;
+  void inspect(const process_name& process, node_protocol::inspection wanted,
+               admin_answer<node_protocol::finding> answer) const;
+
+  const config::registry_settings& settings_;
+  const ports ports_;
+  change_queue queue_;  ///< belongs to the strand
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,196 @@
+#include <utility>
+
+#include "muster/descriptor/update.hpp"
+#include "muster/registry/administration.hpp"
+#include "muster/registry/restart_check.hpp"
+
+// Applications, and the update lock that guards their changes.
+namespace muster::registry {
+namespace {
+
+tl::unexpected<admin_error> refuse_access(const session::access_denied& denied) {
+  return refuse(denied.as_error(), admin_failure::locked, denied.holder);
+}
+
+tl::unexpected<admin_error> refuse_for(const std::string& application, const error& cause) {
+  return cause.code == errc::not_found ? refuse(cause, admin_failure::application_unknown, application) : refuse(cause);
+}
+
+template <typename T>
+std::shared_ptr<const T> share(T value) {
+  return std::make_shared<const T>(std::move(value));
+}
+
+result<const catalog::application*> find_application(const published& at, const std::string& name) {
+  if (const auto* application = at.view.state.find_application(name)) return application;
+  return fail(errc::not_found, "no application is named `{}'", name);
+}
+
+admin_result<void> patch(const IceGrid::ApplicationDescriptor& application, const IceGrid::ServerDescriptor& server) {
+  if (application.distrib.icepatch.empty() && server.distrib.icepatch.empty()) return {};
+  return refuse({errc::unsupported, fmt::format("server `{}' of application `{}' has a distribution, but files are not "
+                                                "distributed (IcePatch2): install them on the node by other means",
+                                                server.id, application.name)},
+                admin_failure::not_patched);
+}
+
+}  // namespace
+
+// --- The update lock ---
+
+void administration::start_update(const requester& by, admin_answer<std::int32_t> answer) {
+  auto& replica = ports_.service;
+  replica.sessions().acquire_lock(by.id, [&replica, answer = std::move(answer)](const auto& outcome) {
+    if (!outcome) return answer(refuse_access(outcome.error()));
+    // The session will read the state and write it back, so it must first see the changes of other sessions.
+    replica.settle([&replica, answer] { answer(replica.observers().feed().application_serial()); });
+  });
+}
+
+void administration::finish_update(const requester& by, done answer) {
+  ports_.service.sessions().release_lock(by.id, [answer = std::move(answer)](const auto& outcome) {
+    outcome ? answer({}) : answer(refuse_access(outcome.error()));
+  });
+}
+
+// --- Changes ---
+
+catalog::edited administration::edited_now(const requester& by) const { return {ports_.wall_clock_ms(), by.user}; }
+
+void administration::add_application(const requester& by, IceGrid::ApplicationDescriptor application, done answer) {
+  const catalog::add_application change{ports_.make_uuid(), edited_now(by), share(std::move(application))};
+  change_application(by, change.descriptor->name, change, restarts::allowed, std::move(answer));
+}
+
+void administration::sync_application(const requester& by, IceGrid::ApplicationDescriptor application, restarts policy,
+                                      done answer) {
+  const catalog::sync_application change{edited_now(by), share(std::move(application))};
+  change_application(by, change.descriptor->name, change, policy, std::move(answer));
+}
+
+void administration::update_application(const requester& by, IceGrid::ApplicationUpdateDescriptor update,
+                                        restarts policy, done answer) {
+  const catalog::update_application change{edited_now(by), share(std::move(update))};
+  change_application(by, change.update->name, change, policy, std::move(answer));
+}
+
+void administration::remove_application(const requester& by, const std::string& name, done answer) {
+  change_application(by, name, catalog::remove_application{name}, restarts::allowed, std::move(answer));
+}
+
+void administration::instantiate_server(const requester& by, const std::string& application, const std::string& node,
+                                        IceGrid::ServerInstanceDescriptor instance, done answer) {
+  auto make_change = [edited = edited_now(by), application, node,
+                      instance = std::move(instance)](const published& at) -> result<catalog::change> {
+    const auto found = find_application(at, application);
+    if (!found) return fail(found.error());
+    auto update = descriptor::instantiation((*found)->info->descriptor, node, instance);
+    if (!update) return fail(update.error());
+    return catalog::update_application{edited, share(*std::move(update))};
+  };
+  enqueue({by, application, change_queue::kind::reads_state, std::move(make_change), std::move(answer)});
+}
+
+void administration::change_application(const requester& by, const std::string& name, catalog::change change,
+                                        restarts policy, done answer) {
+  auto make_change = [name, change = std::move(change), policy](const published& at) -> result<catalog::change> {
+    if (policy == restarts::allowed) return change;
+    return check_no_restart(at, name, change).map([&] { return change; });
+  };
+  const auto kind = policy == restarts::allowed ? change_queue::kind::independent : change_queue::kind::reads_state;
+  enqueue({by, name, kind, std::move(make_change), std::move(answer)});
+}
+
+void administration::enqueue(application_request request) {
+  if (const auto allowed = may_change(); !allowed) return request.answer(refuse(allowed.error()));
+  const auto shared = share(std::move(request));
+  auto push = [self = shared_from_this(), shared] {
+    // The queue is a member, so its tasks must not own this object.
+    const auto queued = self->queue_.push(shared->kind, [&owner = *self, shared] { owner.begin_change(*shared); });
+    if (!queued) shared->answer(refuse(queued.error()));
+  };
+  auto deny = [shared](const session::access_denied& why) { shared->answer(refuse_access(why)); };
+  ports_.service.sessions().when_not_locked(shared->by.id, std::move(push), std::move(deny));
+}
+
+void administration::begin_change(const application_request& request) {
+  // Another session may have taken the lock while this change was waiting.
+  if (const auto allowed = ports_.service.sessions().check_lock(request.by.id); !allowed) {
+    request.answer(refuse_access(allowed.error()));
+    return queue_.finish();
+  }
+  auto decided = [self = shared_from_this(), name = request.application,
+                  answer = request.answer](const result<replication::serial>& outcome) {
+    outcome ? self->roll_out(name, *outcome, answer) : answer(refuse_for(name, outcome.error()));
+    self->queue_.finish();
+  };
+  auto change = request.make_change(*ports_.service.current());
+  if (!change) return decided(fail(change.error()));
+  propose(request.by, *std::move(change), std::move(decided));
+}
+
+void administration::roll_out(const std::string& application, replication::serial change, done answer) {
+  const auto at = ports_.service.current();
+  if (const auto* stored = at->view.state.find_application(application)) {
+    for (const auto& warning : stored->contents->warnings) {
+      ports_.log.write(
+          event{severity::warning, "application_warning"}.with("application", application).with("message", warning));
+    }
+  }
+  auto on_applied = [&log = ports_.log, application,
+                     answer = std::move(answer)](const deployment::rollout_outcome& outcome) {
+    for (const auto& node : outcome.unconfirmed) {
+      log.write(event{severity::warning, "change_unconfirmed"}
+                    .with("application", application)
+                    .with("node", node)
+                    .with("message", "the node has not confirmed the change; it applies it when it answers again"));
+    }
+    if (outcome.failures.empty()) return answer({});
+    // The change is not undone: removing the servers that it added would delete their data.
+    answer(refuse(
+        {errc::conflict,
+         fmt::format("the change of application `{}' is stored, but not all of its servers could be installed:\n{}",
+                     application, join_some(outcome.failures, "\n"))}));
+  };
+  ports_.service.nodes().await_applied(change, std::move(on_applied));
+}
+
+// --- Requests that change nothing ---
+
+admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> administration::application_info(
+    const std::string& name) const {
+  const auto at = ports_.service.current();
+  const auto application = find_application(*at, name);
+  if (!application) return refuse_for(name, application.error());
+  return (*application)->info;
+}
+
+admin_result<IceGrid::ApplicationDescriptor> administration::default_templates() const {
+  if (settings_.default_templates.empty()) {
+    return refuse(
+        {errc::not_found, "no default templates configured: set IceGrid.Registry.DefaultTemplates to their file"});
+  }
+  auto read = ports_.read_templates(settings_.default_templates);
+  if (!read) return refuse({read.error().code, "IceGrid.Registry.DefaultTemplates: " + read.error().message});
+  return *std::move(read);
+}
+
+admin_result<void> administration::patch_application(const std::string& name) const {
+  const auto at = ports_.service.current();
+  const auto application = find_application(*at, name);
+  if (!application) return refuse_for(name, application.error());
+  for (const auto& entry : (*application)->contents->servers) {
+    if (auto patched = patch((*application)->info->descriptor, *entry.server); !patched) return patched;
+  }
+  return {};
+}
+
+admin_result<void> administration::patch_server(const std::string& id) const {
+  const auto server = server_info(id);
+  if (!server) return tl::unexpected{server.error()};
+  const auto application = application_info(server->application);
+  if (!application) return refuse(application.error().cause, admin_failure::server_unknown, id);  // just removed
+  return patch((*application)->descriptor, *server->descriptor);
+}
+
+}  // namespace muster::registry

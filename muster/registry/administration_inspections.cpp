@@ -1,0 +1,73 @@
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "muster/registry/administration.hpp"
+
+// The facets and files of servers, nodes and replicas.
+namespace muster::registry {
+namespace {
+
+/// A peer chooses the type of its answer, so it is checked.
+template <typename Finding>
+admin_answer<node_protocol::finding> expecting(admin_answer<Finding> answer) {
+  return [answer = std::move(answer)](const admin_result<node_protocol::finding>& outcome) {
+    if (!outcome) return answer(tl::unexpected{outcome.error()});
+    if (const auto* found = std::get_if<Finding>(&*outcome)) return answer(*found);
+    answer(refuse({errc::corrupt, "the answer does not fit the request"}, admin_failure::not_inspected));
+  };
+}
+
+// Ice does not mark the operations of its facets that only read, so the others are listed.
+bool changes_process(const node_protocol::facet_call& call) {
+  constexpr std::array operations{"setProperties", "shutdown",          "startService",
+                                  "stopService",   "enableMetricsView", "disableMetricsView"};
+  return std::find(operations.begin(), operations.end(), call.operation) != operations.end();
+}
+
+}  // namespace
+
+void administration::call_facet(const requester& by, const process_name& process, node_protocol::facet_call call,
+                                admin_answer<node_protocol::facet_reply> answer) const {
+  if (changes_process(call)) {
+    auto record = recording(
+        {.by = by, .action = "call_facet", .subject = process.name, .detail = call.facet + "." + call.operation},
+        [](const admin_result<void>&) {});
+    answer = [&strand = ports_.service.sessions().strand(), record = std::move(record),
+              reply = std::move(answer)](const admin_result<node_protocol::facet_reply>& outcome) {
+      if (!outcome || outcome->is_ok) strand.post([record, ended = outcome.map([](const auto&) {})] { record(ended); });
+      reply(outcome);
+    };
+  }
+  inspect(process, std::move(call), expecting(std::move(answer)));
+}
+
+void administration::read_file(const process_name& process, node_protocol::file_read wanted,
+                               admin_answer<node_protocol::file_chunk> answer) const {
+  inspect(process, std::move(wanted), expecting(std::move(answer)));
+}
+
+void administration::inspect(const process_name& process, node_protocol::inspection wanted,
+                             admin_answer<node_protocol::finding> answer) const {
+  const auto host = host_of(process);
+  if (!host) return answer(tl::unexpected{host.error()});
+  if (process.kind == process_kind::replica) {
+    auto on_reply = [name = *host, answer = std::move(answer)](const result<node_protocol::finding>& outcome) {
+      if (outcome) return answer(*outcome);
+      const bool is_reached = outcome.error().code != errc::outcome_unknown;
+      answer(refuse(outcome.error(), is_reached ? admin_failure::not_inspected : admin_failure::replica_unreachable,
+                    name));
+    };
+    return ports_.service.inspections().inspect(*host, std::move(wanted), std::move(on_reply));
+  }
+  auto on_reply = [name = *host, answer = std::move(answer)](const deployment::request_outcome& outcome) {
+    if (outcome) return answer(*outcome);
+    const bool is_reached = outcome.error().origin == deployment::failure_origin::node;
+    answer(refuse(outcome.error().cause, is_reached ? admin_failure::not_inspected : admin_failure::node_unreachable,
+                  name));
+  };
+  const auto server = process.kind == process_kind::server ? process.name : std::string{};
+  ports_.service.nodes().send(*host, node_protocol::inspect{server, std::move(wanted)}, std::move(on_reply));
+}
+
+}  // namespace muster::registry

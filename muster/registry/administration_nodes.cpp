@@ -1,0 +1,173 @@
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "muster/descriptor/plan.hpp"
+#include "muster/registry/administration.hpp"
+
+// Nodes and their servers. None of this needs a master.
+namespace muster::registry {
+namespace {
+
+admin_result<const catalog::deployed_server*> find_server(const published& at, const std::string& id) {
+  if (const auto* server = at.view.state.find_server(id)) return server;
+  return refuse({errc::not_found, fmt::format("no application has a server `{}'", id)}, admin_failure::server_unknown,
+                id);
+}
+
+/// The name of the server's node. A server of an invalid application that an earlier version stored has none.
+admin_result<std::string> node_of(const published& at, const std::string& id) {
+  const auto server = find_server(at, id);
+  if (!server) return tl::unexpected{server.error()};
+  const auto& entry = (*server)->entry;
+  if (!entry.problem.empty()) return refuse({errc::invalid_argument, entry.problem});
+  return entry.node;
+}
+
+tl::unexpected<admin_error> not_installed(const std::string& id, const std::string& node) {
+  return refuse({errc::unavailable, fmt::format("node `{}' does not have server `{}': a change of its application is "
+                                                "in progress, or the log says why it failed",
+                                                node, id)});
+}
+
+bool is_known_node(const published& at, const std::string& name) {
+  if (at.nodes.nodes.find(name) != nullptr || at.nodes.is_awaited(name)) return true;
+  for (const auto& application : at.view.state.applications()) {
+    const auto& nodes = application.contents->nodes;
+    if (std::ranges::find(nodes, name) != nodes.end()) return true;
+  }
+  return false;
+}
+
+admin_result<node_description> describe_active(const published& at, const std::string& name) {
+  if (const auto* node = at.nodes.nodes.find(name)) return node_description{node->facts, node->load};
+  return refuse({errc::unavailable, fmt::format("node '{}' is not active", name)}, admin_failure::node_unreachable,
+                name);
+}
+
+}  // namespace
+
+admin_result<std::string> administration::host_of(const process_name& process) const {
+  const auto at = ports_.service.current();
+  const auto& name = process.name;
+  if (process.kind == process_kind::server) return node_of(*at, name);
+  if (process.kind == process_kind::node) {
+    if (is_known_node(*at, name)) return name;
+    return refuse({errc::not_found, fmt::format("no node `{}' is connected or named by an application", name)},
+                  admin_failure::node_unknown, name);
+  }
+  if (name == settings_.replica_name || at->replicas->find(name) != nullptr) return name;
+  return refuse({errc::not_found, fmt::format("no active replica is named '{}'", name)}, admin_failure::replica_unknown,
+                name);
+}
+
+// --- Servers ---
+
+admin_result<IceGrid::ServerInfo> administration::server_info(const std::string& id) const {
+  const auto at = ports_.service.current();
+  const auto server = find_server(*at, id);
+  if (!server) return tl::unexpected{server.error()};
+  const auto& entry = (*server)->entry;
+  const auto& application = *at->view.state.find_application((*server)->application->text())->info;
+  const auto* node = at->nodes.nodes.find(entry.node);
+  IceGrid::ServerInfo info;
+  info.application = application.descriptor.name;
+  info.uuid = application.uuid;
+  info.revision = application.revision;
+  info.node = entry.node;
+  if (descriptor::runs_for_sessions(entry)) info.sessionId = at->nodes.owner_of(id).session;
+  info.descriptor = node != nullptr
+                        ? descriptor::resolved_descriptor(entry, node->facts, info.sessionId).value_or(entry.server)
+                        : entry.server;
+  return info;
+}
+
+void administration::server_status(const std::string& id, admin_answer<node_protocol::server_status> answer) const {
+  auto& replica = ports_.service;
+  const auto at = replica.current();
+  const auto node = node_of(*at, id);
+  if (!node) return answer(tl::unexpected{node.error()});
+  if (const auto* server = at->nodes.servers.find(id)) return answer(server->status);
+  // The node's report may be on its way. It arrives before the answer to a ping.
+  ping_node(*node, [&replica, id, name = *node, answer = std::move(answer)](const admin_result<void>& outcome) {
+    if (!outcome) return answer(tl::unexpected{outcome.error()});
+    const auto later = replica.current();
+    const auto* server = later->nodes.servers.find(id);
+    server != nullptr ? answer(server->status) : answer(not_installed(id, name));
+  });
+}
+
+void administration::start_server(const requester& by, const std::string& id, done answer) const {
+  command_server(id, node_protocol::start_server{id}, admin_failure::server_not_started,
+                 recording({by, "start_server", id}, std::move(answer)));
+}
+
+void administration::stop_server(const requester& by, const std::string& id, done answer) const {
+  command_server(id, node_protocol::stop_server{id}, admin_failure::server_not_stopped,
+                 recording({by, "stop_server", id}, std::move(answer)));
+}
+
+void administration::signal_server(const requester& by, const std::string& id, const std::string& signal,
+                                   done answer) const {
+  command_server(id, node_protocol::signal_server{id, signal}, admin_failure::server_not_signalled,
+                 recording({by, "signal_server", id, signal}, std::move(answer)));
+}
+
+void administration::enable_server(const requester& by, const std::string& id, bool is_enabled, done answer) const {
+  command_server(id, node_protocol::enable_server{id, is_enabled}, admin_failure::refused,
+                 recording({by, is_enabled ? "enable_server" : "disable_server", id}, std::move(answer)));
+}
+
+void administration::command_server(const std::string& id, node_protocol::command command, admin_failure if_refused,
+                                    done answer) const {
+  const auto node = node_of(*ports_.service.current(), id);
+  if (!node) return answer(tl::unexpected{node.error()});
+  auto on_reply = [id, name = *node, if_refused,
+                   answer = std::move(answer)](const deployment::request_outcome& outcome) {
+    if (outcome) return answer({});
+    const auto& [origin, cause] = outcome.error();
+    if (origin != deployment::failure_origin::node) return answer(refuse(cause, admin_failure::node_unreachable, name));
+    answer(cause.code == errc::not_found ? not_installed(id, name) : refuse(cause, if_refused, id));
+  };
+  ports_.service.nodes().send(*node, std::move(command), std::move(on_reply));
+}
+
+// --- Nodes ---
+
+std::vector<std::string> administration::node_names() const {
+  const auto at = ports_.service.current();
+  std::set<std::string> names;
+  for (const auto& node : at->nodes.nodes) names.emplace(node.id());
+  for (const auto& application : at->view.state.applications()) {
+    names.insert(application.contents->nodes.begin(), application.contents->nodes.end());
+  }
+  return {names.begin(), names.end()};
+}
+
+void administration::describe_node(const std::string& name, admin_answer<node_description> answer) const {
+  const auto known = describe_active(*ports_.service.current(), name);
+  known ? answer(known) : measure_node(name, std::move(answer));
+}
+
+void administration::measure_node(const std::string& name, admin_answer<node_description> answer) const {
+  ping_node(name, [&replica = ports_.service, name, answer = std::move(answer)](const admin_result<void>& outcome) {
+    answer(outcome ? describe_active(*replica.current(), name) : tl::unexpected{outcome.error()});
+  });
+}
+
+void administration::ping_node(const std::string& name, done answer) const {
+  command_node(name, node_protocol::ping_node{}, std::move(answer));
+}
+
+void administration::shut_down_node(const requester& by, const std::string& name, done answer) const {
+  command_node(name, node_protocol::shut_down_node{}, recording({by, "shut_down_node", name}, std::move(answer)));
+}
+
+void administration::command_node(const std::string& name, node_protocol::command command, done answer) const {
+  if (const auto known = host_of({process_kind::node, name}); !known) return answer(tl::unexpected{known.error()});
+  ports_.service.nodes().send(name, std::move(command), [name, answer = std::move(answer)](const auto& outcome) {
+    outcome ? answer({}) : answer(refuse(outcome.error().cause, admin_failure::node_unreachable, name));
+  });
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+
+#include "muster/locator/view.hpp"
+#include "muster/session/offer.hpp"
+#include "muster/session/router_filter.hpp"
+
+namespace muster::registry {
+
+/// The allocatable objects of all applications, with the state of their servers.
+[[nodiscard]] session::offer offer_of(const locator::view& at);
+
+/// The server, if it exists and has `activation="session"`; otherwise null.
+[[nodiscard]] const descriptor::server_entry* find_session_server(const catalog::state& state, const std::string& id);
+
+/// The adapters and objects of an existing server.
+[[nodiscard]] session::filter_entries filter_entries_of(const catalog::state& state, const std::string& server);
+
+}  // namespace muster::registry

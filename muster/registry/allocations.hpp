@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "muster/registry/node_registry.hpp"
+#include "muster/registry/publisher.hpp"
+#include "muster/registry/session_registry.hpp"
+#include "muster/session/allocation_table.hpp"
+#include "muster/session/router_filter.hpp"
+
+namespace muster::registry {
+
+/// Allocates objects to the master's client sessions, and has nodes start and stop the servers that run for a session.
+/// Allocations live only in memory, like the sessions that hold them.
+///
+/// Each callback runs exactly once and must not block. It runs on the strand, or in the caller's thread if the strand
+/// refuses the call. The errors are those of `session::allocation_table`.
+class allocations {
+ public:
+  struct ports {
+    executor& strand;
+    const publisher& states;
+    session_registry& sessions;
+    node_registry& nodes;
+    metrics::registry_metrics& metrics;
+  };
+  using allocated = std::function<void(const result<bytes>& proxy)>;
+  using released = std::function<void(const result<void>&)>;
+
+  allocations(ports used, std::uint64_t seed) : ports_{used}, table_{seed}, last_number_{seed / 2} {}
+
+  /// Waits for a free object, without a bound if `timeout` is negative. A server with session activation has then
+  /// started, or failed to, before `done` runs. Any thread.
+  void allocate(session::session_id asker, session::allocation_target target, duration timeout, allocated done);
+  /// If this frees a server with session activation, it has stopped before `done` runs. Any thread.
+  void release(session::session_id holder, Ice::Identity id, released done);
+  /// Fails all waiting requests, and ends all client sessions. Any thread; safe to repeat.
+  void stop();
+
+  // The rest is for callers on the strand.
+
+  /// Admits a new client session. `on_change` may be empty; it is called when `reach_of` may have changed.
+  void handle_created(session::session_id id, std::string user, std::function<void()> on_change);
+  void handle_ended(session::session_id id);
+  /// The session's objects, and the adapters and objects of the servers that it owns.
+  [[nodiscard]] session::filter_entries reach_of(session::session_id holder) const;
+
+  void turn();
+  [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }
+
+ private:
+  struct client {
+    std::string user;
+    std::function<void()> on_change;
+  };
+
+  void close(const std::string& reason);
+  void refresh();
+  [[nodiscard]] result<void> admit(session::session_id id);
+  void perform_effects();
+  void start_server(session::session_id asker, const Ice::Identity& id, allocated done);
+  [[nodiscard]] result<bytes> finish_start(session::session_id asker, const Ice::Identity& id,
+                                           const deployment::request_outcome& outcome);
+  [[nodiscard]] bytes proxy_of(const Ice::Identity& id) const;
+  void release_now(session::session_id holder, const Ice::Identity& id, const released& done);
+
+  const ports ports_;
+  session::allocation_table table_;
+  std::shared_ptr<const published> offered_;  ///< the state that the table knows; null until a session allocates
+  std::map<session::session_id, client> clients_;
+  std::map<session::allocation_ticket, allocated> requests_;
+  /// Begins at random, so that a node can tell this master's allocations from those of the master before it.
+  std::uint64_t last_number_;
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,21 @@
+#include "muster/registry/application_problems.hpp"
+
+#include <algorithm>
+
+namespace muster::registry {
+
+void application_problems::log_new(const catalog::state& current, event_log& log) {
+  if (seen_.is_same_as(current.applications())) return;
+  for (const auto& application : current.applications()) {
+    const auto* before = seen_.find(application.id());
+    for (const auto& problem : application.contents->problems) {
+      if (before != nullptr && std::ranges::count(before->contents->problems, problem) != 0) continue;
+      log.write(event{severity::warning, "application_invalid"}
+                    .with("application", application.id())
+                    .with("message", problem));
+    }
+  }
+  seen_ = current.applications();
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "muster/base/executor.hpp"
+#include "muster/catalog/change.hpp"
+#include "muster/registry/requester.hpp"
+#include "muster/replication/position.hpp"
+
+namespace muster::registry {
+
+/// One entry of the event log (docs/events.md).
+struct audit_record {
+  requester by{};
+  std::string_view action{};  ///< a literal, such as "add_object"
+  std::string subject{};
+  std::string detail{};
+  replication::serial serial{};  ///< zero unless the request has changed the catalog
+  bool is_confirmed{true};       ///< false if it is unknown whether the request took effect
+  instant time{};                ///< set by `audit_trail`
+};
+
+[[nodiscard]] audit_record audit_record_of(requester by, const catalog::change& change);
+
+/// Port: stores records. Called on the strand.
+using audit_sink = std::function<void(std::span<const audit_record>)>;
+
+/// Passes records to the sink in batches, because a write beside each commit would slow changes down. A record after a
+/// pause is written in its own turn. Owned by the strand.
+class audit_trail {
+ public:
+  /// With an empty sink, nothing is recorded.
+  audit_trail(const executor& strand, audit_sink sink) : strand_{strand}, sink_{std::move(sink)} {}
+
+  void add(audit_record record);
+  /// Leaves out a request that was refused. Any thread may pass such an outcome.
+  void add(audit_record record, const result<replication::serial>& outcome);
+
+  /// Flushes if the deadline has come.
+  void tick(instant now);
+  [[nodiscard]] instant next_deadline() const noexcept { return records_.empty() ? instant_never : next_write_; }
+  void flush();
+
+ private:
+  const executor& strand_;
+  audit_sink sink_;
+  std::vector<audit_record> records_;
+  instant next_write_{};
+};
+
+}  // namespace muster::registry

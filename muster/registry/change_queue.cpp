@@ -1,0 +1,36 @@
+#include "muster/registry/change_queue.hpp"
+
+#include <utility>
+
+#include "muster/base/invariant.hpp"
+
+namespace muster::registry {
+
+result<void> change_queue::push(kind of_change, task start) {
+  if (waiting_.size() >= waiting_max) {
+    return fail(errc::limit_exceeded, "{} changes of applications are waiting already; try again later", waiting_max);
+  }
+  waiting_.push_back({of_change, std::move(start)});
+  start_next();
+  return {};
+}
+
+void change_queue::finish() {
+  MUSTER_INVARIANT(undecided_ != 0, "only a started change finishes");
+  --undecided_;
+  start_next();
+}
+
+void change_queue::start_next() {
+  // Without this, each change that is refused at once would start the next one deeper in the stack.
+  if (std::exchange(is_starting_, true)) return;
+  while (!waiting_.empty() && (undecided_ == 0 || waiting_.front().of_change == kind::independent)) {
+    auto start = std::move(waiting_.front().start);
+    waiting_.pop_front();
+    ++undecided_;
+    start();
+  }
+  is_starting_ = false;
+}
+
+}  // namespace muster::registry

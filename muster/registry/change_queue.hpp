@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+
+#include "muster/base/result.hpp"
+#include "muster/base/task.hpp"
+
+namespace muster::registry {
+
+/// Starts changes of applications in the order of their arrival. A change that is computed from the published state, or
+/// checked against it, waits until all earlier ones are decided. So it applies to exactly the applications that it saw.
+/// Other changes overlap, and may share a commit. Owned by the strand.
+class change_queue {
+ public:
+  enum class kind : std::uint8_t { independent, reads_state };
+
+  static constexpr std::size_t waiting_max = 1000;
+
+  /// Calls `start` now or later. `limit_exceeded` if too many changes wait.
+  [[nodiscard]] result<void> push(kind of_change, task start);
+  /// Call it once for each started change, when that is published or refused. `start` itself may call it.
+  void finish();
+
+ private:
+  struct waiting {
+    kind of_change{};
+    task start;
+  };
+
+  void start_next();
+
+  std::deque<waiting> waiting_;
+  std::size_t undecided_{0};
+  bool is_starting_{false};
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,40 @@
+#include "muster/registry/change_queue.hpp"
+
+#include <string>
+
+#include <gtest/gtest.h>
+
+namespace muster::registry {
+namespace {
+
+TEST(change_queue, holds_a_change_that_reads_the_state_until_earlier_ones_are_decided) {
+  change_queue queue;
+  std::string started;
+  for (const char name : std::string{"abRcR"}) {
+    const auto kind = name == 'R' ? change_queue::kind::reads_state : change_queue::kind::independent;
+    ASSERT_TRUE(queue.push(kind, [&started, name] { started += name; }));
+  }
+  for (const char* expected : {"ab", "ab", "abRc", "abRc", "abRcR"}) {
+    EXPECT_EQ(started, expected);
+    queue.finish();
+  }
+}
+
+TEST(change_queue, is_bounded_and_goes_on_after_changes_that_are_refused_at_once) {
+  change_queue queue;
+  std::size_t refused = 0;
+  const auto refuse_at_once = [&] {
+    ++refused;
+    queue.finish();
+  };
+  ASSERT_TRUE(queue.push(change_queue::kind::independent, [] {}));
+  for (std::size_t count = 0; count < change_queue::waiting_max; ++count) {
+    ASSERT_TRUE(queue.push(change_queue::kind::reads_state, refuse_at_once));
+  }
+  EXPECT_FALSE(queue.push(change_queue::kind::reads_state, refuse_at_once));
+  queue.finish();
+  EXPECT_EQ(refused, change_queue::waiting_max);
+}
+
+}  // namespace
+}  // namespace muster::registry

@@ -1,0 +1,147 @@
+#include "muster/registry/node_registry.hpp"
+
+#include <utility>
+
+#include "muster/deployment/node_tracker.hpp"
+
+namespace muster::registry {
+namespace {
+
+deployment::replica_state to_replica_state(const published& state, const replication::history& history) {
+  deployment::replica_state replica{
+      .contents = state.view.state, .serves = state.serves, .takes_changes = state.takes_changes};
+  replica.status.is_master = state.role == replication::role::master && !state.master_name.empty();
+  replica.status.at = {history.database, history.terms.current().number, history.last.value()};
+  for (const auto& active : state.replicas->replicas) {
+    replica.status.replicas.push_back({active.objects.name, active.objects.internal});
+  }
+  return replica;
+}
+
+template <typename Callbacks, typename Outcome>
+void call_back(Callbacks& callbacks, deployment::ticket caller, Outcome outcome) {
+  const auto done = std::move(callbacks.at(caller.value()));
+  callbacks.erase(caller.value());
+  done(std::move(outcome));
+}
+
+}  // namespace
+
+node_registry::node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics,
+                             deployment::options options, picture_observer publish)
+    : strand_{strand},
+      log_{log},
+      metrics_{metrics},
+      publish_{std::move(publish)},
+      tracker_{std::make_unique<deployment::node_tracker>(std::move(options))} {}
+
+node_registry::~node_registry() = default;
+
+// --- Calls from any thread ---
+
+void node_registry::handle_message(node_protocol::link_id link, std::string address,
+                                   node_protocol::to_replica message) {
+  strand_.post([this, link, address = std::move(address), message = std::move(message)]() mutable {
+    tracker_->handle_message(link, std::move(address), std::move(message), strand_.now());
+    if (publishes_steps_) perform(tracker_->poll_ready(strand_.now()));
+  });
+}
+
+void node_registry::handle_closed(node_protocol::link_id link) {
+  strand_.post([this, link] { tracker_->handle_closed(link, strand_.now()); });
+}
+
+template <typename Start>
+void node_registry::post_request(request_done done, Start start) {
+  auto shared = std::make_shared<request_done>(std::move(done));
+  auto posted = strand_.try_post([this, shared, start = std::move(start)]() mutable {
+    requests_.emplace(++last_ticket_, std::move(*shared));
+    start(deployment::ticket{last_ticket_});
+  });
+  if (posted) return;
+  (*shared)(
+      tl::unexpected{deployment::request_failure{deployment::failure_origin::replica, std::move(posted).error()}});
+}
+
+void node_registry::send(std::string node, node_protocol::command command, request_done done) {
+  post_request(std::move(done),
+               [this, node = std::move(node), command = std::move(command)](deployment::ticket caller) mutable {
+                 tracker_->handle_request(caller, node, std::move(command), strand_.now());
+               });
+}
+
+void node_registry::set_owner(std::string server, descriptor::server_owner owner) {
+  strand_.post([this, server = std::move(server), owner = std::move(owner)] {
+    tracker_->handle_owner(server, owner, strand_.now());
+  });
+}
+
+void node_registry::await_active(std::string id, locator::demand demand, request_done done) {
+  post_request(std::move(done),
+               [this, id = std::move(id), demand = std::move(demand)](deployment::ticket caller) mutable {
+                 tracker_->handle_locate(caller, id, std::move(demand), strand_.now());
+               });
+}
+
+void node_registry::activate(std::vector<std::string> adapters) {
+  // If the strand is too busy, a later locate request asks again.
+  (void)strand_.try_post([this, adapters = std::move(adapters)] {
+    for (const auto& adapter : adapters) tracker_->handle_activate(adapter, strand_.now());
+  });
+}
+
+void node_registry::await_applied(replication::serial change, rollout_done done) {
+  auto shared = std::make_shared<rollout_done>(std::move(done));
+  const bool posted = strand_.post([this, change, shared] {
+    rollouts_.emplace(++last_ticket_, std::move(*shared));
+    tracker_->handle_await_applied(deployment::ticket{last_ticket_}, change.value(), strand_.now());
+  });
+  if (!posted) (*shared)({});
+}
+
+// --- The strand ---
+
+void node_registry::turn(const std::shared_ptr<const published>& state, const replication::history& history) {
+  if (state != noted_) {
+    noted_ = state;
+    tracker_->handle_replica(to_replica_state(*state, history), strand_.now());
+  }
+  perform(tracker_->poll_ready(strand_.now()));
+}
+
+instant node_registry::next_deadline() const noexcept { return tracker_->next_deadline(); }
+
+void node_registry::close() {
+  tracker_->handle_stop(strand_.now());
+  perform(tracker_->poll_ready(strand_.now()));
+}
+
+void node_registry::perform(deployment::ready effects) {
+  measure(effects);
+  if (effects.picture) publish_(*effects.picture);
+  for (const auto& message : effects.messages) transport_->send(message.link, message.content);
+  for (const auto link : effects.links_to_close) transport_->close(link);
+  for (const auto& line : effects.events) log_.write(line);
+  for (auto& [caller, outcome] : effects.answers) call_back(requests_, caller, std::move(outcome));
+  for (auto& [caller, outcome] : effects.rollouts) call_back(rollouts_, caller, std::move(outcome));
+}
+
+void node_registry::measure(const deployment::ready& effects) {
+  if (effects.picture) {
+    metrics_.active_nodes.set_count(effects.picture->nodes.size());
+    metrics_.active_adapters.set_count(effects.picture->activity.adapters.size());
+    metrics_.disabled_servers.set_count(effects.picture->activity.disabled_servers);
+  }
+  metrics_.locates_waiting.set_count(tracker_->waiting_locates());
+  metrics_.node_sessions_ended.add(effects.sessions_ended);
+  metrics_.nodes_refused.add(effects.nodes_refused);
+  for (const auto& activation : effects.activations) {
+    if (activation.has_succeeded) {
+      metrics_.activation_latency.observe(activation.elapsed);
+    } else {
+      metrics_.activations_failed.add();
+    }
+  }
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,97 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include "muster/base/event.hpp"
+#include "muster/base/executor.hpp"
+#include "muster/deployment/options.hpp"
+#include "muster/deployment/outcomes.hpp"
+#include "muster/deployment/picture.hpp"
+#include "muster/metrics/registry_metrics.hpp"
+#include "muster/registry/node_transport.hpp"
+#include "muster/registry/published.hpp"
+
+namespace muster::deployment {
+class node_tracker;
+struct ready;
+}  // namespace muster::deployment
+
+namespace muster::registry {
+
+/// The nodes of this replica: their sessions, their assignments, and requests to them. Any thread may call it.
+///
+/// Each callback runs exactly once, within a bounded time, and must not block. It runs on the strand, after
+/// `published::nodes` shows all that the node reported before its answer. If the strand refuses the call, the callback
+/// runs in the caller's thread.
+class node_registry {
+ public:
+  using request_done = std::function<void(deployment::request_outcome)>;
+  using rollout_done = std::function<void(deployment::rollout_outcome)>;
+  using picture_observer = std::function<void(const deployment::picture&)>;
+
+  /// `publish` is called on the strand with each new picture.
+  node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics, deployment::options options,
+                picture_observer publish);
+  node_registry(const node_registry&) = delete;
+  node_registry& operator=(const node_registry&) = delete;
+  ~node_registry();
+
+  /// Once, before the first message. The transport must live until the strand has stopped.
+  void attach(node_transport& transport) noexcept { transport_ = &transport; }
+  /// `address` names the node's end of the link in logs and refusals. It matters only with a `hello`.
+  void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message);
+  /// An unknown link is ignored.
+  void handle_closed(node_protocol::link_id link);
+
+  /// Sends a command to a node. A node without a session fails it at once, unless the node is awaited. A silent node
+  /// fails it within a few seconds. A responsive node gets the server's timeouts to start or stop it.
+  void send(std::string node, node_protocol::command command, request_done done);
+
+  /// Gives a server to a session, or takes it back. Its node gets the new plan before any later command.
+  void set_owner(std::string server, descriptor::server_owner owner);
+
+  /// Waits until the nodes that a change concerns have carried it out. `change` is the serial from `service::propose`.
+  void await_applied(replication::serial change, rollout_done done);
+
+  /// Activates these adapters, unless that is under way. Failures are logged.
+  void activate(std::vector<std::string> adapters);
+  /// Activates adapters for the locate request for `id`, and waits until one is active or none is left to try. It fails
+  /// only with `failure_origin::replica`.
+  void await_active(std::string id, locator::demand demand, request_done done);
+
+  // The service calls these on the strand.
+  /// Takes note of the replica's state, and performs the effects of this turn's calls.
+  void turn(const std::shared_ptr<const published>& state, const replication::history& history);
+  [[nodiscard]] instant next_deadline() const noexcept;
+  /// While this is on, the messages of one turn each get their own picture, so that observers miss no state.
+  void publish_steps(bool is_wanted) noexcept { publishes_steps_ = is_wanted; }
+  /// Ends all sessions, refuses new ones, and answers all waiting callers.
+  void close();
+
+ private:
+  template <typename Start>
+  void post_request(request_done done, Start start);
+  void perform(deployment::ready effects);
+  void measure(const deployment::ready& effects);
+
+  executor& strand_;
+  event_log& log_;
+  metrics::registry_metrics& metrics_;
+  picture_observer publish_;
+  node_transport* transport_{nullptr};
+
+  std::unique_ptr<deployment::node_tracker> tracker_;
+  std::shared_ptr<const published> noted_;                           ///< the state that the tracker knows
+  boost::unordered_flat_map<std::uint64_t, request_done> requests_;  ///< by ticket
+  boost::unordered_flat_map<std::uint64_t, rollout_done> rollouts_;  ///< by ticket
+  std::uint64_t last_ticket_{0};
+  bool publishes_steps_{false};
+};
+
+}  // namespace muster::registry

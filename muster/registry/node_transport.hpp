@@ -1,0 +1,22 @@
+#pragma once
+
+#include "muster/node_protocol/messages.hpp"
+
+namespace muster::registry {
+
+/// Port: the connections that nodes have opened. Called on the strand; no function blocks. The transport passes
+/// incoming messages to `node_registry`, from any thread.
+class node_transport {
+ public:
+  node_transport() = default;
+  node_transport(const node_transport&) = delete;
+  node_transport& operator=(const node_transport&) = delete;
+  virtual ~node_transport() = default;
+
+  /// Sends a message of any size. If that fails, or if too much waits for the node, the link closes.
+  virtual void send(node_protocol::link_id link, const node_protocol::to_node& message) = 0;
+  /// Closes the link after the messages that were sent before.
+  virtual void close(node_protocol::link_id link) = 0;
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <functional>
+
+#include "muster/base/result.hpp"
+#include "muster/observation/notification.hpp"
+
+namespace muster::registry {
+
+/// Port: calls one observer. The strand uses it, so it must not block.
+class observer_link {
+ public:
+  using done = std::function<void(const result<void>&)>;
+
+  observer_link() = default;
+  observer_link(const observer_link&) = delete;
+  observer_link& operator=(const observer_link&) = delete;
+  virtual ~observer_link() = default;
+
+  /// Makes each call after the one before has returned. Then it calls `finished`, on any thread. The first call that
+  /// fails or takes too long ends the delivery.
+  virtual void deliver(observation::notification_list notifications, done finished) = 0;
+  /// Abandons the delivery in progress, perhaps without a call of its `finished`.
+  virtual void close() = 0;
+};
+
+}  // namespace muster::registry

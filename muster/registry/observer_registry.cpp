@@ -1,0 +1,85 @@
+#include "muster/registry/observer_registry.hpp"
+
+#include <utility>
+
+namespace muster::registry {
+
+observer_registry::observer_registry(std::size_t queue_max, ports used) : ports_{std::move(used)}, feed_{queue_max} {}
+
+void observer_registry::set(requester session, links observers, done answer) {
+  const auto asked = std::make_shared<request>(request{std::move(session), std::move(observers), std::move(answer)});
+  const auto posted = ports_.strand.try_post([this, asked] { requests_.push_back(std::move(*asked)); });
+  if (!posted) asked->answer(posted);
+}
+
+void observer_registry::remove(session::session_id session) {
+  const auto found = by_session_.find(session);
+  if (found == by_session_.end()) return;
+  for (const auto id : found->second) end(id);
+  by_session_.erase(found);
+}
+
+void observer_registry::handle_published(const published& state) {
+  feed_.handle_catalog(state.view.state);
+  feed_.handle_nodes(state.nodes);
+  if (state.replicas == replicas_) return;
+  replicas_ = state.replicas;
+  observation::replica_hosts hosts;
+  for (const auto& replica : replicas_->replicas) hosts.emplace(replica.objects.name, replica.host);
+  feed_.handle_replicas(std::move(hosts), *state.view.own);
+}
+
+void observer_registry::turn() {
+  for (const auto& asked : std::exchange(requests_, {})) admit(asked);
+  auto effects = feed_.poll_ready();
+  for (const auto id : effects.overflowed) {
+    drop(id, "it does not keep up, and its queue is full (Muster.Registry.ObserverQueueMax)");
+  }
+  for (auto& next : effects.deliveries) deliver(std::move(next));
+}
+
+void observer_registry::admit(const request& asked) {
+  if (!ports_.is_open(asked.session.id)) return asked.answer(fail(errc::not_found, "the session has ended"));
+  remove(asked.session.id);
+  for (std::size_t index = 0; index < asked.observers.size(); ++index) {
+    if (!asked.observers[index]) continue;
+    const auto subject = static_cast<observation::topic>(index);
+    const auto id = feed_.subscribe(subject);
+    observers_.emplace(id, observer{asked.session, subject, asked.observers[index]});
+    by_session_[asked.session.id].push_back(id);
+  }
+  ports_.metrics.observers.set_count(observers_.size());
+  asked.answer({});
+}
+
+void observer_registry::deliver(observation::delivery next) {
+  auto finished = [this, id = next.subscription](const result<void>& outcome) {
+    ports_.strand.post(
+        [this, id, outcome] { outcome ? feed_.handle_delivered(id) : drop(id, outcome.error().message); });
+  };
+  observers_.at(next.subscription).link->deliver(std::move(next.notifications), finished);
+}
+
+void observer_registry::drop(observation::subscription_id id, std::string_view reason) {
+  const auto found = observers_.find(id);
+  if (found == observers_.end()) return;
+  const auto dropped = found->second;
+  end(id);
+  ports_.metrics.observers_dropped.add();
+  ports_.log.write(event{severity::warning, "observer_dropped"}
+                       .with("topic", observation::to_string(dropped.subject))
+                       .with("user", dropped.session.user)
+                       .with("address", dropped.session.address)
+                       .with("message", reason));
+}
+
+void observer_registry::end(observation::subscription_id id) {
+  const auto found = observers_.find(id);
+  if (found == observers_.end()) return;
+  found->second.link->close();
+  observers_.erase(found);
+  feed_.unsubscribe(id);
+  ports_.metrics.observers.set_count(observers_.size());
+}
+
+}  // namespace muster::registry

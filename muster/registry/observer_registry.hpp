@@ -1,0 +1,75 @@
+#pragma once
+
+#include <array>
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "muster/base/event.hpp"
+#include "muster/base/executor.hpp"
+#include "muster/metrics/registry_metrics.hpp"
+#include "muster/observation/feed.hpp"
+#include "muster/registry/observer_link.hpp"
+#include "muster/registry/published.hpp"
+#include "muster/registry/requester.hpp"
+
+namespace muster::registry {
+
+/// The observers of this replica's administrative sessions. It drives `observation::feed`, and drops an observer that
+/// fails or falls behind. Any thread may call `set`; the other functions belong to the strand.
+class observer_registry {
+ public:
+  struct ports {
+    executor& strand;
+    event_log& log;
+    metrics::registry_metrics& metrics;
+    std::function<bool(session::session_id)> is_open;
+  };
+
+  /// By topic; null for no observer.
+  using links = std::array<std::shared_ptr<observer_link>, observation::topic_count>;
+  using done = std::function<void(const result<void>&)>;
+
+  observer_registry(std::size_t queue_max, ports used);
+
+  /// Replaces all observers of a session. Each gets a first picture. `not_found` if the session has ended.
+  void set(requester session, links observers, done answer);
+  /// Removes all observers of a session.
+  void remove(session::session_id session);
+
+  /// Takes a committed state that readers never see, because its batch has further changes.
+  void handle_step(const catalog::state& contents) { feed_.handle_catalog(contents); }
+  void handle_published(const published& state);
+  /// Admits new observers and starts deliveries. No change may be staged: a new observer would miss its step.
+  void turn();
+
+  [[nodiscard]] const observation::feed& feed() const noexcept { return feed_; }
+
+ private:
+  struct request {
+    requester session;
+    links observers;
+    done answer;
+  };
+
+  struct observer {
+    requester session;
+    observation::topic subject{};
+    std::shared_ptr<observer_link> link;
+  };
+
+  void admit(const request& asked);
+  void deliver(observation::delivery next);
+  void drop(observation::subscription_id id, std::string_view reason);
+  void end(observation::subscription_id id);
+
+  ports ports_;
+  observation::feed feed_;
+  std::shared_ptr<const replica_list> replicas_;  ///< those that the feed knows
+  std::vector<request> requests_;
+  std::map<observation::subscription_id, observer> observers_;
+  std::map<session::session_id, std::vector<observation::subscription_id>> by_session_;
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "muster/base/event.hpp"
+#include "muster/registry/application_problems.hpp"
+#include "muster/registry/published.hpp"
+#include "muster/registry/replication_driver.hpp"
+
+namespace muster::registry {
+
+/// Builds the `published` state from the replication core, the catalog and the list of replicas. Any thread may call
+/// `current`; the other functions belong to the strand.
+class publisher {
+ public:
+  using observer = std::function<void(const published&)>;
+
+  /// `own.objects.name` is this replica's name.
+  publisher(std::string instance_name, replica_endpoints own, const replication_driver& driver, event_log& log);
+
+  /// Publishes the first state. Call it once the driver has loaded the store. `on_published` gets each state.
+  void start(observer on_published);
+
+  /// Never null after `start`.
+  [[nodiscard]] std::shared_ptr<const published> current() const noexcept {
+    return current_.load(std::memory_order_acquire);
+  }
+
+  void republish();
+  /// The replication core changes its trouble without an event, so each turn has to look.
+  void republish_if_trouble_changed();
+  /// Publishes a new list of the active replicas.
+  void adopt(std::shared_ptr<const replication::roster> replicas);
+  /// Publishes new endpoints of this replica.
+  void set_endpoints(replica_endpoints own);
+  /// Publishes a new picture of the nodes.
+  void set_nodes(const deployment::picture& nodes);
+
+ private:
+  /// Nothing if this replica has never met a master.
+  [[nodiscard]] std::optional<replica_endpoints> endpoints_of_last_master() const;
+
+  std::string instance_name_;
+  std::string name_;
+  replica_endpoints own_;
+  const replication_driver& driver_;
+  event_log& log_;
+  observer on_published_;
+
+  std::shared_ptr<const replication::roster> roster_;  ///< the latest from the replication core; null before the first
+  std::shared_ptr<const locator::well_known> own_objects_;
+  std::shared_ptr<const replica_list> replicas_;
+  deployment::picture nodes_;
+  application_problems problems_;
+  std::string trouble_;           ///< `published::trouble`
+  std::string last_master_name_;  ///< `published::last_master_name`
+  std::atomic<std::shared_ptr<const published>> current_;
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,179 @@
+#include "muster/registry/registrar.hpp"
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "muster/registry/unplaced_registration.hpp"
+
+namespace muster::registry {
+namespace {
+
+// As in Ice 3.7, a server whose node is unreachable is told that its adapter or id is `unknown`.
+node_registry::request_done to_request_done(registration_done done, registration_failure unknown) {
+  return [done = std::move(done), unknown](const deployment::request_outcome& outcome) {
+    if (outcome) {
+      done({});
+      return;
+    }
+    const auto& [origin, cause] = outcome.error();
+    auto failure = unknown;
+    if (origin == deployment::failure_origin::replica) {
+      failure = registration_failure::unavailable;
+    } else if (cause.code == errc::outcome_unknown) {
+      failure = registration_failure::outcome_unknown;
+    } else if (cause.code == errc::already_exists && unknown == registration_failure::adapter_unknown) {
+      failure = registration_failure::adapter_active;
+    }
+    done(tl::unexpected<registration_refusal>{{failure, cause.message}});
+  };
+}
+
+}  // namespace
+
+registrar::registrar(options chosen, ports used)
+    : options_{std::move(chosen)},
+      strand_{used.strand},
+      driver_{used.driver},
+      publisher_{used.publisher},
+      nodes_{used.nodes},
+      peers_{used.peers},
+      log_{used.log},
+      audit_{used.audit} {}
+
+template <typename Registration>
+void registrar::register_or_forward(Registration registration, registration_done done) {
+  auto shared = std::make_shared<registration_done>(std::move(done));
+  auto posted = strand_.try_post([this, registration = std::move(registration), shared]() mutable {
+    const bool is_master = driver_.replica().own_role() == replication::role::master;
+    if (!is_master) *shared = or_ask_nodes(registration, publisher_, nodes_, std::move(*shared));
+    if (pass_to_node(registration, *shared)) return;
+    if (is_master) {
+      register_here(std::move(registration), std::move(*shared));
+      return;
+    }
+    if (auto allowed = may_forward(registration); !allowed) {
+      (*shared)(std::move(allowed));
+      return;
+    }
+    if (const auto master = driver_.replica().master_peer()) {
+      peers_.forward(*master, std::move(registration), std::move(*shared));
+      return;
+    }
+    const auto last_master = publisher_.current()->last_master_name;
+    (*shared)(tl::unexpected<registration_refusal>{
+        {registration_failure::unavailable,
+         fmt::format("only the master accepts registrations, and slave '{}' reaches none{}", options_.replica_name,
+                     last_master.empty() ? "" : fmt::format("; the last master was '{}'", last_master))}});
+  });
+  if (!posted) {
+    (*shared)(tl::unexpected<registration_refusal>{{registration_failure::unavailable, posted.error().message}});
+  }
+}
+
+registration_outcome registrar::may_forward(const adapter_registration& registration) const {
+  // While this slave catches up, it may not know yet which adapters the applications describe.
+  const bool is_up_to_date = driver_.replica().current_phase() == replication::phase::active;
+  return may_be_known(driver_.machine().published(), registration.adapter_id,
+                      options_.dynamic_registration || !is_up_to_date);
+}
+
+void registrar::register_adapter(adapter_registration registration, registration_done done) {
+  auto log_outcome = [this, id = registration.adapter_id, group = registration.replica_group_id,
+                      done = std::move(done)](registration_outcome outcome) {
+    if (!outcome) log_refusal({id, group, {}}, outcome.error());
+    done(std::move(outcome));
+  };
+  register_or_forward(std::move(registration), std::move(log_outcome));
+}
+
+void registrar::register_process(process_registration registration, registration_done done) {
+  register_or_forward(std::move(registration), std::move(done));
+}
+
+bool registrar::pass_to_node(const adapter_registration& registration, registration_done& done) {
+  const auto now = publisher_.current();
+  const auto* deployed = now->view.state.find_deployed_adapter(registration.adapter_id);
+  if (deployed == nullptr) return false;
+  const auto& adapter = deployed->entry;
+  if (auto allowed = may_register_deployed(adapter, registration); !allowed) {
+    done(std::move(allowed));
+  } else if (registration.proxy.is_null() && now->nodes.leaving_servers.find(adapter.server) != nullptr) {
+    // The process that stops on the former node must not remove the registration of its successor.
+    done({});
+  } else {
+    nodes_.send(adapter.node, node_protocol::register_adapter{adapter.server, adapter.id, registration.proxy},
+                to_request_done(std::move(done), registration_failure::adapter_unknown));
+  }
+  return true;
+}
+
+bool registrar::pass_to_node(const process_registration& registration, registration_done& done) {
+  const auto* server = driver_.machine().published().find_server(registration.server_id);
+  if (server == nullptr) return false;
+  nodes_.send(server->entry.node, node_protocol::register_process{registration.server_id, registration.process},
+              to_request_done(std::move(done), registration_failure::server_unknown));
+  return true;
+}
+
+void registrar::register_here(adapter_registration registration, registration_done done) {
+  if (auto allowed = may_register(driver_.machine().staged(), registration, options_.dynamic_registration); !allowed) {
+    done(std::move(allowed));
+    return;
+  }
+  auto request = std::make_shared<const adapter_registration>(std::move(registration));
+  catalog::change change;
+  if (request->proxy.is_null()) {
+    change = catalog::unset_adapter{request->adapter_id};
+  } else {
+    change = catalog::set_adapter{request->adapter_id, request->replica_group_id, request->proxy};
+  }
+  std::optional<audit_record> record;
+  if (!driver_.is_needless(change)) record = audit_record_of({.address = request->address}, change);
+  driver_.propose(change, [this, request, record = std::move(record),
+                           done = std::move(done)](result<replication::serial> outcome) mutable {
+    if (record) audit_.add(*std::move(record), outcome);
+    if (outcome) {
+      done({});
+    } else {
+      done(tl::unexpected<registration_refusal>{to_refusal(outcome.error(), *request)});
+    }
+  });
+}
+
+void registrar::register_here(const process_registration& registration, const registration_done& done) {
+  done(tl::unexpected<registration_refusal>{
+      {registration_failure::server_unknown,
+       fmt::format("no application describes server '{}'", registration.server_id)}});
+}
+
+void registrar::log_refusal(const adapter_registration& registration, const registration_refusal& refusal) {
+  log_.write(event{severity::warning, "registration_refused"}
+                 .with("adapter", registration.adapter_id)
+                 .with("replica_group", registration.replica_group_id)
+                 .with("message", refusal.reason));
+}
+
+void registrar::handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done) {
+  strand_.post([this, from, registration = std::move(registration), done = std::move(done)]() mutable {
+    if (driver_.replica().is_active_slave(from)) {
+      if (!pass_to_node(registration, done)) register_here(std::move(registration), std::move(done));
+      return;
+    }
+    done(tl::unexpected<registration_refusal>{
+        {registration_failure::unavailable, "only an active slave of this master may forward a registration"}});
+  });
+}
+
+void registrar::handle_forwarded(replication::peer_id from, process_registration registration, registration_done done) {
+  strand_.post([this, from, registration = std::move(registration), done = std::move(done)]() mutable {
+    if (driver_.replica().is_active_slave(from)) {
+      if (!pass_to_node(registration, done)) register_here(registration, done);
+      return;
+    }
+    done(tl::unexpected<registration_refusal>{
+        {registration_failure::unavailable, "only an active slave of this master may forward a registration"}});
+  });
+}
+
+}  // namespace muster::registry

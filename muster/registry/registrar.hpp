@@ -1,0 +1,69 @@
+#pragma once
+
+#include <string>
+
+#include "muster/base/event.hpp"
+#include "muster/base/executor.hpp"
+#include "muster/registry/audit_trail.hpp"
+#include "muster/registry/node_registry.hpp"
+#include "muster/registry/publisher.hpp"
+#include "muster/registry/registration.hpp"
+#include "muster/registry/replication_driver.hpp"
+#include "muster/registry/transport.hpp"
+
+namespace muster::registry {
+
+/// Takes the registrations of servers' adapters and process objects. Any replica passes those of deployed servers to
+/// their nodes. A master stores the others; a slave forwards them to its master.
+///
+/// Any thread may call it. Each callback runs exactly once.
+class registrar {
+ public:
+  struct options {
+    std::string replica_name;
+    bool dynamic_registration{false};
+  };
+
+  struct ports {
+    executor& strand;
+    replication_driver& driver;
+    const registry::publisher& publisher;
+    node_registry& nodes;
+    transport& peers;
+    event_log& log;
+    audit_trail& audit;
+  };
+
+  registrar(options chosen, ports used);
+
+  void register_adapter(adapter_registration registration, registration_done done);
+  void register_process(process_registration registration, registration_done done);
+
+  /// A slave forwards a registration. It is refused unless this peer is an active slave of this master.
+  void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
+  void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
+
+ private:
+  /// Whether a slave may forward this registration. Its own DynamicRegistration must allow it, like the master's.
+  [[nodiscard]] registration_outcome may_forward(const adapter_registration& registration) const;
+  [[nodiscard]] static registration_outcome may_forward(const process_registration& /*registration*/) { return {}; }
+  /// Returns false, and leaves `done` alone, if no application describes the adapter or server.
+  [[nodiscard]] bool pass_to_node(const adapter_registration& registration, registration_done& done);
+  [[nodiscard]] bool pass_to_node(const process_registration& registration, registration_done& done);
+  void register_here(adapter_registration registration, registration_done done);
+  static void register_here(const process_registration& registration, const registration_done& done);
+  template <typename Registration>
+  void register_or_forward(Registration registration, registration_done done);
+  void log_refusal(const adapter_registration& registration, const registration_refusal& refusal);
+
+  options options_;
+  executor& strand_;
+  replication_driver& driver_;
+  const publisher& publisher_;
+  node_registry& nodes_;
+  transport& peers_;
+  event_log& log_;
+  audit_trail& audit_;
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstddef>
+
+#include "muster/catalog/state.hpp"
+#include "muster/metrics/registry_metrics.hpp"
+#include "muster/replication/replica.hpp"
+
+namespace muster::registry {
+
+/// Keeps the metrics of replication and of the catalog up to date. Owned by the strand.
+class replica_figures {
+ public:
+  /// The figures that the replication core does not know.
+  struct activity {
+    bool serves{false};
+    std::size_t changes_waiting{0};
+  };
+
+  explicit replica_figures(metrics::registry_metrics& metrics) : metrics_{metrics} {}
+
+  void count_answer(const result<replication::serial>& outcome, duration latency);
+  void count_commit(std::size_t changes, duration latency);
+  void count_saved_tail();
+  void count_event(const replication::event& reported);
+
+  void measure_catalog(const catalog::state& state);
+  /// The figures of the log and of the slaves are renewed only at intervals, and after each event.
+  void measure_replica(const replication::replica& replica, activity current, instant now);
+
+ private:
+  metrics::registry_metrics& metrics_;
+  instant measured_{};
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,31 @@
+#include "muster/registry/replica_inspections.hpp"
+
+#include "muster/registry/replication_driver.hpp"
+
+namespace muster::registry {
+
+void replica_inspections::inspect(const std::string& replica, node_protocol::inspection wanted,
+                                  const node_protocol::inspection_done& done) {
+  if (replica == own_name_) return own_(wanted, done);
+  auto forward = [this, replica, wanted = std::move(wanted), done] {
+    if (const auto slave = driver_.replica().slave_peer(replica)) return peers_.inspect(*slave, wanted, done);
+    done(fail(errc::outcome_unknown, "replica '{0}' is no slave of '{1}'; open a session with the master or with '{0}'",
+              replica, own_name_));
+  };
+  post(std::move(forward), done);
+}
+
+void replica_inspections::handle_forwarded(replication::peer_id from, node_protocol::inspection wanted,
+                                           const node_protocol::inspection_done& done) {
+  auto answer = [this, from, wanted = std::move(wanted), done] {
+    if (driver_.replica().master_peer() == from) return own_(wanted, done);
+    done(fail(errc::permission_denied, "replica '{}' answers only its master", own_name_));
+  };
+  post(std::move(answer), done);
+}
+
+void replica_inspections::post(task work, const node_protocol::inspection_done& done) {
+  if (const auto posted = strand_.try_post(std::move(work)); !posted) done(fail(posted.error()));
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "muster/base/executor.hpp"
+#include "muster/registry/transport.hpp"
+
+namespace muster::registry {
+
+class replication_driver;
+
+/// Takes an inspection to the replica that it is for. Only a master reaches other replicas, and a slave answers only
+/// its master. Any thread may call it.
+///
+/// `outcome_unknown` means that the replica was not reached. Other errors are the replica's answer.
+class replica_inspections {
+ public:
+  /// Port: inspects this process. It must not block.
+  using inspector = std::function<void(const node_protocol::inspection&, const node_protocol::inspection_done&)>;
+
+  replica_inspections(std::string own_name, executor& strand, replication_driver& driver, transport& peers)
+      : own_name_{std::move(own_name)}, strand_{strand}, driver_{driver}, peers_{peers} {}
+
+  /// Once, before the first inspection of this replica.
+  void attach(inspector own) { own_ = std::move(own); }
+
+  void inspect(const std::string& replica, node_protocol::inspection wanted,
+               const node_protocol::inspection_done& done);
+  void handle_forwarded(replication::peer_id from, node_protocol::inspection wanted,
+                        const node_protocol::inspection_done& done);
+
+ private:
+  void post(task work, const node_protocol::inspection_done& done);
+
+  const std::string own_name_;
+  executor& strand_;
+  replication_driver& driver_;
+  transport& peers_;
+  inspector own_;
+};
+
+}  // namespace muster::registry

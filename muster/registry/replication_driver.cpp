@@ -1,0 +1,205 @@
+#include "muster/registry/replication_driver.hpp"
+
+#include <utility>
+
+#include "muster/catalog/apply.hpp"
+#include "muster/replication/store.hpp"
+
+namespace muster::registry {
+namespace {
+
+// Loads the store: rows go to the state machine, metadata and log to the replication core.
+class start_visitor final : public replication::load_visitor {
+ public:
+  explicit start_visitor(catalog_machine& machine) : machine_{machine} {}
+
+  result<void> meta(byte_view content) override {
+    loaded.meta = bytes{content.begin(), content.end()};
+    return {};
+  }
+  result<void> row(std::uint8_t table, std::uint64_t key, byte_view value) override {
+    return machine_.load_row(table, key, value);
+  }
+  result<void> log(replication::serial number, byte_view change) override {
+    loaded.log.push_back({number, replication::shared_bytes{change}});
+    return {};
+  }
+
+  replication::loaded loaded;
+
+ private:
+  catalog_machine& machine_;
+};
+
+severity severity_of(replication::event_kind kind) {
+  using enum replication::event_kind;
+  switch (kind) {
+    case start_refused:
+    case stepped_down:
+    case storage_failed:
+    case refused_by_master:
+    case other_master_seen:
+    case tail_not_saved:
+    case refused_master: return severity::error;
+    case startup_unanswered:
+    case start_forced:
+    case slave_dropped:
+    case slave_refused:
+    case master_lost:
+    case no_master:
+    case apply_failed:
+    case tail_saved:
+    case storage_refused: return severity::warning;
+    case master_serving:
+    case term_begun:
+    case slave_opened:
+    case slave_active:
+    case master_found:
+    case slave_caught_up:
+    case snapshot_sent:
+    case snapshot_installed: return severity::info;
+  }
+  return severity::info;
+}
+
+}  // namespace
+
+replication_driver::replication_driver(ports used, int trace_level, std::uint64_t seed)
+    : strand_{used.strand},
+      store_{used.store},
+      peers_{used.peers},
+      tails_{used.tails},
+      log_{used.log},
+      figures_{used.figures},
+      trace_level_{trace_level},
+      random_{seed} {}
+
+result<void> replication_driver::load(const replication::options& options, observers notified) {
+  const auto now = strand_.now();
+  start_visitor visitor{machine_};
+  if (auto read = store_.load(visitor); !read) return read;
+  if (auto built = machine_.finish_load(); !built) return built;
+
+  auto replica = replication::replica::make(options, std::move(visitor.loaded), machine_, random_, now);
+  if (!replica) return fail(std::move(replica).error());
+  replica_ = std::move(*replica);
+  observers_ = std::move(notified);
+  machine_.observe(observers_.on_state);
+  return {};
+}
+
+bool replication_driver::serves() const {
+  using enum replication::phase;
+  const auto phase = replica_->current_phase();
+  const bool is_started =
+      phase != asking && phase != copying && phase != beginning && phase != start_refused && phase != failed;
+  return is_started && replica_->has_copy();
+}
+
+// --- Inputs ---
+
+replication::ticket replication_driver::enlist(waiting caller) {
+  const replication::ticket ticket{++last_ticket_};
+  waiting_.emplace(ticket.value(), std::move(caller));
+  return ticket;
+}
+
+bool replication_driver::is_needless(const catalog::change& change) const {
+  // An earlier proposal may still be queued, so a no-op is skipped only when nothing is ahead of it.
+  const bool is_next = replica_->takes_changes() && !replica_->has_changes_to_come();
+  return is_next && catalog::changes_nothing(machine_.published(), change);
+}
+
+void replication_driver::propose(const catalog::change& change, change_done done) {
+  const auto now = strand_.now();
+  const auto ticket = enlist({.done = std::move(done), .since = now});
+  if (is_needless(change)) {
+    // The answer rests on the published state, which some slave may not have yet: it waits for the slaves.
+    replica_->handle_barrier(ticket, now);
+  } else {
+    replica_->handle_proposal(ticket, catalog::encode(change), now);
+  }
+}
+
+void replication_driver::settle(std::function<void()> done) {
+  // A slave refuses the barrier, which is fine: it has no changes to wait for.
+  auto ignore_outcome = [done = std::move(done)](const result<replication::serial>&) { done(); };
+  replica_->handle_barrier(enlist({.done = std::move(ignore_outcome), .is_change = false}), strand_.now());
+}
+
+void replication_driver::handle_message(replication::peer_id from, replication::message message) {
+  trace(message, traffic::received, from);
+  replica_->handle_message(from, std::move(message), strand_.now());
+}
+
+void replication_driver::tick(instant now) {
+  if (now >= replica_->next_deadline()) replica_->handle_tick(now);
+}
+
+// --- Effects ---
+
+void replication_driver::perform_effects() {
+  bool any = false;
+  for (auto effects = replica_->poll_ready(strand_.now()); !effects.empty();
+       effects = replica_->poll_ready(strand_.now())) {
+    perform(effects);
+    any = true;
+  }
+  if (!any) return;
+  figures_.measure_catalog(machine_.published());
+  figures_.measure_replica(*replica_, {.serves = serves(), .changes_waiting = waiting_.size()}, strand_.now());
+}
+
+void replication_driver::answer_only() { answer(replica_->poll_ready(strand_.now()).completions); }
+
+void replication_driver::answer(std::vector<replication::completion> done) {
+  for (auto& completion : done) {
+    const auto found = waiting_.find(completion.id.value());
+    if (found == waiting_.end()) continue;
+    auto entry = std::move(found->second);
+    waiting_.erase(found);
+    if (entry.is_change) figures_.count_answer(completion.outcome, strand_.now() - entry.since);
+    entry.done(std::move(completion.outcome));
+  }
+}
+
+void replication_driver::perform(replication::ready& effects) {
+  for (auto& message : effects.messages) {
+    trace(message.content, traffic::sent, message.to);
+    peers_.send(std::move(message));
+  }
+  if (effects.replicas) observers_.on_roster(std::move(effects.replicas));
+  for (const auto& event : effects.events) report(event);
+  answer(std::move(effects.completions));
+  if (effects.ask) peers_.discover(std::move(*effects.ask));
+  if (effects.tail) {
+    auto saved = tails_.save(*effects.tail);
+    if (saved) figures_.count_saved_tail();
+    replica_->handle_tail_saved(saved, strand_.now());
+  }
+  if (effects.persist) persist(std::move(*effects.persist));
+}
+
+void replication_driver::persist(replication::commit step) {
+  const auto changes = step.log_append.size();
+  const auto began = strand_.now();
+  const auto outcome = store_.commit(std::move(step));
+  const auto ended = strand_.now();
+  if (outcome && changes != 0) figures_.count_commit(changes, ended - began);
+  replica_->handle_committed(outcome, ended);
+}
+
+void replication_driver::report(const replication::event& reported) {
+  auto line = event{severity_of(reported.kind), replication::to_string(reported.kind)};
+  if (!reported.replica.empty()) line.with("replica", reported.replica);
+  if (reported.serial.value() != 0) line.with("serial", reported.serial);
+  log_.write(line.with("message", reported.sentence));
+  figures_.count_event(reported);
+  observers_.on_event(reported);
+}
+
+void replication_driver::trace(const replication::message& message, traffic way, replication::peer_id peer) {
+  if (const auto line = trace_of(message, way, peer, trace_level_)) log_.write(*line);
+}
+
+}  // namespace muster::registry

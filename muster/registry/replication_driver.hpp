@@ -1,0 +1,102 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include "muster/base/event.hpp"
+#include "muster/base/executor.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/catalog/change.hpp"
+#include "muster/registry/catalog_machine.hpp"
+#include "muster/registry/replica_figures.hpp"
+#include "muster/registry/replica_trace.hpp"
+#include "muster/registry/transport.hpp"
+#include "muster/replication/replica.hpp"
+
+namespace muster::registry {
+
+/// Owns the replication core and the catalog. It performs the core's effects through the ports, and answers the callers
+/// that wait for their changes. Owned by the strand.
+class replication_driver {
+ public:
+  struct ports {
+    executor& strand;
+    replication::store& store;
+    transport& peers;
+    tail_files& tails;
+    event_log& log;
+    replica_figures& figures;
+  };
+
+  /// Each is called before any caller learns the outcome of a change of the same step.
+  struct observers {
+    catalog_machine::observer on_state;
+    std::function<void(std::shared_ptr<const replication::roster>)> on_roster;
+    std::function<void(const replication::event&)> on_event;
+  };
+
+  using change_done = std::function<void(result<replication::serial>)>;
+
+  /// `trace_level` selects which messages between replicas the log shows (replica_trace.hpp).
+  replication_driver(ports used, int trace_level, std::uint64_t seed);
+
+  /// Loads the store and builds the core. Call it once, before any other function. It calls no observer.
+  [[nodiscard]] result<void> load(const replication::options& options, observers notified);
+
+  [[nodiscard]] replication::replica& replica() noexcept { return *replica_; }
+  [[nodiscard]] const replication::replica& replica() const noexcept { return *replica_; }
+  [[nodiscard]] catalog_machine& machine() noexcept { return machine_; }
+  [[nodiscard]] const catalog_machine& machine() const noexcept { return machine_; }
+  /// See `published::serves`.
+  [[nodiscard]] bool serves() const;
+
+  /// Whether a change is certain to have no effect if it is proposed now.
+  [[nodiscard]] bool is_needless(const catalog::change& change) const;
+  /// Gives the same answers as `service::propose`.
+  void propose(const catalog::change& change, change_done done);
+  /// Calls `done` once every earlier change is either visible on every active replica or refused.
+  void settle(std::function<void()> done);
+  void handle_message(replication::peer_id from, replication::message message);
+
+  void tick(instant now);
+  /// Performs effects until the core has no more.
+  void perform_effects();
+  /// Answers the waiting callers and drops all other effects. For a core that has stopped.
+  void answer_only();
+
+ private:
+  /// The caller of one proposal or barrier.
+  struct waiting {
+    change_done done;
+    instant since{};
+    bool is_change{true};
+  };
+
+  replication::ticket enlist(waiting caller);
+  void perform(replication::ready& effects);
+  void answer(std::vector<replication::completion> done);
+  void persist(replication::commit step);
+  void report(const replication::event& reported);
+  void trace(const replication::message& message, traffic way, replication::peer_id peer);
+
+  executor& strand_;
+  replication::store& store_;
+  transport& peers_;
+  tail_files& tails_;
+  event_log& log_;
+  replica_figures& figures_;
+  int trace_level_;
+  observers observers_;
+
+  prng random_;
+  catalog_machine machine_;
+  std::unique_ptr<replication::replica> replica_;
+  boost::unordered_flat_map<std::uint64_t, waiting> waiting_;  ///< by ticket
+  std::uint64_t last_ticket_{0};
+};
+
+}  // namespace muster::registry

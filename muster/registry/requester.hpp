@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string>
+
+#include "muster/session/session_table.hpp"
+
+namespace muster::registry {
+
+/// The origin of a request. A server that registers an adapter has no session, so it has only an address.
+struct requester {
+  session::session_id id{};
+  std::string user{};
+  std::string address{};
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string_view>
+
+#include "muster/base/result.hpp"
+#include "muster/catalog/change.hpp"
+#include "muster/registry/published.hpp"
+
+namespace muster::registry {
+
+/// Whether a sync or update of this application leaves all its servers running. `conflict` names the servers that it
+/// would stop. Other errors are those of `catalog::apply`.
+///
+/// As in Ice 3.7, a change that needs a restart is refused even for an inactive server, and a server may be removed
+/// only if its node reports it as stopped.
+[[nodiscard]] result<void> check_no_restart(const published& at, std::string_view application,
+                                            const catalog::change& change);
+
+}  // namespace muster::registry

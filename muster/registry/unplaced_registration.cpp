@@ -1,0 +1,69 @@
+#include "muster/registry/unplaced_registration.hpp"
+
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+namespace muster::registry {
+namespace {
+
+struct node_search {
+  node_protocol::command registration;
+  std::set<std::string> unasked;
+  registration_outcome refusal;
+  registration_done done;
+};
+
+std::set<std::string> nodes_that_may_be_ahead(const deployment::picture& reported) {
+  std::set<std::string> names;
+  for (const auto& server : reported.leaving_servers) names.insert(server.node);
+  for (const auto& server : reported.servers) {
+    if (server.status.state == node_protocol::server_state::activating) names.insert(server.node);
+  }
+  std::erase_if(names, [&](const std::string& name) {
+    const auto* condition = reported.activity.nodes.find(name);
+    return condition == nullptr || condition->presence != locator::node_presence::responsive;
+  });
+  return names;
+}
+
+void ask_next_node(node_registry& nodes, const std::shared_ptr<node_search>& search) {
+  if (search->unasked.empty()) return search->done(search->refusal);
+  const std::string next = *search->unasked.begin();
+  search->unasked.erase(next);
+  nodes.send(next, search->registration, [&nodes, search](const deployment::request_outcome& outcome) {
+    if (outcome) return search->done({});
+    if (outcome.error().origin == deployment::failure_origin::replica) search->unasked.clear();
+    ask_next_node(nodes, search);
+  });
+}
+
+registration_done or_search(node_protocol::command registration, const publisher& states, node_registry& nodes,
+                            registration_done done) {
+  return [registration = std::move(registration), &states, &nodes,
+          done = std::move(done)](const registration_outcome& outcome) {
+    if (outcome) return done(outcome);
+    node_search search{registration, nodes_that_may_be_ahead(states.current()->nodes), outcome, done};
+    ask_next_node(nodes, std::make_shared<node_search>(std::move(search)));
+  };
+}
+
+}  // namespace
+
+registration_done or_ask_nodes(const adapter_registration& registration, const publisher& states, node_registry& nodes,
+                               registration_done done) {
+  // A removal may come from a former process, and must not reach its successor.
+  if (registration.proxy.is_null()) return done;
+  return or_search(node_protocol::register_adapter{"", registration.adapter_id, registration.proxy}, states, nodes,
+                   std::move(done));
+}
+
+registration_done or_ask_nodes(const process_registration& registration, const publisher& states, node_registry& nodes,
+                               registration_done done) {
+  if (registration.process.is_null()) return done;
+  return or_search(node_protocol::register_process{registration.server_id, registration.process}, states, nodes,
+                   std::move(done));
+}
+
+}  // namespace muster::registry

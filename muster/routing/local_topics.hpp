@@ -1,0 +1,68 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "muster/actor/guarded.hpp"
+#include "muster/actor/spawning.hpp"
+#include "muster/receptionist/receptionist.hpp"
+#include "muster/routing/subscriber_table.hpp"
+
+namespace muster::routing {
+
+/// The key under which the relays of a topic are registered. Throws `refused` for an invalid name.
+[[nodiscard]] any_key relay_key(std::string_view topic_name);
+
+/// Tells the `topic_registrar` that a subscription has begun or ended.
+struct subscription_changed {
+  static constexpr bool dies_with_actor = true;
+  topic_id id;
+  any_ref subscriber;
+};
+
+/// The untyped part of all topics of one node: their subscribers and relays. A *relay* is the actor that copies a
+/// topic's messages to the local subscribers. Any thread. Internal to this folder.
+class local_topics final : public actor_kernel::spawning<local_topics>,
+                           public std::enable_shared_from_this<local_topics> {
+ public:
+  /// Spawns a relay with these options, and returns the request that would register it.
+  using relay_factory = std::function<result<receptionist::register_>(const spawn_options&)>;
+
+  /// The one instance that belongs to this receptionist.
+  [[nodiscard]] static std::shared_ptr<local_topics> of(const receptionist::handle& services);
+  explicit local_topics(receptionist::handle services);
+
+  [[nodiscard]] result<void> subscribe(const topic_id& id, const any_ref& subscriber, const relay_factory& make_relay);
+  void unsubscribe(const topic_id& id, const any_ref& subscriber);
+  /// These two return null for a topic without local subscribers.
+  [[nodiscard]] subscriber_list subscribers(const topic_id& id);
+  [[nodiscard]] any_ref relay(const topic_id& id) const;
+
+  [[nodiscard]] const receptionist::handle& services() const noexcept { return services_; }
+  [[nodiscard]] actor_kernel::place here() const;
+
+  // --- for the registrar ---
+
+  [[nodiscard]] bool is_subscriber(const any_ref& subscriber) const;
+  void unsubscribe_all(const any_ref& subscriber);
+  [[nodiscard]] std::optional<receptionist::register_> registration(const topic_id& id) const;
+  /// Removes and returns the topic's relay, unless it has subscribers again.
+  [[nodiscard]] any_ref take_unused_relay(const topic_id& id);
+
+ private:
+  struct state {
+    subscriber_table table;
+    std::map<topic_id, receptionist::register_> relays;
+    actor_ref<subscription_changed> registrar;  ///< null before the first subscription
+  };
+
+  [[nodiscard]] result<void> start_actors(state& all, const topic_id& id, const relay_factory& make_relay);
+
+  const receptionist::handle services_;
+  actor_kernel::guarded<state> state_;  // lock order: this, then the kernel's locks
+};
+
+}  // namespace muster::routing

@@ -1,0 +1,147 @@
+#include "muster/routing/path_follower.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/path_observation.hpp"
+#include "muster/actor/remote_ref.hpp"
+#include "muster/cluster/node.hpp"
+#include "muster/cluster/path_messages.hpp"
+#include "muster/cluster/roles.hpp"
+#include "muster/routing/routee_table.hpp"
+
+namespace muster::routing {
+namespace {
+
+constexpr duration question_retry = std::chrono::milliseconds{500};
+
+struct local_routee_changed {
+  static constexpr bool dies_with_actor = true;
+};
+struct retry_questions {
+  static constexpr bool dies_with_actor = true;
+};
+using follower_message =
+    std::variant<cluster::member_news, cluster::path_answer, local_routee_changed, retry_questions>;
+
+/// Drives a `routee_table`. It runs no user code.
+class follower_actor final : public actor<follower_message> {
+ public:
+  follower_actor(std::shared_ptr<cluster::node> joined, routee_table table, path_follower::listener on_change)
+      : node_{std::move(joined)}, table_{std::move(table)}, on_change_{std::move(on_change)} {}
+
+  void on_start(context& self) override {
+    observation_.emplace(self.here().kernel, table_.path(),
+                         [follower = self.self()] { (void)follower.try_tell(local_routee_changed{}); });
+    node_->subscribe(self.self());
+    apply_effects(self);
+  }
+
+  void receive(context& self, follower_message input) override {
+    if (const auto* news = std::get_if<cluster::member_news>(&input)) {
+      is_subscribed_ = true;
+      table_.handle_members(*news);
+    } else if (const auto* answer = std::get_if<cluster::path_answer>(&input)) {
+      table_.handle_answer(answer->address);
+    } else if (std::holds_alternative<retry_questions>(input)) {
+      is_retry_pending_ = false;
+      // A node that has ended takes no subscribers until it joins again.
+      if (!is_subscribed_) node_->subscribe(self.self());
+      table_.handle_retry();
+    }
+    apply_effects(self);
+  }
+
+  void on_terminated(context& self, const terminated& notice) override {
+    table_.handle_watch_ended(notice.ref.address());
+    apply_effects(self);
+  }
+
+  void on_drained(context& self) override {
+    const bool is_settled = table_.is_settled();
+    on_change_(table_.routees(), is_settled);
+    if (is_settled && is_subscribed_) return;
+    if (!std::exchange(is_retry_pending_, true)) self.after(question_retry, retry_questions{});
+  }
+
+  void on_stop(context&) override { on_change_({}, true); }
+
+ private:
+  static actor_ref<cluster::path_question> ref_to(const context& self, const actor_address& address) {
+    using cluster::path_question;
+    using target = actor_kernel::remote_endpoint<path_question, cluster::path_codec<path_question>>;
+    return actor_kernel::refs::typed<path_question>(new target{self.here().kernel, address},
+                                                    &target::accept<path_question>);
+  }
+
+  void apply_effects(context& self) {
+    const routee_table::effects effects = table_.poll_effects();
+    for (const auto& [target, is_wanted] : effects.watches) {
+      is_wanted ? self.watch(ref_to(self, target)) : self.unwatch(ref_to(self, target));
+    }
+    for (const actor_address& target : effects.questions) (void)ref_to(self, target).try_tell({self.self().address()});
+    self.call_when_drained();
+  }
+
+  const std::shared_ptr<cluster::node> node_;
+  routee_table table_;
+  const path_follower::listener on_change_;
+  std::optional<actor_kernel::path_observation> observation_;
+  bool is_subscribed_{false};
+  bool is_retry_pending_{false};
+};
+
+result<void> check_routee_path(std::string_view path) {
+  constexpr std::string_view root = "/user/";
+  constexpr std::size_t bytes_max = 1024;
+  if (!path.starts_with(root) || path.size() > bytes_max) {
+    return fail(errc::invalid_argument, "the path '{}' of a router must begin with {} and have up to {} bytes",
+                path.substr(0, bytes_max), root, bytes_max);
+  }
+  const std::string subject = fmt::format("in the path '{}' of a router, the name", path);
+  for (std::size_t begin = root.size(); begin <= path.size();) {
+    const std::size_t end = std::min(path.find('/', begin), path.size());
+    if (auto valid = actor_kernel::check_name(subject, path.substr(begin, end - begin)); !valid) return valid;
+    begin = end + 1;
+  }
+  return {};
+}
+
+}  // namespace
+
+path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster::node>& joined, std::string path,
+                             std::string role, listener on_change)
+    : kernel_{system.kernel()}, path_{std::move(path)}, role_{std::move(role)} {
+  result<void> valid = check_routee_path(path_);
+  if (valid && !role_.empty()) valid = cluster::check_role(role_);
+  if (!valid) throw refused{valid.error()};
+  if (joined == nullptr) {
+    throw refused{{errc::invalid_argument, fmt::format("the router to {} needs the node from cluster::join", path_)}};
+  }
+  routee_table table{path_, role_, joined->members()};
+  on_change(table.routees(), table.is_settled());
+  // Brief, so that busy user actors cannot keep a leaving member among the routees.
+  actor_ = system.spawn_system<follower_actor>(
+      spawn_options{.name = fmt::format("routers/{}", kernel_->next_number()), .is_brief = true}, joined,
+      std::move(table), std::move(on_change));
+}
+
+path_follower::~path_follower() { actor_kernel::refs::target(actor_)->handle_stop(stop_when::drained); }
+
+void path_follower::publish_unrouted(const actor_kernel::message_type& type) const {
+  const actor_kernel::endpoint_ptr nobody{
+      new actor_kernel::departed<std::monostate>{kernel_, {kernel_->node(), path_, any_incarnation}}};
+  kernel_->letters().publish(actor_kernel::refs::any(nobody), type, dead_letter_reason::unreachable);
+}
+
+error path_follower::no_actor_error() const {
+  return {errc::unavailable, fmt::format("no reachable member{} has an actor at {}",
+                                         role_.empty() ? "" : fmt::format(" with the role '{}'", role_), path_)};
+}
+
+}  // namespace muster::routing

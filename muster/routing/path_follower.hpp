@@ -1,0 +1,39 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+
+#include "muster/actor/actor_system.hpp"
+
+namespace muster::cluster {
+class node;
+}  // namespace muster::cluster
+
+namespace muster::routing {
+
+/// The untyped part of a `path_router`. While it exists, a system actor keeps the routees up to date.
+class path_follower {
+ public:
+  /// Takes `routee_table::routees` and `is_settled`: first in the constructor, then on the turns of the system actor.
+  using listener = std::function<void(std::span<const actor_address> routees, bool is_settled)>;
+
+  /// Throws `refused` for a null node, an invalid path or role, or a system that is stopping.
+  path_follower(actor_system& system, const std::shared_ptr<cluster::node>& joined, std::string path, std::string role,
+                listener on_change);
+  path_follower(const path_follower&) = delete;
+  path_follower& operator=(const path_follower&) = delete;
+  ~path_follower();
+
+  void publish_unrouted(const actor_kernel::message_type& type) const;
+  [[nodiscard]] error no_actor_error() const;
+
+ private:
+  const std::shared_ptr<actor_kernel::kernel_state> kernel_;
+  const std::string path_;
+  const std::string role_;
+  any_ref actor_;
+};
+
+}  // namespace muster::routing

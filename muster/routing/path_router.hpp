@@ -1,0 +1,99 @@
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel_state.hpp"
+#include "muster/message/inbound.hpp"
+#include "muster/message/required.hpp"
+#include "muster/receptionist/listing_sender.hpp"
+#include "muster/receptionist/router.hpp"
+#include "muster/routing/path_follower.hpp"
+
+namespace muster {
+
+/// A path at which members have an actor that accepts T. Define it once, in a header that the actor and its clients
+/// share. That also enables the actor's program to decode T:
+///
+///     inline const muster::well_known_path<job> worker_path{"/user/worker"};
+template <typename T>
+class well_known_path {
+ public:
+  explicit well_known_path(std::string text) : text_{std::move(text)} {
+    message::require_sendable<T>();
+    message::learn<T>();
+  }
+  [[nodiscard]] const std::string& text() const noexcept { return text_; }
+
+ private:
+  std::string text_;
+};
+
+/// Sends messages to the actors at a well-known path of the members, this node included. It skips members that have no
+/// such actor, are unreachable or are leaving. `router` has the functions that send.
+///
+///     muster::path_router<job> workers{system, node, worker_path, "worker"};  // members with the role "worker"
+///     workers.tell(job{...});
+///
+/// A new router asks every member, so keep it or copy it. Copies share their state.
+template <typename T>
+class path_router : public router<T, path_router<T>> {
+  using base = router<T, path_router<T>>;
+
+ public:
+  /// The routees at one moment, ordered by node.
+  struct routee_list {
+    std::shared_ptr<const std::vector<actor_ref<T>>> refs;
+    /// False while a reachable member has yet to say whether it has the actor. A new router presumes that the present
+    /// members do, so until then a message may become a dead letter.
+    bool is_settled{false};
+
+    [[nodiscard]] std::span<const actor_ref<T>> view() const noexcept { return *refs; }
+  };
+
+  /// An empty role stands for all members. Throws `refused` for a null node, an invalid path or role, or a system that
+  /// is stopping.
+  path_router(actor_system& system, const std::shared_ptr<cluster::node>& joined, const well_known_path<T>& path,
+              std::string role = {}, typename base::choice strategy = base::round_robin())
+      : base{std::move(strategy)},
+        follower_{std::make_shared<routing::path_follower>(
+            system, joined, path.text(), std::move(role),
+            [kernel = system.kernel(), shared = routees_](std::span<const actor_address> addresses, bool is_settled) {
+              routee_list next{resolve(kernel, addresses), is_settled};
+              shared->with([&](routee_list& current) { std::swap(current, next); });
+            })} {}
+
+  /// The actors that it chooses from now.
+  [[nodiscard]] routee_list routees() const {
+    return routees_->with([](const routee_list& current) { return current; });
+  }
+
+ private:
+  friend base;
+  using shared_list = actor_kernel::guarded<routee_list>;
+
+  void publish_unrouted() const { follower_->publish_unrouted(actor_kernel::type_of<T>); }
+  [[nodiscard]] tl::unexpected<error> no_actor_error() const { return fail(follower_->no_actor_error()); }
+
+  static std::shared_ptr<const std::vector<actor_ref<T>>> resolve(
+      const std::shared_ptr<actor_kernel::kernel_state>& kernel, std::span<const actor_address> addresses) {
+    auto refs = std::make_shared<std::vector<actor_ref<T>>>();
+    const std::string own_name = kernel->node().name;
+    for (const actor_address& address : addresses) {
+      auto routee = address.node.name == own_name
+                        ? receptionist::ref_for<T>(actor_kernel::refs::any(kernel->find(address.path)))
+                        : message::remote_ref_of<T>(kernel, address);
+      if (routee) refs->push_back(std::move(routee));
+    }
+    return refs;
+  }
+
+  std::shared_ptr<shared_list> routees_{std::make_shared<shared_list>()};
+  std::shared_ptr<const routing::path_follower> follower_;
+};
+
+}  // namespace muster

@@ -1,0 +1,218 @@
+#include "muster/routing/path_router.hpp"
+
+#include <gtest/gtest.h>
+
+#include "muster/cluster/path_messages.hpp"
+#include "muster/routing/test_routing.hpp"
+#include "tests/support/golden.hpp"
+
+namespace muster::routing::testing {
+namespace {
+
+const well_known_path<word> worker_path{"/user/worker"};
+using word_router = path_router<word>;
+
+class path_routing : public routing_test {
+ protected:
+  word_router router_on(const std::string& name, std::string role = {},
+                        word_router::choice strategy = word_router::round_robin()) {
+    return {c.system(name), c.at(name).handle, worker_path, std::move(role), std::move(strategy)};
+  }
+  probe<word>& worker_on(const std::string& name) { return nodes.actor(name, "worker"); }
+  void start_workers(std::size_t count) {
+    nodes.start_all(count);
+    for (const std::string& name : c.running()) worker_on(name);
+  }
+  /// Runs until the routees are on exactly these nodes, such as "AC".
+  bool settles_on(const word_router& workers, std::string_view expected) {
+    return c.run_until(
+        [&] {
+          const auto current = workers.routees();
+          std::string names;
+          for (const auto& routee : current.view()) names += routee.address().node.name;
+          return current.is_settled && names == expected;
+        },
+        seconds{30});
+  }
+};
+
+TEST_F(path_routing, reaches_every_member_from_its_first_message_on_without_a_registration) {
+  nodes.start_all(3);
+  const std::vector probes{&worker_on("A"), &worker_on("B"), &worker_on("C")};
+  const auto workers = router_on("A");
+  for (int i = 0; i < 6; ++i) workers.tell({"in turn"});
+  ASSERT_TRUE(settles_on(workers, "ABC"));
+  EXPECT_EQ(workers.broadcast({"all"}), 3U);
+  c.run(seconds{1});
+  for (const auto* worker : probes) EXPECT_EQ(texts(*worker), (words{"in turn", "in turn", "all"}));
+  EXPECT_TRUE(c.sees("A").all.empty());
+}
+
+TEST_F(path_routing, with_a_role_neither_asks_nor_chooses_other_members) {
+  start_workers(2);
+  c.settings.roles = {"web", "heavy"};
+  nodes.start("C", {"A"});
+  worker_on("C");
+  EXPECT_TRUE(settles_on(router_on("A", "heavy"), "C"));
+  EXPECT_EQ(frames_to("B"), 0U);
+}
+
+TEST_F(path_routing, a_member_without_the_actor_costs_one_answer_and_then_nothing) {
+  nodes.start_all(3);
+  const auto& worker = worker_on("C");
+  const auto workers = router_on("A");
+  ASSERT_TRUE(settles_on(workers, "C"));
+  c.run(seconds{1});
+  const std::size_t before = frames_to("B");
+  for (int i = 0; i < 10; ++i) workers.tell({"job"});
+  c.run(minutes{1});
+  EXPECT_EQ(worker.messages().size(), 10U);
+  EXPECT_EQ(frames_to("B"), before);
+  EXPECT_EQ(c.look("B", [](const cluster::node_core& core) { return core.counted().actors.told; }), 1U);
+  EXPECT_EQ(dead_letters_of("A"), 0U);
+}
+
+TEST_F(path_routing, follows_actors_that_start_and_stop_though_frames_are_lost) {
+  nodes.start_all(2);
+  c.network.link_faults.lost_percent = 20;
+  const auto workers = router_on("A");
+  for (const char* name : {"A", "B", "B", "B", "A", "B", "B", "B"}) {
+    ASSERT_TRUE(settles_on(workers, ""));
+    const auto worker = worker_on(name).ref();
+    ASSERT_TRUE(settles_on(workers, name));
+    EXPECT_EQ(workers.pick({}).address(), worker.address());
+    c.system(name).stop(worker);
+  }
+}
+
+TEST_F(path_routing, does_not_choose_a_newcomer_before_it_has_the_actor) {
+  start_workers(1);
+  const auto workers = router_on("A");
+  nodes.start("B", {"A"});
+  EXPECT_FALSE(c.run_until([&] { return workers.routees().view().size() != 1; }, seconds{2}));
+  worker_on("B");
+  EXPECT_TRUE(settles_on(workers, "AB"));
+}
+
+TEST_F(path_routing, loses_nothing_to_a_member_that_leaves_and_does_not_hold_it_up) {
+  nodes.start_all(2);
+  const std::vector probes{&worker_on("A"), &worker_on("B")};
+  const auto workers = router_on("A");
+  const auto own = router_on("B");
+  c.run(seconds{5});  // an idle node without registrations must drain too
+  c.network.link_faults.delay_min = c.network.link_faults.delay_max = std::chrono::milliseconds{10};
+  c.system("B").begin_shutdown();
+  for (int i = 0; i < 1000; ++i) {
+    workers.tell({"job"});
+    c.run(std::chrono::microseconds{500});
+  }
+  EXPECT_TRUE(c.system("B").has_stopped());
+  EXPECT_EQ(probes[0]->messages().size() + probes[1]->messages().size(), 1000U);
+  EXPECT_FALSE(own.pick({}));
+}
+
+TEST_F(path_routing, skips_members_that_are_cut_off_or_killed_until_they_return) {
+  start_workers(3);
+  const auto workers = router_on("A");
+  for (const duration apart : {seconds{0}, seconds{30}}) {  // shorter and longer than the removal timeout
+    c.split({"C"});
+    EXPECT_TRUE(settles_on(workers, "AB"));
+    c.run(apart);
+    c.network.heal_all();
+    EXPECT_TRUE(settles_on(workers, "ABC"));
+  }
+  nodes.kill("B");
+  EXPECT_TRUE(settles_on(workers, "AC"));
+}
+
+TEST_F(path_routing, has_no_routees_without_a_majority_and_resumes_when_the_node_joins_again) {
+  c.settings.membership.keep_majority = true;
+  c.settings.membership.majority_delay = seconds{3};
+  start_workers(3);
+  const auto earlier = router_on("C");
+  c.split({"C"});
+  EXPECT_TRUE(settles_on(earlier, ""));
+  c.run(seconds{30});
+  const auto later = router_on("C");
+  c.run(seconds{1});
+  c.network.heal_all();
+  c.join_again("C", {"A"});
+  EXPECT_TRUE(settles_on(earlier, "ABC"));
+  EXPECT_TRUE(settles_on(later, "ABC"));
+}
+
+TEST_F(path_routing, chooses_by_hash_alike_on_all_nodes_and_by_load) {
+  start_workers(3);
+  const auto by_text = word_router::by_hash([](const word& job) { return job.text; });
+  const auto settled = router_on("A", {}, by_text);
+  ASSERT_TRUE(settles_on(settled, "ABC"));
+  const auto fresh = router_on("B", {}, by_text);
+  std::set<actor_node> used;
+  for (int key = 0; key < 50; ++key) {
+    const word job{std::to_string(key)};
+    EXPECT_EQ(*used.insert(settled.pick(job).address().node).first, fresh.pick(job).address().node);
+  }
+  EXPECT_EQ(used.size(), 3U);
+  const auto busy = settled.pick_least_in_flight();
+  for (int i = 0; i < 5; ++i) EXPECT_NE(settled.pick_least_in_flight().first, busy.first);
+}
+
+TEST_F(path_routing, does_not_ask_without_pause_when_watches_are_refused) {
+  c.settings.watches_per_node_max = 1;
+  start_workers(2);
+  const auto workers = router_on("A");
+  c.run(seconds{5});
+  EXPECT_LT(frames_to("B"), 50U);
+}
+
+TEST_F(path_routing, leaves_no_actor_behind_and_no_watch_that_would_cost_a_frame) {
+  start_workers(2);
+  const std::size_t actors = c.system("A").actor_count();
+  ASSERT_TRUE(settles_on(router_on("A"), "AB"));
+  c.run(seconds{1});
+  EXPECT_EQ(c.system("A").actor_count(), actors);
+  const std::size_t before = frames_to("A");
+  c.system("B").stop(c.system("B").find(worker_path.text()));
+  c.run(seconds{1});
+  EXPECT_EQ(frames_to("A"), before);
+}
+
+TEST_F(path_routing, destroying_routers_just_before_shutdown_makes_no_dead_letter) {
+  start_workers(2);
+  std::vector<word_router> routers;
+  while (routers.size() < 50) routers.push_back(router_on("A"));
+  c.run(seconds{1});
+  routers.clear();
+  c.system("A").begin_shutdown();
+  c.run(seconds{5});
+  EXPECT_EQ(dead_letters_of("A"), 0U);
+}
+
+TEST_F(path_routing, says_what_is_missing_or_invalid) {
+  nodes.start_all(1);
+  const auto workers = router_on("A", "heavy");
+  EXPECT_EQ(workers.try_tell({}).error().message,
+            "no reachable member with the role 'heavy' has an actor at /user/worker");
+  workers.tell({});
+  EXPECT_EQ(dead_letters_of("A"), 1U);
+  for (const char* path : {"worker", "/user/", "/user/a//b", "/user/a b", "/system/cluster/node"}) {
+    EXPECT_THROW(word_router(c.system("A"), c.at("A").handle, well_known_path<word>{path}), refused) << path;
+  }
+  EXPECT_THROW(router_on("A", "a,b"), refused);
+  EXPECT_THROW(word_router(c.system("A"), nullptr, worker_path), refused);
+}
+
+template <typename Message>
+void expect_golden_content(const Message& sample) {
+  byte_writer into;
+  cluster::path_codec<Message>::write(sample, into);
+  EXPECT_EQ(std::move(into).take(), tests::golden("paths-1").at(std::string{Message::message_name}));
+}
+
+TEST(path_messages, keep_their_names_and_bytes) {
+  expect_golden_content(cluster::path_question{{{"A", node_incarnation{7}}, "/r", actor_incarnation{3}}});
+  expect_golden_content(cluster::path_answer{{{"B", node_incarnation{9}}, "/w", cluster::vacant}});
+}
+
+}  // namespace
+}  // namespace muster::routing::testing

@@ -1,0 +1,113 @@
+#include "muster/routing/routee_table.hpp"
+
+#include <algorithm>
+
+#include "muster/cluster/path_messages.hpp"
+
+namespace muster::routing {
+namespace {
+
+/// Every member has this actor, so a watch of it ends early only on a node that does not know `any_incarnation`.
+actor_address node_actor_of(const actor_node& node) { return {node, std::string{cluster::node_path}, any_incarnation}; }
+
+}  // namespace
+
+routee_table::routee_table(std::string path, std::string role, std::shared_ptr<const cluster::member_snapshot> present)
+    : path_{std::move(path)}, role_{std::move(role)} {
+  handle_members({std::move(present), {}});
+  for (auto& [node, entry] : candidates_) {
+    if (is_awaited(node, entry)) entry.reached = stage::presumed;
+  }
+}
+
+void routee_table::handle_members(const cluster::member_news& news) {
+  members_ = news.now;
+  for (const cluster::member_event& change : news.events) {
+    // The watches of a member that was away may have ended, or may be about to. Start afresh.
+    if (change.kind == cluster::member_event_kind::up || change.kind == cluster::member_event_kind::reachable) {
+      forget(change.node);
+    }
+  }
+  std::vector<actor_node> gone;
+  for (const auto& [node, entry] : candidates_) {
+    if (members_->find(node) == nullptr) gone.push_back(node);
+  }
+  for (const actor_node& node : gone) forget(node);
+
+  for (const cluster::member& peer : members_->members) {
+    if (peer.node == members_->self || !peer.has_role(role_) || !candidates_.try_emplace(peer.node).second) continue;
+    out_.watches.push_back({node_actor_of(peer.node), true});
+    ask(peer.node);
+  }
+}
+
+void routee_table::handle_answer(const actor_address& answer) {
+  const auto found = candidates_.find(answer.node);
+  if (found == candidates_.end() || !is_awaited(answer.node, found->second)) return;
+  // A watch that is refused ends too. Wait for the next retry then, or question and watch would alternate without
+  // pause.
+  if (found->second.last_answer == answer.incarnation) return;
+  found->second = {stage::answered, answer.incarnation};
+  out_.watches.push_back({watched_answer(answer.node, answer.incarnation), true});
+}
+
+void routee_table::handle_watch_ended(const actor_address& target) {
+  const auto found = candidates_.find(target.node);
+  if (found == candidates_.end()) return;
+  stage& reached = found->second.reached;
+  if (target == node_actor_of(target.node)) {
+    reached = stage::unsupported;
+  } else if (reached == stage::answered) {
+    reached = stage::asked;
+    ask(target.node);
+  }
+}
+
+void routee_table::handle_retry() {
+  for (auto& [node, entry] : candidates_) {
+    if (!is_awaited(node, entry)) continue;
+    entry.last_answer.reset();
+    ask(node);
+  }
+}
+
+std::vector<actor_address> routee_table::routees() const {
+  if (!members_->serves || members_->phase == cluster::phase::ended) return {};
+  std::vector<actor_address> found;
+  for (const cluster::member& peer : members_->members) {
+    if (!peer.is_reachable || !peer.has_role(role_)) continue;
+    if (peer.node == members_->self) {
+      if (members_->phase != cluster::phase::leaving) found.push_back({peer.node, path_, any_incarnation});
+      continue;
+    }
+    const candidate& entry = candidates_.at(peer.node);
+    if (entry.reached == stage::presumed ||
+        (entry.reached == stage::answered && entry.last_answer != cluster::vacant)) {
+      found.push_back({peer.node, path_, entry.last_answer.value_or(any_incarnation)});
+    }
+  }
+  return found;
+}
+
+bool routee_table::is_settled() const {
+  return std::ranges::none_of(candidates_, [&](const auto& entry) { return is_awaited(entry.first, entry.second); });
+}
+
+bool routee_table::is_awaited(const actor_node& node, const candidate& entry) const {
+  return (entry.reached == stage::presumed || entry.reached == stage::asked) && members_->find(node)->is_reachable;
+}
+
+actor_address routee_table::watched_answer(const actor_node& node, actor_incarnation answer) const {
+  return {node, fmt::format("{}{}", cluster::answer_prefix, path_), answer};
+}
+
+void routee_table::ask(const actor_node& node) { out_.questions.push_back({node, path_, any_incarnation}); }
+
+void routee_table::forget(const actor_node& node) {
+  const auto entry = candidates_.extract(node);
+  if (entry.empty()) return;
+  out_.watches.push_back({node_actor_of(node), false});
+  if (const auto answer = entry.mapped().last_answer) out_.watches.push_back({watched_answer(node, *answer), false});
+}
+
+}  // namespace muster::routing

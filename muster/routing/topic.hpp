@@ -1,0 +1,94 @@
+#pragma once
+
+#include <concepts>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "muster/message/required.hpp"
+#include "muster/receptionist/receptionist.hpp"
+#include "muster/routing/local_topics.hpp"
+
+namespace muster {
+
+/// Publishes messages to all subscribers in the cluster, with one frame for each node that has any. A subscriber gets
+/// each message at most once, and those of one publisher in order.
+///
+///     muster::topic<price> prices{receptionist, "prices"};
+///     auto subscribed = prices.subscribe(ticker);
+///     prices.publish(price{...});
+///
+/// It is a handle: all with the same name and type are the same topic, and subscriptions outlive them. Any thread may
+/// use it, and it waits for no subscriber or node.
+template <std::copy_constructible T>
+class topic {
+ public:
+  /// Throws `refused` unless the name has 1 to 256 bytes.
+  topic(const receptionist::handle& services, std::string_view name)
+      : key_{routing::relay_key(name)},
+        id_{std::string{name}, message_name<T>},
+        local_{routing::local_topics::of(services)} {
+    message::require_sendable<T>();
+    static_assert(named_message<T>, "the type of a topic needs a muster::message_name, even if it is a variant");
+  }
+
+  /// Returns the number of nodes that it sent to. A message without subscribers is not a dead letter.
+  std::size_t publish(const T& content) const {
+    return for_each_relay([&](const actor_ref<T>& relay) { relay.tell(content); });
+  }
+  /// The number of reachable nodes that are known to have subscribers.
+  [[nodiscard]] std::size_t node_count() const {
+    return for_each_relay([](const actor_ref<T>&) {});
+  }
+
+  /// Subscribes a local actor until it stops or unsubscribes. Subscribing twice counts once. This node's messages reach
+  /// it at once, and those of other nodes as soon as they know that this node has subscribers. The errors are:
+  /// - `limit_exceeded`: a bound on subscribers is reached (`receptionist::options`); the message names it.
+  /// - `invalid_argument`: the ref is null, stopped or remote.
+  /// - `unavailable`: the system is stopping.
+  [[nodiscard]] result<void> subscribe(const actor_ref<T>& subscriber) const {
+    return local_->subscribe(id_, subscriber, [this](const spawn_options& options) { return spawn_relay(options); });
+  }
+  /// A message that was already published may still arrive.
+  void unsubscribe(const any_ref& subscriber) const { local_->unsubscribe(id_, subscriber); }
+
+  [[nodiscard]] const std::string& name() const noexcept { return id_.name; }
+
+ private:
+  template <typename Visit>
+  std::size_t for_each_relay(const Visit& visit) const {
+    std::size_t count = 0;
+    const auto listed = local_->services().lookup(key_).refs;
+    for (const actor_ref<T>& relay : listed) {
+      if (!relay.is_remote()) continue;
+      visit(relay);
+      ++count;
+    }
+    // The listing shows the local relay only a moment after `subscribe`.
+    if (const auto relay = receptionist::ref_for<T>(local_->relay(id_))) {
+      visit(relay);
+      ++count;
+    }
+    return count;
+  }
+
+  [[nodiscard]] result<receptionist::register_> spawn_relay(const spawn_options& options) const {
+    auto relay = local_->try_spawn<T>(options, [local = local_, id = id_](const T& content) {
+      const routing::subscriber_list subscribers = local->subscribers(id);
+      if (!subscribers) return;
+      for (const any_ref& subscriber : *subscribers) {
+        if (!subscriber.is_stopped()) receptionist::ref_for<T>(subscriber).tell(content);
+      }
+    });
+    if (!relay) return fail(std::move(relay).error());
+    return receptionist::register_{key_, *std::move(relay)};
+  }
+
+  service_key<T> key_;
+  routing::topic_id id_;
+  std::shared_ptr<routing::local_topics> local_;
+};
+
+}  // namespace muster

@@ -1,0 +1,173 @@
+#include "muster/routing/topic.hpp"
+
+#include <gtest/gtest.h>
+
+#include <stdexcept>
+
+#include "muster/message/codec.hpp"
+#include "muster/routing/test_routing.hpp"
+
+namespace muster::routing::testing {
+
+/// A message that throws when it has been copied too often.
+struct fragile {
+  static constexpr std::string_view message_name = "test.fragile";
+
+  explicit fragile(int copies) : copies_left{copies} {}
+  fragile(const fragile& other) : copies_left{other.copies_left - 1} {
+    if (copies_left < 0) throw std::runtime_error{"no more copies"};
+  }
+  fragile(fragile&&) noexcept = default;
+
+  int copies_left;
+};
+
+}  // namespace muster::routing::testing
+
+template <>
+struct muster::codec<muster::routing::testing::fragile> {
+  static void write(const routing::testing::fragile&, message::writer&) {}
+  static routing::testing::fragile read(message::reader&) { return routing::testing::fragile{1}; }
+};
+
+namespace muster::routing::testing {
+namespace {
+
+class publishing : public routing_test {
+ protected:
+  topic<word> news_on(const std::string& name) { return {nodes.at(name), "news"}; }
+  probe<word> subscriber_on(const std::string& name, const spawn_options& options = {}) {
+    probe<word> subscriber{c.system(name), options};
+    EXPECT_TRUE(news_on(name).subscribe(subscriber.ref()));
+    return subscriber;
+  }
+  bool sees_nodes(const std::string& name, std::size_t count) {
+    return c.run_until([&] { return news_on(name).node_count() == count; }, seconds{30});
+  }
+};
+
+TEST_F(publishing, to_1000_subscribers_on_four_nodes_takes_one_frame_for_each_node) {
+  nodes.start_all(6);
+  const words hosts{"B", "C", "D", "E"};
+  std::vector<probe<word>> subscribers;
+  while (subscribers.size() < 1000) subscribers.push_back(subscriber_on(hosts[subscribers.size() % 4]));
+  c.run(seconds{5});
+  EXPECT_EQ(news_on("A").publish({"hello"}), 4U);
+  c.run(seconds{1});
+  for (const auto& subscriber : subscribers) ASSERT_EQ(texts(subscriber), words{"hello"});
+  for (const std::string& host : hosts) EXPECT_EQ(frames_to(host), 1U);
+  EXPECT_EQ(frames_to("A") + frames_to("F"), 0U);
+}
+
+TEST_F(publishing, is_in_order_and_once_though_the_network_reorders_and_doubles) {
+  nodes.start_all(2);
+  const auto remote = subscriber_on("B");
+  ASSERT_TRUE(news_on("B").subscribe(remote.ref()));
+  ASSERT_TRUE(sees_nodes("A", 1));
+  c.network.link_faults = {.doubled_percent = 30, .in_order = false};
+  const auto local = subscriber_on("A");
+  words sent;
+  while (sent.size() < 200) {
+    news_on("A").publish({sent.emplace_back(std::to_string(sent.size()))});
+    c.run(std::chrono::microseconds{50});
+  }
+  c.run(seconds{1});
+  EXPECT_EQ(texts(local), sent);
+  EXPECT_EQ(texts(remote), sent);
+}
+
+TEST_F(publishing, keeps_other_names_and_types_apart) {
+  nodes.start_all(2);
+  subscriber_on("A");
+  subscriber_on("B");
+  ASSERT_TRUE(sees_nodes("A", 2));
+  EXPECT_EQ(topic<word>(nodes.at("A"), "sports").publish({}), 0U);
+  EXPECT_EQ(topic<fragile>(nodes.at("A"), "news").publish(fragile{2}), 0U);
+  EXPECT_EQ(dead_letters_of("A"), 0U);
+}
+
+TEST_F(publishing, to_a_node_ends_with_its_last_subscriber_and_begins_with_the_next) {
+  nodes.start_all(2);
+  for (const seconds pause : {seconds{1}, seconds{5}, seconds{5}}) {  // with the old relay, then with a new one
+    const auto stopping = subscriber_on("B");
+    const auto leaving = subscriber_on("B");
+    ASSERT_TRUE(sees_nodes("A", 1));
+    news_on("A").publish({"in time"});
+    c.run(seconds{5});
+    const std::size_t actors = c.system("B").actor_count();
+    c.system("B").stop(stopping.ref());
+    news_on("B").unsubscribe(leaving.ref());
+    EXPECT_EQ(news_on("A").publish({"too late"}), 1U);
+    c.run(pause);
+    EXPECT_EQ(news_on("A").node_count(), 0U);
+    EXPECT_EQ(texts(leaving), words{"in time"});
+    EXPECT_EQ(actors - c.system("B").actor_count(), pause == seconds{1} ? 1U : 2U);
+  }
+  EXPECT_EQ(dead_letters_of("A") + dead_letters_of("B"), 0U);
+}
+
+TEST_F(publishing, rejects_a_subscriber_beyond_a_bound_and_names_the_bound) {
+  nodes.start("A", {}, receptionist::options{}.max_subscribers_per_key(1).max_subscribers_total(2));
+  const auto first = subscriber_on("A");
+  const auto late = nodes.actor("A", "late").ref();
+  EXPECT_EQ(news_on("A").subscribe(late).error().message,
+            "/user/late cannot subscribe to the topic 'news': the limit of 1 is reached "
+            "(cluster.receptionist.max-subscribers-per-key)");
+  EXPECT_TRUE(topic<word>(nodes.at("A"), "sports").subscribe(first.ref()));
+  const topic<word> arts{nodes.at("A"), "arts"};
+  EXPECT_EQ(arts.subscribe(late).error().code, errc::limit_exceeded);
+  EXPECT_TRUE(
+      arts.subscribe(late).error().message.ends_with("2 is reached (cluster.receptionist.max-subscribers-total)"));
+  EXPECT_TRUE(news_on("A").subscribe(first.ref()));
+  c.system("A").stop(first.ref());
+  c.run(seconds{1});
+  EXPECT_TRUE(news_on("A").subscribe(late));
+  EXPECT_TRUE(arts.subscribe(late));
+}
+
+TEST_F(publishing, refuses_invalid_names_and_subscribers) {
+  nodes.start_all(2);
+  EXPECT_THROW(topic<word>(nodes.at("A"), ""), refused);
+  EXPECT_THROW(topic<word>(nodes.at("A"), std::string(257, 'x')), refused);
+  const auto foreign = nodes.actor("B", "foreign").ref();
+  for (const auto& invalid :
+       {actor_ref<word>{}, foreign, message::remote_ref_of<word>(c.system("A").kernel(), foreign.address())}) {
+    EXPECT_EQ(news_on("A").subscribe(invalid).error().code, errc::invalid_argument);
+  }
+}
+
+TEST_F(publishing, to_a_full_mailbox_is_a_dead_letter_for_that_subscriber_alone) {
+  nodes.start_all(1);
+  const auto slow = subscriber_on("A", {.mailbox = {.capacity = 2}});
+  const auto quick = subscriber_on("A");
+  for (int i = 0; i < 10; ++i) news_on("A").publish({});
+  c.run(seconds{1});
+  EXPECT_EQ(quick.messages().size(), 10U);
+  EXPECT_EQ(slow.messages().size(), 2U);
+  EXPECT_EQ(dead_letters_of("A"), 8U);
+}
+
+TEST_F(publishing, reaches_an_actor_that_subscribed_while_its_node_was_no_member) {
+  nodes.start_all(2);
+  c.leave("B");
+  c.run(seconds{5});
+  subscriber_on("B");
+  c.run(seconds{10});
+  EXPECT_EQ(c.at("B").log.values("topic_stays_on_this_node", "topic"), words{"news"});
+  c.join_again("B", {"A"});
+  EXPECT_TRUE(sees_nodes("A", 1));
+}
+
+TEST(topic, works_without_a_cluster_and_survives_copies_that_throw) {
+  muster::testing::test_system local;
+  const topic<fragile> news{receptionist::start(local.system, nullptr), "news"};
+  const probe<fragile> subscriber{local.system};
+  ASSERT_TRUE(news.subscribe(subscriber.ref()));
+  for (int i = 0; i < 100; ++i) news.publish(fragile{1});
+  news.publish(fragile{2});
+  local.run();
+  EXPECT_EQ(subscriber.messages().size(), 1U);
+}
+
+}  // namespace
+}  // namespace muster::routing::testing

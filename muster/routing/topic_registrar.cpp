@@ -1,0 +1,59 @@
+#include "muster/routing/topic_registrar.hpp"
+
+#include <chrono>
+
+namespace muster::routing {
+
+void topic_registrar::receive(context& self, message_type input) {
+  if (const auto* change = std::get_if<subscription_changed>(&input)) {
+    topics_->is_subscriber(change->subscriber) ? self.watch(change->subscriber) : self.unwatch(change->subscriber);
+    return update_registration(self, change->id);
+  }
+  const topic_id& id = std::get<relay_due>(input).id;
+  const any_ref unused = topics_->take_unused_relay(id);
+  if (!unused) return update_registration(self, id);
+  // Not drained: a successor may start at any moment, and two relays would break the order.
+  self.stop(unused, stop_when::now);
+  relays_.erase(id);
+}
+
+void topic_registrar::update_registration(context& self, const topic_id& id) {
+  auto request = topics_->registration(id);
+  if (!request) return;
+  relay_status& status = relays_[id];
+  if (!topics_->relay(id)) {
+    status.is_registered = false;
+    topics_->services().tell(receptionist::deregister{request->key, request->ref});
+    // The relay stays a little longer, so that messages on their way do not become dead letters.
+    return set_due(self, id);
+  }
+  if (std::exchange(status.is_registered, true)) return;
+  self.cancel(status.due);
+  const auto with_reply_to = [&](const actor_ref<receptionist::registered>& reply_to) {
+    request->reply_to = reply_to;
+    return request->while_alive();
+  };
+  self.ask<receptionist::registered>(topics_->services().ref(), with_reply_to, std::chrono::minutes{1},
+                                     [this, &self, id](const result<receptionist::registered>& answer) {
+                                       if (!answer) handle_refusal(self, id, answer.error());
+                                     });
+}
+
+void topic_registrar::handle_refusal(context& self, const topic_id& id, const error& cause) {
+  const auto found = relays_.find(id);
+  if (found == relays_.end()) return;
+  // The node may join again, or get room for more registrations.
+  found->second.is_registered = false;
+  set_due(self, id);
+  if (std::exchange(found->second.has_logged_refusal, true)) return;
+  self.write(event{severity::warning, "topic_stays_on_this_node"}.with("topic", id.name).with("cause", cause.message));
+}
+
+void topic_registrar::set_due(context& self, const topic_id& id) {
+  constexpr duration delay = std::chrono::seconds{2};
+  timer_id& due = relays_.at(id).due;
+  self.cancel(due);
+  due = self.after(delay, relay_due{id});
+}
+
+}  // namespace muster::routing

@@ -1,0 +1,220 @@
+#include "muster/session/allocation_table.hpp"
+
+#include "muster/catalog/identity.hpp"
+
+namespace muster::session {
+namespace {
+
+error held_already() { return {errc::conflict, "already allocated by the session"}; }
+
+}  // namespace
+
+// --- Requests ---
+
+allocation_ticket allocation_table::handle_request(session_id asker, const allocation_target& target,
+                                                   instant deadline) {
+  const allocation_ticket ticket{++last_ticket_};
+  if (auto allowed = check(asker, target); !allowed) {
+    effects_.answers.push_back({ticket, asker, fail(std::move(allowed).error())});
+    return ticket;
+  }
+  auto& tickets = clients_[asker].tickets;
+  tickets.insert(ticket);
+  if (deadline != instant_never) deadlines_.emplace(deadline, ticket);
+  enqueue(ticket, waiters_[ticket] = {asker, target, deadline});
+  serve({{ticket, &queues_.at(target)}});
+  // The limits come last, so that a session gets a free object even if the queue is full.
+  if (tickets.size() > limits_.waiting_per_session_max) {
+    finish(ticket, fail(errc::limit_exceeded, "{} allocations of this session wait already", tickets.size() - 1));
+  } else if (waiters_.size() > limits_.waiting_max) {
+    finish(ticket, fail(errc::limit_exceeded, "{} allocations wait at this registry already", limits_.waiting_max));
+  }
+  return ticket;
+}
+
+result<void> allocation_table::check(session_id asker, const allocation_target& target) const {
+  const auto line = queues_.find(target);
+  if (line == queues_.end()) return fail(unknown(target));
+  if (const auto* id = std::get_if<Ice::Identity>(&target)) {
+    if (objects_of(asker).contains(*id)) return fail(held_already());
+  } else if (!line->second.is_enabled) {
+    return fail(errc::unavailable, "no allocatable objects with type `{}' enabled", std::get<std::string>(target));
+  }
+  return {};
+}
+
+error allocation_table::unknown(const allocation_target& target) {
+  if (const auto* type = std::get_if<std::string>(&target)) {
+    return {errc::unavailable, fmt::format("no allocatable objects with type `{}' registered", *type)};
+  }
+  const auto id = catalog::to_text(catalog::view_of(std::get<Ice::Identity>(target)));
+  return {errc::not_found, fmt::format("no allocatable object has the identity `{}'", id)};
+}
+
+void allocation_table::enqueue(allocation_ticket ticket, const waiter& request) {
+  auto& line = queues_.at(request.target);
+  line.tickets.insert(ticket);
+  line.by_session.emplace(request.asker, ticket);
+}
+
+void allocation_table::finish(allocation_ticket ticket, result<Ice::Identity> outcome) {
+  const auto& request = waiters_.at(ticket);
+  if (const auto line = queues_.find(request.target); line != queues_.end()) {
+    line->second.tickets.erase(ticket);
+    line->second.by_session.erase({request.asker, ticket});
+  }
+  clients_.at(request.asker).tickets.erase(ticket);
+  deadlines_.erase({request.deadline, ticket});
+  effects_.answers.push_back({ticket, request.asker, std::move(outcome)});
+  waiters_.erase(ticket);
+}
+
+void allocation_table::fail_all_requests(const error& cause) {
+  while (!waiters_.empty()) finish(waiters_.begin()->first, fail(cause));
+}
+
+// --- Grants ---
+
+std::optional<allocation_ticket> allocation_table::queue::first_of(session_id asker) const {
+  const auto first = by_session.lower_bound({asker, allocation_ticket{}});
+  if (first == by_session.end() || first->first != asker) return std::nullopt;
+  return first->second;
+}
+
+void allocation_table::schedule(const queue& line, agenda& due) {
+  if (!line.tickets.empty()) due.emplace(*line.tickets.begin(), &line);
+}
+
+// A grant never makes an older request grantable. So a queue's place on the agenda can only be too early.
+void allocation_table::serve(agenda due) {
+  while (!due.empty()) {
+    const auto [place, line] = *due.begin();
+    due.erase(due.begin());
+    const auto found = first_match(*line);
+    if (!found) continue;
+    if (found->ticket == place) grant(*found);
+    due.emplace(found->ticket, line);
+  }
+}
+
+std::optional<allocation_table::match> allocation_table::first_match(const queue& line) {
+  if (line.tickets.empty()) return std::nullopt;
+  std::optional<match> oldest;
+  std::uint64_t equals = 0;
+  for (auto* object : line.choices) {
+    if (object->is_held) continue;
+    const auto& holders = object->host->holders;
+    const bool is_reserved = object->host->is_exclusive && !holders.empty();
+    if (is_reserved && holders.size() > 1) continue;
+    const auto ticket = is_reserved ? line.first_of(holders.begin()->first) : *line.tickets.begin();
+    if (!ticket || (oldest && *ticket > oldest->ticket)) continue;
+    if (oldest && *ticket < oldest->ticket) equals = 0;
+    // Reservoir sampling: each object that the request could get is equally likely.
+    if (random_.chance(1, ++equals)) oldest = match{*ticket, object};
+  }
+  return oldest;
+}
+
+void allocation_table::grant(const match& found) {
+  const auto asker = waiters_.at(found.ticket).asker;
+  const auto& id = found.object->offered->id;
+  hold(asker, *found.object);
+  update_owner(found.object->host->offered->id);
+  finish(found.ticket, id);
+  // The session must not wait for itself.
+  while (const auto repeated = queues_.at(id).first_of(asker)) finish(*repeated, fail(held_already()));
+}
+
+void allocation_table::hold(session_id holder, object_state& object) {
+  object.is_held = true;
+  ++object.host->holders[holder];
+  ++held_;
+  clients_.at(holder).objects.insert(object.offered->id);
+  effects_.changed.insert(holder);
+}
+
+void allocation_table::update_owner(const std::string& server) {
+  std::optional<session_id> owner;
+  if (const auto found = servers_.find(server); found != servers_.end()) {
+    auto& [offered, is_exclusive, holders] = found->second;
+    if (is_exclusive && holders.size() == 1) owner = holders.begin()->first;
+    if (!owner) is_exclusive = offered->is_exclusive;
+  }
+  if (owner == owner_of(server)) return;
+  effects_.owners.push_back({server, owner});
+  if (owner) {
+    owners_[server] = *owner;
+    effects_.changed.insert(*owner);
+  } else {
+    owners_.erase(server);
+  }
+}
+
+// --- Releases ---
+
+result<bool> allocation_table::handle_release(session_id holder, const Ice::Identity& id) {
+  const auto object = objects_.find(id);
+  if (object == objects_.end()) return fail(unknown(id));
+  if (!objects_of(holder).contains(id)) return fail(errc::conflict, "can't release object which is not allocated");
+  agenda due;
+  vacate(holder, object->second, due);
+  const bool frees_server = object->second.host->holders.empty();
+  serve(std::move(due));
+  return frees_server;
+}
+
+void allocation_table::handle_ended(session_id ended) {
+  const auto found = clients_.find(ended);
+  if (found == clients_.end()) return;
+  const auto& own = found->second;
+  while (!own.tickets.empty()) finish(*own.tickets.begin(), fail(errc::unavailable, "session destroyed"));
+  agenda due;
+  while (!own.objects.empty()) vacate(ended, objects_.at(*own.objects.begin()), due);
+  clients_.erase(found);
+  serve(std::move(due));
+}
+
+void allocation_table::vacate(session_id holder, object_state& object, agenda& due) {
+  const auto offer_again = [&](const offered_object& freed) {
+    schedule(queues_.at(freed.id), due);
+    schedule(queues_.at(freed.type), due);
+  };
+  object.is_held = false;
+  --held_;
+  clients_.at(holder).objects.erase(object.offered->id);
+  effects_.changed.insert(holder);
+  offer_again(*object.offered);
+
+  auto& host = *object.host;
+  if (--host.holders.at(holder) != 0) return;
+  host.holders.erase(holder);
+  if (!host.is_exclusive) return;
+  update_owner(host.offered->id);
+  for (const auto& sibling : host.offered->objects) offer_again(sibling);
+}
+
+// --- Effects and state ---
+
+allocation_effects allocation_table::poll_effects(instant now) {
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+    finish(deadlines_.begin()->second, fail(errc::timed_out, "no object became free within the allocation timeout"));
+  }
+  return std::exchange(effects_, {});
+}
+
+instant allocation_table::next_deadline() const noexcept {
+  return deadlines_.empty() ? instant_never : deadlines_.begin()->first;
+}
+
+const std::set<Ice::Identity>& allocation_table::objects_of(session_id holder) const {
+  static const std::set<Ice::Identity> none;
+  const auto found = clients_.find(holder);
+  return found == clients_.end() ? none : found->second.objects;
+}
+
+std::optional<session_id> allocation_table::owner_of(const std::string& server) const {
+  const auto found = owners_.find(server);
+  return found == owners_.end() ? std::nullopt : std::optional{found->second};
+}
+
+}  // namespace muster::session

@@ -1,0 +1,157 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "muster/base/prng.hpp"
+#include "muster/session/offer.hpp"
+#include "muster/session/session_table.hpp"
+
+namespace muster::session {
+
+/// One object, or any object of a type.
+using allocation_target = std::variant<Ice::Identity, std::string>;
+
+/// Identifies a request. A later request has a greater ticket.
+using allocation_ticket = strong<struct allocation_ticket_tag, std::uint64_t>;
+
+struct allocation_limits {
+  std::size_t waiting_max{100'000};
+  std::size_t waiting_per_session_max{10'000};
+};
+
+/// The driver performs the effects in the order of the members, so a server has its owner before that owner is told.
+struct allocation_effects {
+  struct owner_change {
+    std::string server;
+    std::optional<session_id> owner;
+  };
+  struct answer {
+    allocation_ticket ticket;
+    session_id asker;
+    /// `not_found`: no such object. `timed_out`. Other codes only carry their message.
+    result<Ice::Identity> outcome;
+  };
+
+  std::vector<owner_change> owners;
+  std::set<session_id> changed;  ///< their objects or servers may have changed
+  std::vector<answer> answers;
+};
+
+/// Which session holds which object, and which requests wait. Sans-IO, owned by one strand.
+///
+/// These rules hold after each call:
+/// - An object has at most one holder. It keeps it until the release, the end of the session, or its own removal.
+/// - No request waits that could be granted. Of those that could be, by identity or by type, the oldest was.
+/// - The owner of an exclusive server is the only session that holds objects of it. If an update makes a server
+///   exclusive while several sessions do, they keep their objects, and it grants no more until one session is left.
+///   If an update makes it shared, its owner keeps it until the release.
+///
+/// Each request gets exactly one answer. A call costs O(log waiting requests) for each answer, plus a pass over the
+/// objects of the types concerned.
+class allocation_table {
+ public:
+  explicit allocation_table(std::uint64_t seed, allocation_limits limits = {}) : limits_{limits}, random_{seed} {}
+  allocation_table(const allocation_table&) = delete;
+  allocation_table& operator=(const allocation_table&) = delete;
+
+  /// Requests whose object or type is gone fail. All others keep their places.
+  void handle_offer(offer present);
+  /// Without a grant, the request fails at the first `poll_effects` from `deadline` on.
+  [[nodiscard]] allocation_ticket handle_request(session_id asker, const allocation_target& target, instant deadline);
+  /// Returns whether the session has given up the last held object of its server.
+  /// `not_found`: no such object. `conflict`: the session does not hold it.
+  [[nodiscard]] result<bool> handle_release(session_id holder, const Ice::Identity& id);
+  void handle_ended(session_id ended);
+  void fail_all_requests(const error& cause);
+
+  [[nodiscard]] allocation_effects poll_effects(instant now);
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+  [[nodiscard]] const std::set<Ice::Identity>& objects_of(session_id holder) const;
+  /// The object must be on offer.
+  [[nodiscard]] const std::string& server_of(const Ice::Identity& id) const {
+    return objects_.at(id).host->offered->id;
+  }
+  [[nodiscard]] std::optional<session_id> owner_of(const std::string& server) const;
+  [[nodiscard]] std::size_t held() const noexcept { return held_; }
+  [[nodiscard]] std::size_t waiting() const noexcept { return waiters_.size(); }
+
+ private:
+  struct server_state {
+    const offered_server* offered{nullptr};
+    bool is_exclusive{false};
+    std::map<session_id, std::size_t> holders{};  ///< with the number of their objects
+  };
+  struct object_state {
+    const offered_object* offered{nullptr};
+    server_state* host{nullptr};
+    bool is_held{false};
+  };
+  /// The requests for one target, and the objects that they may get.
+  struct queue {
+    std::vector<object_state*> choices;
+    bool is_enabled{false};
+    std::set<allocation_ticket> tickets;
+    std::set<std::pair<session_id, allocation_ticket>> by_session;
+
+    [[nodiscard]] std::optional<allocation_ticket> first_of(session_id asker) const;
+  };
+  struct waiter {
+    session_id asker;
+    allocation_target target;
+    instant deadline;
+  };
+  struct client {
+    std::set<Ice::Identity> objects;
+    std::set<allocation_ticket> tickets;
+  };
+  struct match {
+    allocation_ticket ticket;
+    object_state* object;
+  };
+  /// By their oldest requests that may be grantable.
+  using agenda = std::map<allocation_ticket, const queue*>;
+
+  // allocation_offer.cpp
+  void index_offer();
+  void restore_holders();
+
+  [[nodiscard]] result<void> check(session_id asker, const allocation_target& target) const;
+  [[nodiscard]] static error unknown(const allocation_target& target);
+  void enqueue(allocation_ticket ticket, const waiter& request);
+  void finish(allocation_ticket ticket, result<Ice::Identity> outcome);
+  static void schedule(const queue& line, agenda& due);
+  void serve(agenda due);
+  [[nodiscard]] std::optional<match> first_match(const queue& line);
+  void grant(const match& found);
+  void hold(session_id holder, object_state& object);
+  void vacate(session_id holder, object_state& object, agenda& due);
+  void update_owner(const std::string& server);
+
+  const allocation_limits limits_;
+  prng random_;
+
+  // The three indexes point into `offer_` and into each other. Each new offer rebuilds them.
+  offer offer_;
+  std::map<std::string, server_state> servers_;
+  std::map<Ice::Identity, object_state> objects_;
+  std::map<allocation_target, queue> queues_;
+
+  std::map<session_id, client> clients_;
+  std::map<std::string, session_id> owners_;
+  std::map<allocation_ticket, waiter> waiters_;
+  std::set<std::pair<instant, allocation_ticket>> deadlines_;
+  std::size_t held_{0};
+  std::uint64_t last_ticket_{0};
+  allocation_effects effects_;
+};
+
+}  // namespace muster::session

@@ -1,0 +1,61 @@
+// sim/allocations checks order, exclusion and updates against a model. These are the cases that it leaves out.
+
+#include "muster/session/allocation_table.hpp"
+
+#include <gtest/gtest.h>
+
+namespace muster::session {
+namespace {
+
+class allocating : public ::testing::Test {
+ protected:
+  allocating() {
+    table_.handle_offer({{.id = "a", .is_exclusive = true, .objects = {{seat_, "::Seat"}}},
+                         {.id = "b", .objects = {{{"stool", ""}, "::Seat"}}}});
+  }
+
+  /// The object's name, the failure, or "waits".
+  std::string ask(std::uint64_t asker, const allocation_target& target) {
+    (void)table_.handle_request(session_id{asker}, target, instant_never);
+    const auto effects = table_.poll_effects({});
+    if (effects.answers.empty()) return "waits";
+    const auto& outcome = effects.answers.back().outcome;
+    return outcome ? outcome->name : outcome.error().message;
+  }
+
+  const Ice::Identity seat_{"seat", ""};
+  allocation_table table_{1, {.waiting_max = 3, .waiting_per_session_max = 2}};
+};
+
+TEST_F(allocating, refuses_too_many_waiters_but_still_grants_free_objects) {
+  EXPECT_EQ(ask(1, seat_), "seat");
+  EXPECT_EQ(ask(2, seat_), "waits");
+  EXPECT_EQ(ask(2, seat_), "waits");
+  EXPECT_EQ(ask(2, seat_), "2 allocations of this session wait already");
+  EXPECT_EQ(ask(3, seat_), "waits");
+  EXPECT_EQ(ask(4, seat_), "3 allocations wait at this registry already");
+  EXPECT_EQ(ask(2, "::Seat"), "stool");
+}
+
+TEST_F(allocating, by_type_spreads_evenly) {
+  int seats = 0;
+  for (std::uint64_t asker = 1; asker <= 1000; ++asker) {
+    if (ask(asker, "::Seat") == "seat") ++seats;
+    table_.handle_ended(session_id{asker});
+  }
+  EXPECT_NEAR(seats, 500, 60);
+}
+
+TEST_F(allocating, a_server_again_gives_it_a_new_owner_even_within_one_session) {
+  EXPECT_EQ(ask(2, Ice::Identity{"stool", ""}), "stool");
+  EXPECT_EQ(ask(1, "::Seat"), "seat");
+  EXPECT_EQ(ask(1, "::Seat"), "waits");
+  EXPECT_TRUE(table_.handle_release(session_id{1}, seat_).value());
+  const auto effects = table_.poll_effects({});
+  ASSERT_EQ(effects.owners.size(), 2U);
+  EXPECT_FALSE(effects.owners[0].owner);
+  EXPECT_TRUE(effects.owners[1].owner == session_id{1});
+}
+
+}  // namespace
+}  // namespace muster::session

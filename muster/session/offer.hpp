@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <Ice/Identity.h>
+
+namespace muster::session {
+
+/// Decides whether an allocation by type may choose a server's objects. An allocation by identity ignores it.
+enum class availability : std::uint8_t {
+  ready,
+  awaited,      ///< its node is about to report, so requests wait
+  unreachable,  ///< chosen only while no server of the type is ready or awaited
+  disabled,
+};
+
+struct offered_object {
+  Ice::Identity id{};
+  std::string type{};
+
+  friend bool operator==(const offered_object&, const offered_object&) = default;
+};
+
+struct offered_server {
+  std::string id{};
+  bool is_exclusive{false};  ///< a session that holds one of its objects keeps other sessions from all of them
+  availability state{availability::ready};
+  std::vector<offered_object> objects{};
+
+  friend bool operator==(const offered_server&, const offered_server&) = default;
+};
+
+/// All that sessions can allocate. Server ids and identities are unique.
+using offer = std::vector<offered_server>;
+
+}  // namespace muster::session

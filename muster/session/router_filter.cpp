@@ -1,0 +1,28 @@
+#include "muster/session/router_filter.hpp"
+
+namespace muster::session {
+
+std::vector<filter_call> router_filter::update(filter_entries allocated) {
+  constexpr std::size_t length_bytes = 10;  // the most that Ice needs for the lengths of two strings
+  allocated.insert(permanent_.begin(), permanent_.end());
+  const auto former = std::exchange(present_, std::move(allocated));
+
+  std::vector<filter_call> calls;
+  std::size_t call_bytes = 0;
+  for (const bool adds : {false, true}) {
+    for (const auto& entry : adds ? present_ : former) {
+      if ((adds ? former : present_).contains(entry)) continue;
+      const auto entry_bytes = entry.name.size() + entry.category.size() + length_bytes;
+      const bool continues = !calls.empty() && calls.back().kind == entry.kind && calls.back().adds == adds;
+      if (!continues || call_bytes + entry_bytes > call_bytes_max_) {
+        calls.push_back({entry.kind, adds});
+        call_bytes = 0;
+      }
+      calls.back().entries.push_back(entry);
+      call_bytes += entry_bytes;
+    }
+  }
+  return calls;
+}
+
+}  // namespace muster::session

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace muster::session {
+
+/// A Glacier2 router keeps one set of each kind for a session. It passes a request that matches any entry, and passes
+/// every request while all three sets are empty.
+enum class filter_kind : std::uint8_t { identity, adapter, category };
+
+struct filter_entry {
+  filter_kind kind{};
+  std::string name{};
+  std::string category{};  ///< only of an identity
+
+  friend auto operator<=>(const filter_entry&, const filter_entry&) = default;
+};
+
+using filter_entries = std::set<filter_entry>;
+
+/// One call to one of the router's sets.
+struct filter_call {
+  filter_kind kind{};
+  bool adds{false};
+  std::vector<filter_entry> entries{};
+};
+
+/// Computes the calls that keep a router's filters equal to what a session may reach. Sans-IO.
+class router_filter {
+ public:
+  /// `permanent` must not be empty. It is never removed, so the filters never become empty and open. A call has at most
+  /// `call_bytes_max` bytes of entries, or one entry, which keeps it below the router's `Ice.MessageSizeMax`.
+  explicit router_filter(filter_entries permanent, std::size_t call_bytes_max = 64UL * 1024)
+      : permanent_{std::move(permanent)}, call_bytes_max_{call_bytes_max} {}
+
+  /// The calls after which the router passes the permanent entries and `allocated`; removals come first. All calls of
+  /// the previous update must have succeeded.
+  [[nodiscard]] std::vector<filter_call> update(filter_entries allocated);
+
+ private:
+  filter_entries permanent_;
+  std::size_t call_bytes_max_;
+  filter_entries present_;
+};
+
+}  // namespace muster::session

@@ -1,0 +1,1 @@
+muster_folder(transfer SEQUENTIAL TOGETHER DEPENDS catalog LIBRARIES Boost::json)

@@ -1,0 +1,92 @@
+#include "muster/transfer/registry_data.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "muster/catalog/apply.hpp"
+#include "muster/catalog/loader.hpp"
+#include "muster/catalog/row_codec.hpp"
+
+namespace muster::transfer {
+namespace {
+
+result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications, validated_data& out) {
+  std::set<std::string> names;
+  std::erase_if(applications, [&](const IceGrid::ApplicationInfo& info) {
+    if (!info.descriptor.name.empty() && names.insert(info.descriptor.name).second) return false;
+    out.left_out.push_back(fmt::format("application '{}': its name is empty or appears twice", info.descriptor.name));
+    return true;
+  });
+  const auto is_invalid = [&](const IceGrid::ApplicationInfo& info) {
+    const auto& problems = out.state.find_application(info.descriptor.name)->contents->problems;
+    if (problems.empty()) return false;
+    out.left_out.push_back(fmt::format("application '{}': {}", info.descriptor.name, problems.front()));
+    return true;
+  };
+  // Without an invalid application, another may lack a replica group.
+  do {
+    auto loaded = catalog_of(applications);
+    if (!loaded) return fail(loaded.error());
+    out.state = *std::move(loaded);
+  } while (std::erase_if(applications, is_invalid) != 0);
+  out.last_row_key = applications.size();
+  return {};
+}
+
+result<void> add_entry(const catalog::change& change, validated_data& out) {
+  std::vector<catalog::row> unused;
+  return catalog::apply(out.state, change, ++out.last_row_key, unused);
+}
+
+}  // namespace
+
+registry_data data_of(const catalog::state& state, const proxy_notation& proxies) {
+  registry_data out;
+  for (const auto& application : state.applications()) out.applications.push_back(*application.info);
+  for (const auto& object : state.objects()) {
+    if (!object.is_deployed()) out.objects.push_back({proxies.write(object.proxy()), std::string{object.type()}});
+  }
+  for (const auto& adapter : state.adapters()) {
+    out.adapters.push_back(
+        {std::string{adapter.id()}, std::string{adapter.replica_group()}, proxies.write(adapter.proxy())});
+  }
+  std::ranges::sort(out.applications, {}, [](const IceGrid::ApplicationInfo& info) { return info.descriptor.name; });
+  std::ranges::sort(out.objects, {}, &object_data::proxy);
+  std::ranges::sort(out.adapters, {}, &adapter_data::id);
+  return out;
+}
+
+result<catalog::state> catalog_of(const std::vector<IceGrid::ApplicationInfo>& applications) {
+  catalog::loader loader;
+  std::uint64_t row_key = 0;
+  for (const auto& stored : applications) {
+    const auto info = std::make_shared<const IceGrid::ApplicationInfo>(stored);
+    const auto row =
+        catalog::row_of(catalog::application{catalog::interned::make(info->descriptor.name), info, nullptr, ++row_key});
+    if (const auto added = loader.add(row.table, row.key, row.value.value_or(bytes{})); !added) {
+      return fail(added.error());
+    }
+  }
+  return loader.finish();
+}
+
+result<validated_data> validate(registry_data data, const proxy_notation& proxies) {
+  validated_data out;
+  if (auto added = add_applications(std::move(data.applications), out); !added) return fail(added.error());
+  for (const object_data& object : data.objects) {
+    const auto proxy = proxies.read(object.proxy);
+    const auto added = proxy ? add_entry(catalog::add_object{object.type, *proxy}, out) : fail(proxy.error());
+    if (!added) out.left_out.push_back(fmt::format("object '{}': {}", object.proxy, added.error().message));
+  }
+  for (const adapter_data& adapter : data.adapters) {
+    const bool is_new = out.state.find_adapter(adapter.id) == nullptr;
+    const auto proxy = is_new ? proxies.read(adapter.proxy) : fail(errc::already_exists, "it appears twice");
+    const auto added =
+        proxy ? add_entry(catalog::set_adapter{adapter.id, adapter.replica_group, *proxy}, out) : fail(proxy.error());
+    if (!added) out.left_out.push_back(fmt::format("adapter '{}': {}", adapter.id, added.error().message));
+  }
+  return out;
+}
+
+}  // namespace muster::transfer

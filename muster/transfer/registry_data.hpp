@@ -1,0 +1,56 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <IceGrid/Admin.h>
+
+#include "muster/base/result.hpp"
+#include "muster/catalog/encoded_proxy.hpp"
+#include "muster/catalog/row.hpp"
+#include "muster/catalog/state.hpp"
+
+namespace muster::transfer {
+
+struct object_data {
+  std::string proxy;
+  std::string type;
+};
+
+struct adapter_data {
+  std::string id;
+  std::string replica_group;
+  std::string proxy;
+};
+
+/// What an export holds. Objects and adapters are those that no application describes.
+struct registry_data {
+  std::vector<IceGrid::ApplicationInfo> applications;
+  std::vector<object_data> objects;
+  std::vector<adapter_data> adapters;
+};
+
+/// Port: proxies as text, which needs Ice's run time. `read` returns the bytes that `write` was given.
+struct proxy_notation {
+  std::function<std::string(byte_view)> write;
+  std::function<result<catalog::encoded_proxy>(const std::string&)> read;
+};
+
+/// The lists are sorted, so equal catalogs give equal data.
+[[nodiscard]] registry_data data_of(const catalog::state& state, const proxy_notation& proxies);
+
+/// A catalog with these applications, valid or not, and the row keys 1, 2, and so on. `corrupt` if two have one name.
+[[nodiscard]] result<catalog::state> catalog_of(const std::vector<IceGrid::ApplicationInfo>& applications);
+
+struct validated_data {
+  catalog::state state;
+  std::uint64_t last_row_key{};
+  std::vector<std::string> left_out;  ///< a sentence for each invalid entry
+};
+
+/// Builds a catalog of the entries that a master would accept. Applications may refer to each other in any order, and
+/// take precedence over objects and adapters.
+[[nodiscard]] result<validated_data> validate(registry_data data, const proxy_notation& proxies);
+
+}  // namespace muster::transfer

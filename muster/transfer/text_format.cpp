@@ -1,0 +1,209 @@
+#include "muster/transfer/text_format.hpp"
+
+#include <algorithm>
+#include <concepts>
+#include <map>
+#include <utility>
+
+#include <fmt/ranges.h>
+
+#include "muster/base/utf8.hpp"
+#include "muster/transfer/json_document.hpp"
+#include "muster/transfer/records.hpp"
+
+namespace muster::transfer {
+namespace {
+
+namespace json = boost::json;
+
+constexpr const char* format_name = "muster-registry";
+constexpr std::int64_t text_format_version = 1;
+
+class json_writer {
+ public:
+  template <typename Record>
+  static json::object record(const Record& value, json::object out) {
+    const name_list names = names_of(value);
+    std::size_t index = 0;
+    std::apply([&](const auto&... members) { (add(out, names.at(index++), write(members)), ...); }, members_of(value));
+    return out;
+  }
+
+ private:
+  static void add(json::object& out, std::string_view name, json::value value) {
+    const bool is_empty = value.is_null() || value == "" || value == json::array() || value == json::object();
+    if (!is_empty) out[name] = std::move(value);
+  }
+
+  static json::value write(const std::string& value) { return json::string(value); }
+
+  template <typename Value>
+  static json::value write(const Value& value) {
+    if constexpr (std::integral<Value>) {
+      return value;
+    } else {
+      return record(value, json::object());
+    }
+  }
+
+  template <typename Element>
+  static json::value write(const std::vector<Element>& list) {
+    json::array out;
+    for (const auto& element : list) out.push_back(write(element));
+    return out;
+  }
+
+  template <typename Element>
+  static json::value write(const std::map<std::string, Element>& map) {
+    json::object out;
+    for (const auto& [name, element] : map) out[name] = write(element);
+    return out;
+  }
+
+  template <typename Base>
+  static json::value write(const std::shared_ptr<Base>& instance) {
+    json::value out;
+    find_class<Base>([&]<typename Class>(Class*) {
+      const auto* known = dynamic_cast<const Class*>(instance.get());
+      if (known != nullptr) out = record(*known, json::object{{"class", Class::ice_staticId()}});
+      return known != nullptr;
+    });
+    return out;
+  }
+};
+
+/// Keeps the first error. `path` says where a value is, in the notation of jq.
+class json_reader {
+ public:
+  /// `extra` names members that the caller reads.
+  template <typename Record>
+  void record(const json::value& from, Record& to, const std::string& path, const name_list& extra) {
+    if (!from.is_object()) return refuse(path, "allowed is an object");
+    const name_list names = joined(names_of(to), extra);
+    check_names(from.get_object(), names, path);
+    std::size_t index = 0;
+    std::apply(
+        [&](const auto&... members) { (this->member(from.get_object(), names.at(index++), members, path), ...); },
+        members_of(std::as_const(to)));
+  }
+
+  [[nodiscard]] const result<void>& outcome() const { return outcome_; }
+
+ private:
+  void refuse(const std::string& path, std::string_view reason) {
+    if (outcome_) outcome_ = fail(errc::invalid_argument, "{}: {}", path, reason);
+  }
+
+  static std::string below(const std::string& path, std::string_view name) { return fmt::format("{}.{}", path, name); }
+
+  void check_names(const json::object& from, const name_list& names, const std::string& path) {
+    for (const auto& given : from) {
+      const std::string_view name = given.key();
+      if (std::ranges::find(names, name) != names.end()) continue;
+      return refuse(below(path, name), fmt::format("no such member; allowed are {}", fmt::join(names, ", ")));
+    }
+  }
+
+  template <typename Member>
+  void member(const json::object& from, std::string_view name, const Member& to, const std::string& path) {
+    if (const auto* given = from.if_contains(name)) {
+      // Ice's tuples have const references, but the record is not constant.
+      read(*given, const_cast<Member&>(to), below(path, name));
+    } else if (std::same_as<Member, bool>) {
+      refuse(below(path, name), "it is missing; allowed is true or false");
+    }
+  }
+
+  void read(const json::value& from, std::string& to, const std::string& path) {
+    if (!from.is_string()) return refuse(path, "allowed is a string");
+    to.assign(from.get_string().data(), from.get_string().size());
+  }
+
+  void read(const json::value& from, bool& to, const std::string& path) {
+    if (!from.is_bool()) return refuse(path, "allowed is true or false");
+    to = from.get_bool();
+  }
+
+  template <typename Value>
+  void read(const json::value& from, Value& to, const std::string& path) {
+    if constexpr (std::integral<Value>) {
+      if (!from.is_int64() || !std::in_range<Value>(from.get_int64())) {
+        return refuse(path, fmt::format("allowed is a whole number of {} bits", 8 * sizeof(Value)));
+      }
+      to = static_cast<Value>(from.get_int64());
+    } else {
+      record(from, to, path, {});
+    }
+  }
+
+  template <typename Element>
+  void read(const json::value& from, std::vector<Element>& to, const std::string& path) {
+    if (!from.is_array()) return refuse(path, "allowed is a list");
+    for (std::size_t i = 0; i < from.get_array().size() && outcome_; ++i) {
+      read(from.get_array()[i], to.emplace_back(), fmt::format("{}[{}]", path, i));
+    }
+  }
+
+  template <typename Element>
+  void read(const json::value& from, std::map<std::string, Element>& to, const std::string& path) {
+    if (!from.is_object()) return refuse(path, "allowed is an object");
+    for (const auto& given : from.get_object())
+      read(given.value(), to[std::string(given.key())], below(path, given.key()));
+  }
+
+  template <typename Base>
+  void read(const json::value& from, std::shared_ptr<Base>& to, const std::string& path) {
+    if (from.is_null()) return;
+    const auto* named = from.is_object() ? from.get_object().if_contains("class") : nullptr;
+    name_list allowed;
+    const bool is_known = find_class<Base>([&]<typename Class>(Class*) {
+      allowed.push_back(Class::ice_staticId());
+      if (named == nullptr || *named != Class::ice_staticId().c_str()) return false;
+      auto instance = std::make_shared<Class>();
+      this->record(from, *instance, path, {"class"});
+      to = std::move(instance);
+      return true;
+    });
+    if (!is_known) refuse(below(path, "class"), fmt::format("allowed are {}", fmt::join(allowed, ", ")));
+  }
+
+  result<void> outcome_;
+};
+
+bool has_member(const json::value& document, std::string_view name, const json::value& expected) {
+  const auto* given = document.is_object() ? document.get_object().if_contains(name) : nullptr;
+  return given != nullptr && *given == expected;
+}
+
+}  // namespace
+
+std::string to_text(const registry_data& data) {
+  json::value document =
+      json_writer::record(data, json::object{{"format", format_name}, {"version", text_format_version}});
+  std::string text = write_document(document);
+  if (utf8_prefix(text) == text.size()) return text;
+  // Ice for C++ passes on any bytes as a string.
+  document.get_object()["rawBytes"] = true;
+  return write_document(document);
+}
+
+result<registry_data> from_text(std::string_view text) {
+  const auto document = parse_document(text);
+  if (!document) return fail(document.error());
+  if (!has_member(*document, "format", format_name)) {
+    return fail(errc::invalid_argument, R"(it is not an export of muster, which has "format": "{}")", format_name);
+  }
+  if (!has_member(*document, "version", text_format_version)) {
+    return fail(errc::incompatible, ".version: this program reads only the number {}", text_format_version);
+  }
+  if (const auto valid = utf8_prefix(text); valid != text.size() && !has_member(*document, "rawBytes", true)) {
+    return fail(errc::invalid_argument, "line {} is not in UTF-8; save the file as UTF-8", line_at(text, valid));
+  }
+  registry_data out;
+  json_reader reader;
+  reader.record(*document, out, "", {"format", "version", "rawBytes"});
+  if (!reader.outcome()) return fail(reader.outcome().error());
+  return out;
+}
+
+}  // namespace muster::transfer

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "muster/session/allocation_table.hpp"
+
+namespace muster::sim::allocations {
+
+/// A slow and plain model of allocation. It gets the same inputs as the table, and judges the table's effects.
+class checker {
+ public:
+  struct request {
+    session::session_id asker;
+    session::allocation_target target;
+    instant deadline;
+  };
+
+  void handle_offer(const session::offer& present);
+  void handle_request(session::allocation_ticket ticket, const request& asked) { waiting_.emplace(ticket, asked); }
+  /// Returns whether the release must succeed.
+  [[nodiscard]] bool handle_release(session::session_id holder, const Ice::Identity& id);
+  void handle_ended(session::session_id ended);
+
+  /// To be called after each input. The error names the broken promise.
+  [[nodiscard]] result<void> judge(const session::allocation_effects& effects, instant now);
+
+ private:
+  [[nodiscard]] result<void> judge(const session::allocation_effects::answer& answer, instant now);
+  [[nodiscard]] bool may_fail(const request& asked, errc code, instant now) const;
+  [[nodiscard]] std::set<Ice::Identity> grantable(const request& asked) const;
+  /// The states of the servers that have an object for this request.
+  [[nodiscard]] std::set<session::availability> states_for(const request& asked) const;
+  [[nodiscard]] std::set<session::session_id> holders_of(const session::offered_server& server) const;
+  [[nodiscard]] bool is_exclusive(const session::offered_server& server) const;
+  void update_owners();
+
+  session::offer offer_;
+  std::map<Ice::Identity, session::session_id> holders_;
+  std::map<session::allocation_ticket, request> waiting_;
+  std::set<session::session_id> ended_;
+  std::map<std::string, session::session_id> owners_;
+  std::map<std::string, session::session_id> announced_owners_;
+};
+
+}  // namespace muster::sim::allocations

@@ -1,0 +1,160 @@
+#include "sim/allocations/run.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "sim/allocations/checker.hpp"
+
+namespace muster::sim::allocations {
+namespace {
+
+class master {
+ public:
+  master(std::uint64_t seed, const run_style& style)
+      : defect_{static_cast<sabotage>(style.defect)},
+        clients_vanish_at_{std::chrono::seconds{style.is_long ? 60 : 10}},
+        random_{seed},
+        log_{style.trace},
+        table_{seed} {
+    out_.seed = seed;
+  }
+
+  [[nodiscard]] run_outcome run() && {
+    const auto clients = 2 + random_.below(10);
+    const auto servers = 1 + random_.below(4);
+    objects_ = 1 + random_.below(10);
+    out_.scenario = fmt::format("{} clients, {} objects, {} servers", clients, objects_, servers);
+    while (offer_.size() < servers) offer_.push_back({fmt::format("s{}", offer_.size()), random_.chance(1, 2)});
+    for (std::uint64_t i = 0; i < 2 * objects_; ++i) place_object();
+    update();
+    for (std::uint64_t i = 0; i < clients; ++i) act({});
+    while (violation_.empty() && clock_.run_one()) plan_tick();
+    if (sessions_.size() + table_.held() + table_.waiting() != 0) {
+      violate("vanished clients have left something behind");
+    }
+    close(out_, violation_, clock_, log_);
+    return std::move(out_);
+  }
+
+ private:
+  duration up_to_ms(std::uint64_t bound) { return std::chrono::milliseconds{random_.below(bound)}; }
+  Ice::Identity any_identity() { return {fmt::format("o{}", random_.below(objects_)), ""}; }
+  std::string any_type() { return fmt::format("::T{}", random_.below(2)); }
+  session::offered_server& any_server() { return offer_[random_.below(offer_.size())]; }
+
+  // Adds, moves or removes an object.
+  void place_object() {
+    const auto id = any_identity();
+    for (auto& server : offer_) std::erase_if(server.objects, [&](const auto& object) { return object.id == id; });
+    auto& host = any_server();
+    if (random_.chance(3, 4)) host.objects.push_back({id, any_type()});
+  }
+
+  void update() {
+    if (random_.chance(1, 2)) place_object();
+    auto& changed = any_server();
+    changed.is_exclusive = random_.chance(1, 2);
+    changed.state = static_cast<session::availability>(random_.chance(1, 2) ? 0 : random_.below(4));
+    for (const auto& server : offer_) {
+      for (const auto& object : server.objects) {
+        log_.line(clock_.now(), server.id, "offers {} of {}, exclusive {}, state {}", object.id.name, object.type,
+                  server.is_exclusive, static_cast<int>(server.state));
+      }
+    }
+    model_.handle_offer(offer_);
+    if (defect_ != sabotage::misses_updates || random_.chance(1, 2)) table_.handle_offer(offer_);
+    check();
+    if (clock_.now() < clients_vanish_at_) clock_.after(up_to_ms(1000), [this] { update(); });
+  }
+
+  // One step of a client. After a long pause it finds that its session has ended.
+  void act(session::session_id id) {
+    if (!sessions_.keep_alive(id, clock_.now())) {
+      id = sessions_.create(session::session_kind::client, "user", std::chrono::seconds{1}, clock_.now()).value();
+    } else if (random_.chance(1, 20)) {
+      end(sessions_.destroy(id).value().id);
+    } else if (random_.chance(1, 2)) {
+      allocate(id);
+    } else {
+      release(id);
+    }
+    const auto pause = up_to_ms(random_.chance(1, 30) ? 3000 : 300);
+    if (clock_.now() < clients_vanish_at_) clock_.after(pause, [this, id] { act(id); });
+  }
+
+  void allocate(session::session_id asker) {
+    checker::request asked{asker, any_type(), instant_never};
+    if (random_.chance(1, 2)) asked.target = any_identity();
+    if (random_.chance(1, 2)) asked.deadline = clock_.now() + up_to_ms(4) * 200;
+    const auto ticket = table_.handle_request(asker, asked.target, asked.deadline);
+    const auto* id = std::get_if<Ice::Identity>(&asked.target);
+    log_.line(clock_.now(), "m", "request {} of session {} for {}", ticket, asker,
+              id != nullptr ? id->name : std::get<std::string>(asked.target));
+    model_.handle_request(ticket, asked);
+    check();
+  }
+
+  void release(session::session_id holder) {
+    const auto& held = table_.objects_of(holder);
+    const auto id = held.empty() || random_.chance(1, 4) ? any_identity() : *held.begin();
+    log_.line(clock_.now(), "m", "session {} releases {}", holder, id.name);
+    const bool must_succeed = model_.handle_release(holder, id);
+    if (table_.handle_release(holder, id).has_value() != must_succeed) violate("a release has the wrong outcome");
+    check();
+  }
+
+  void end(session::session_id ended) {
+    log_.line(clock_.now(), "m", "session {} ends", ended);
+    model_.handle_ended(ended);
+    if (defect_ != sabotage::keeps_ended_sessions) table_.handle_ended(ended);
+    check();
+  }
+
+  void plan_tick() {
+    const auto next = std::min(sessions_.next_deadline(), table_.next_deadline());
+    if (next == instant_never || !ticks_.insert(next).second) return;
+    clock_.at(next, [this] {
+      for (const auto& expired : sessions_.expire(clock_.now())) end(expired.id);
+      check();
+    });
+  }
+
+  void check() {
+    auto effects = table_.poll_effects(clock_.now());
+    if (defect_ == sabotage::reverses_answers) std::ranges::reverse(effects.answers);
+    if (defect_ == sabotage::loses_owners) effects.owners.clear();
+    for (const auto& [ticket, asker, outcome] : effects.answers) {
+      log_.line(clock_.now(), "m", "request {}: {}", ticket, outcome ? outcome->name : outcome.error().message);
+      if (outcome) ++out_.achieved;
+    }
+    if (const auto verdict = model_.judge(effects, clock_.now()); !verdict) violate(verdict.error().message);
+  }
+
+  void violate(const std::string& promise) {
+    if (violation_.empty()) violation_ = promise;
+  }
+
+  const sabotage defect_;
+  const instant clients_vanish_at_;
+  prng random_;
+  scheduler clock_;
+  trace log_;
+  std::uint64_t objects_{0};
+  session::offer offer_;
+  session::session_table sessions_;
+  session::allocation_table table_;
+  checker model_;
+  std::set<instant> ticks_;
+  std::string violation_;
+  run_outcome out_;
+};
+
+}  // namespace
+
+std::vector<std::string_view> sabotage_names() {
+  return {"none", "keeps_ended_sessions", "misses_updates", "reverses_answers", "loses_owners"};
+}
+
+run_outcome run_seed(std::uint64_t seed, const run_style& style) { return master{seed, style}.run(); }
+
+}  // namespace muster::sim::allocations

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "sim/worlds.hpp"
+
+namespace muster::sim::allocations {
+
+/// Defects outside the cores, which the checker must find.
+enum class sabotage : std::uint8_t { none, keeps_ended_sessions, misses_updates, reverses_answers, loses_owners };
+
+/// In the order of the enumerators.
+[[nodiscard]] std::vector<std::string_view> sabotage_names();
+
+/// Runs one master's sessions and allocations. Clients allocate, release, leave and vanish, while updates move and
+/// remove objects and servers fail. At the end all clients vanish, and nothing of them may remain.
+[[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_style& style);
+
+}  // namespace muster::sim::allocations

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <deque>
+
+#include "sim/nodes/node.hpp"
+
+namespace muster::sim::nodes {
+
+/// All replicas and nodes of a run.
+struct grid {
+  explicit grid(site& in_place) : place{in_place} {
+    for (std::size_t i = 0; i < place.settings.replicas; ++i) replicas.emplace_back(place, committed, i).start();
+    for (std::size_t i = 0; i < place.settings.nodes; ++i)
+      nodes.emplace_back(place, committed, replicas, wires, i).start();
+  }
+
+  [[nodiscard]] scheduler& clock() noexcept { return place.clock; }
+  /// False once a promise is broken.
+  [[nodiscard]] bool step() { return place.violation.empty() && place.clock.run_one(); }
+
+  site& place;
+  history committed{place};
+  network wires{place};
+  replica_list replicas;
+  std::deque<node> nodes;
+};
+
+}  // namespace muster::sim::nodes

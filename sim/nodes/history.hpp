@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "muster/catalog/state.hpp"
+#include "sim/nodes/site.hpp"
+
+namespace muster::sim::nodes {
+
+/// The administrator's intent for one server. Its only adapter has the server's id, and is a member of `group_id`.
+struct intent {
+  std::string node;
+  std::string activation;
+  /// New each time the id is deployed, and larger than before. The node sees it as the server's first option.
+  std::uint64_t generation{0};
+  std::string executable;  ///< a change restarts the server
+  std::string setting;     ///< the value of the property `setting_name`; a change is delivered to the running server
+};
+
+inline constexpr const char* group_id = "group";
+inline constexpr const char* setting_name = "Setting";
+
+/// The committed states of the catalog, by serial. It stands for replication, which has a world of its own.
+class history {
+ public:
+  explicit history(site& place);
+
+  /// Adds, changes, moves or removes one random server.
+  void commit_change();
+  void promote(std::size_t replica) noexcept {
+    master_ = replica;
+    ++term_;
+  }
+
+  [[nodiscard]] std::size_t master() const noexcept { return master_; }
+  [[nodiscard]] std::uint64_t term() const noexcept { return term_; }
+  [[nodiscard]] std::uint64_t last_serial() const noexcept { return states_.size() - 1; }
+  [[nodiscard]] const catalog::state& state_at(std::uint64_t serial) const { return states_.at(serial); }
+  [[nodiscard]] const std::map<std::string, intent>& desired() const noexcept { return desired_; }
+  [[nodiscard]] bool is_removed(std::uint64_t generation) const { return removed_.contains(generation); }
+  [[nodiscard]] std::string random_server_id() const;
+
+ private:
+  void commit();
+
+  site& site_;
+  std::map<std::string, intent> desired_;
+  std::set<std::uint64_t> removed_;
+  std::vector<catalog::state> states_;
+  std::size_t master_{0};
+  std::uint64_t term_{1};
+};
+
+}  // namespace muster::sim::nodes

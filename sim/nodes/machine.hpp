@@ -1,0 +1,67 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "muster/grid_node/ready.hpp"
+#include "sim/nodes/replica.hpp"
+
+namespace muster::sim::nodes {
+
+/// The directories and server processes of a node's machine, which outlive the node's process. Like an Ice server, a
+/// process registers its process object and then its adapter, through any replica, and exits if that fails.
+///
+/// The machine checks that a server never has two processes, and that only the data of removed servers is erased.
+class machine {
+ public:
+  struct process {
+    std::int32_t pid{0};
+    std::string executable;
+    std::string setting;
+    bool is_stopping{false};
+  };
+
+  struct directory {
+    grid_node::shared_plan installed;
+    std::uint64_t generation{0};  ///< the latest one that has used it
+    bool is_enabled{true};
+  };
+
+  machine(site& place, const history& committed, replica_list& replicas, std::size_t number,
+          std::function<void(const grid_node::process_ended&)> on_ended);
+
+  [[nodiscard]] grid_node::action_done perform(const grid_node::host_action& action);
+  [[nodiscard]] grid_node::call_done perform(const grid_node::remote_call& call);
+  [[nodiscard]] std::vector<grid_node::found_server> scan() const;
+  void crash(const std::string& server) { end(server, true); }
+  void lose_power() noexcept { processes_.clear(); }
+
+  [[nodiscard]] const std::string& name() const noexcept { return name_; }
+  [[nodiscard]] const std::map<std::string, process>& processes() const noexcept { return processes_; }
+  [[nodiscard]] const std::map<std::string, directory>& directories() const noexcept { return directories_; }
+
+ private:
+  void erase(const std::string& server);
+  [[nodiscard]] std::int32_t spawn(const descriptor::server_plan& plan);
+  void register_then(const std::string& server, std::int32_t pid, const node_protocol::command& command,
+                     const std::function<void()>& next);
+  void shut_down(const std::string& server);
+  void end(const std::string& server, bool has_failed);
+  [[nodiscard]] bool runs(const std::string& server, std::int32_t pid) const;
+
+  site& site_;
+  const history& history_;
+  replica_list& replicas_;
+  std::string name_;
+  std::function<void(const grid_node::process_ended&)> on_ended_;
+  std::map<std::string, process> processes_;
+  std::map<std::string, directory> directories_;
+  std::int32_t last_pid_;  ///< pids differ between machines, because they also serve as ports
+};
+
+/// The value of `setting_name` in the server's configuration.
+[[nodiscard]] std::string setting_of(const descriptor::server_plan& plan);
+
+}  // namespace muster::sim::nodes

@@ -1,0 +1,97 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "muster/node_protocol/messages.hpp"
+#include "sim/links.hpp"
+#include "sim/nodes/site.hpp"
+
+namespace muster::sim::nodes {
+
+/// One direction of a connection. Like TCP it keeps the order, and holds messages back while the network is cut.
+template <typename Message>
+class stream {
+ public:
+  stream(site& place, const links& cuts, node_index from, node_index to)
+      : site_{place}, cuts_{cuts}, from_{from}, to_{to} {}
+
+  void send(Message message) { push(std::move(message)); }
+  /// The receiver learns of it after the messages that were sent before.
+  void close() {
+    push(std::nullopt);
+    is_closed_ = true;
+  }
+  /// Loses the messages in flight, and closes.
+  void reset() {
+    for (auto& entry : in_flight_) entry.second.reset();
+    close();
+  }
+  [[nodiscard]] bool is_closed() const noexcept { return is_closed_; }
+
+  /// Gets each message, and an empty value at the end.
+  std::function<void(std::optional<Message>)> receiver;
+
+ private:
+  static constexpr duration retransmission_interval = std::chrono::milliseconds{300};
+
+  void push(std::optional<Message> message) {
+    if (is_closed_) return;
+    in_flight_.emplace_back(site_.clock.now() + site_.delay(site_.settings.network_delay_max), std::move(message));
+    if (in_flight_.size() == 1) deliver_at(in_flight_.front().first);
+  }
+
+  void deliver_at(instant when) {
+    site_.clock.at(when, [this] {
+      if (cuts_.is_cut(from_, to_)) {
+        deliver_at(site_.clock.now() + retransmission_interval);
+        return;
+      }
+      auto message = std::move(in_flight_.front().second);
+      in_flight_.pop_front();
+      if (!in_flight_.empty()) deliver_at(in_flight_.front().first);
+      if (receiver) receiver(std::move(message));
+    });
+  }
+
+  site& site_;
+  const links& cuts_;
+  node_index from_;
+  node_index to_;
+  std::deque<std::pair<instant, std::optional<Message>>> in_flight_;
+  bool is_closed_{false};
+};
+
+struct connection {
+  stream<node_protocol::to_replica> to_replica;
+  stream<node_protocol::to_node> to_node;
+};
+
+/// All connections of a run. The machines of replicas have the first indices, those of nodes the following ones.
+class network {
+ public:
+  explicit network(site& place) : site_{place}, cuts_{place.settings.replicas + place.settings.nodes, place.random} {}
+
+  [[nodiscard]] connection& connect(node_index node, node_index replica) {
+    return connections_.emplace_back(connection{{site_, cuts_, node, replica}, {site_, cuts_, replica, node}});
+  }
+
+  void reset_some() {
+    for (auto& open : connections_) {
+      if (open.to_node.is_closed() || !site_.random.chance(1, 2)) continue;
+      open.to_replica.reset();
+      open.to_node.reset();
+    }
+  }
+
+  [[nodiscard]] links& cuts() noexcept { return cuts_; }
+
+ private:
+  site& site_;
+  links cuts_;
+  std::deque<connection> connections_;
+};
+
+}  // namespace muster::sim::nodes

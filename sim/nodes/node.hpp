@@ -1,0 +1,63 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "muster/grid_node/node.hpp"
+#include "sim/nodes/machine.hpp"
+
+namespace muster::sim::nodes {
+
+/// A node's process: the real core, driven on a simulated machine. It checks that the core answers no request twice.
+class node {
+ public:
+  node(site& place, const history& committed, replica_list& replicas, network& wires, std::size_t number);
+
+  void start();
+  /// In good order. A service manager starts the node again after each end.
+  void stop();
+  void kill();
+  /// Its servers end too, and its connections fall silent without closing.
+  void lose_power();
+
+  /// Null while the node does not run.
+  [[nodiscard]] const grid_node::node* core() const noexcept { return core_.get(); }
+  [[nodiscard]] machine& host() noexcept { return machine_; }
+  [[nodiscard]] const machine& host() const noexcept { return machine_; }
+  /// Whether a request on an open link has no reply yet.
+  [[nodiscard]] bool owes_replies() const;
+
+ private:
+  struct open_link {
+    connection* wire{nullptr};
+    std::set<std::uint64_t> unanswered{};
+  };
+
+  void turn();
+  void connect(const grid_node::new_link& wanted);
+  void receive(node_protocol::link_id link, std::optional<node_protocol::to_node> message);
+  void send(grid_node::outgoing message);
+  void search();
+  void handle_ended(const grid_node::process_ended& ended);
+  /// Runs an input of the core at that time, unless this process has ended by then.
+  void input_at(instant when, task input);
+  /// The same after a delay of the host, and after the earlier inputs of this queue.
+  void input_in_order(instant& queue, task input);
+
+  site& site_;
+  replica_list& replicas_;
+  network& network_;
+  node_index index_;
+  machine machine_;
+  turn_timer timer_;
+
+  std::unique_ptr<grid_node::node> core_;
+  std::uint64_t life_{0};  ///< counts the ends of the process
+  std::map<node_protocol::link_id, open_link> links_;
+  std::map<std::string, instant> actions_;  ///< by server: the time of the host's last action
+  std::map<std::string, instant> events_;   ///< by server: the time of the host's last event
+};
+
+}  // namespace muster::sim::nodes

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "muster/observation/feed.hpp"
+#include "sim/nodes/site.hpp"
+
+namespace muster::sim::nodes {
+
+/// A slow observer of one replica's nodes, behind a real feed with a short queue. It builds its own picture from the
+/// notifications, and checks that none is missing or repeated. After an overflow it subscribes again.
+class observer {
+ public:
+  explicit observer(site& place) : site_{place}, subscription_{feed_.subscribe(observation::topic::nodes)} {}
+
+  void handle_picture(const deployment::picture& nodes);
+
+ private:
+  /// A value for each node, server and adapter, by the node and a name. Default values have no entry.
+  using facts = std::map<std::pair<std::string, std::string>, std::string>;
+
+  [[nodiscard]] static facts facts_of(const deployment::picture& nodes);
+  void turn();
+  void receive(const observation::notification& call);
+  void learn(const facts::key_type& subject, const std::string& value);
+
+  site& site_;
+  observation::feed feed_{8};
+  observation::subscription_id subscription_;
+  deployment::picture present_;
+  facts known_;
+  bool is_busy_{false};
+};
+
+}  // namespace muster::sim::nodes

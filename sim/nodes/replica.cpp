@@ -1,0 +1,188 @@
+#include "sim/nodes/replica.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::sim::nodes {
+namespace {
+
+// Above the longest time limit of the tracker: that of a start of a server that its node has not reported.
+constexpr duration answer_bound = std::chrono::seconds{90};
+
+catalog::encoded_proxy proxy_of(const locator::located& answer) {
+  return answer.is_found() ? catalog::encoded_proxy::read(answer.proxy).value() : catalog::encoded_proxy{};
+}
+
+}  // namespace
+
+replica::replica(site& place, const history& committed, node_index index)
+    : site_{place},
+      history_{committed},
+      index_{index},
+      name_{fmt::format("r{}", index)},
+      address_{proxy_at(static_cast<std::int32_t>(index))},
+      timer_{place.clock, [this] { turn(); }} {}
+
+// --- Its life ---
+
+void replica::start() {
+  if (runs()) return;
+  site_.note(name_, "** starts");
+  tracker_ = std::make_unique<deployment::node_tracker>(deployment::options{
+      .replica_name = name_, .logs_nodes = true, .session_timeout = site_.settings.session_timeout});
+  if (history_.master() == index_) {
+    catch_up(history_.last_serial());
+    return;
+  }
+  publish();
+  site_.clock.after(site_.delay(site_.settings.slave_lag_max), [this] { catch_up(history_.last_serial()); });
+}
+
+void replica::stop() {
+  if (!runs()) return;
+  tracker_->handle_stop(site_.clock.now());
+  turn();
+  if (has_open_calls()) site_.violate("{} has stopped and left a call without an answer", name_);
+  kill();
+}
+
+void replica::kill() {
+  if (!runs()) return;
+  site_.note(name_, "** ends");
+  tracker_.reset();
+  picture_ = {};
+  observer_.handle_picture(picture_);
+  view_ = {};
+  for (const auto& [link, open] : std::exchange(links_, {})) open->to_node.close();
+  for (const auto& [caller, done] : std::exchange(calls_, {})) done(false);
+}
+
+void replica::catch_up(std::uint64_t serial) {
+  if (!runs()) return;
+  stored_.term = history_.term();
+  stored_.serial = std::max(stored_.serial, serial);
+  publish();
+}
+
+void replica::publish() {
+  const bool is_master = history_.master() == index_;
+  view_.state = history_.state_at(stored_.serial);
+  tracker_->handle_replica({.contents = view_.state,
+                            .status = {is_master, stored_, {{name_, address_}}},
+                            .serves = true,
+                            .takes_changes = is_master},
+                           site_.clock.now());
+  turn();
+}
+
+// --- Links ---
+
+void replica::accept(connection& opened) {
+  const node_protocol::link_id link{++last_number_};
+  links_.emplace(link, &opened);
+  opened.to_replica.receiver = [this, link](auto message) { receive(link, std::move(message)); };
+}
+
+void replica::receive(node_protocol::link_id link, std::optional<node_protocol::to_replica> message) {
+  if (!links_.contains(link)) return;
+  timer_.wake();
+  if (!message) {
+    links_.extract(link).mapped()->to_node.close();
+    tracker_->handle_closed(link, site_.clock.now());
+    return;
+  }
+  const bool is_report = std::holds_alternative<node_protocol::report>(*message);
+  if (is_report && site_.defect == sabotage::loses_reports && site_.random.chance(1, 5)) return;
+  tracker_->handle_message(link, fmt::format("link {}", link), *std::move(message), site_.clock.now());
+}
+
+void replica::turn() {
+  if (!runs()) return;
+  auto effects = tracker_->poll_ready(site_.clock.now());
+  if (effects.picture) {
+    picture_ = *effects.picture;
+    view_.running = picture_.activity;
+    observer_.handle_picture(picture_);
+  }
+  for (auto& message : effects.messages) send(std::move(message));
+  for (const auto link : effects.links_to_close) {
+    if (const auto open = links_.extract(link)) open.mapped()->to_node.close();
+  }
+  site_.note_events(name_, effects.events);
+  for (const auto& [caller, outcome] : effects.answers) answer(caller, outcome.has_value());
+  for (const auto& [caller, outcome] : effects.rollouts) answer(caller, outcome.unconfirmed.empty());
+  timer_.wake_at(tracker_->next_deadline());
+}
+
+void replica::send(deployment::outgoing message) {
+  if (auto* assigned = std::get_if<node_protocol::assignment>(&message.content)) {
+    if (site_.defect == sabotage::loses_plans && !assigned->is_complete) assigned->servers.clear();
+    if (site_.defect == sabotage::removes_dropped) {
+      for (const auto& id : assigned->dropped) assigned->removed.push_back({id});
+    }
+  }
+  if (const auto open = links_.find(message.link); open != links_.end()) {
+    open->second->to_node.send(std::move(message.content));
+  }
+}
+
+// --- Calls ---
+
+void replica::request(const std::string& server, node_protocol::command command, const call_done& done) {
+  if (const auto* placed = view_.state.find_server(server)) {
+    tracker_->handle_request(enlist(done), placed->entry.node, std::move(command), site_.clock.now());
+  } else {
+    done(false);
+  }
+}
+
+void replica::locate(const std::string& id, const locate_done& done) {
+  bytes merged;
+  auto found = resolver_.find_adapter(view_, id, locator::encoding::v1_1, site_.random, merged);
+  if (!found.should_wait()) {
+    for (const auto& adapter : found.missing.adapters) tracker_->handle_activate(adapter, site_.clock.now());
+    timer_.wake();
+    done(proxy_of(found));
+    return;
+  }
+  const auto caller = enlist([this, id, done](bool /*has_succeeded*/) {
+    bytes buffer;
+    done(proxy_of(locator::resolver::find_adapter_again(view_, id, locator::encoding::v1_1, site_.random, buffer)));
+  });
+  tracker_->handle_locate(caller, id, std::move(found.missing), site_.clock.now());
+}
+
+void replica::await_applied() {
+  tracker_->handle_await_applied(enlist([](bool) {}), stored_.serial, site_.clock.now());
+}
+
+deployment::ticket replica::enlist(call_done done) {
+  const deployment::ticket caller{++last_number_};
+  calls_.emplace(caller, std::move(done));
+  site_.clock.after(answer_bound, [this, caller] {
+    if (calls_.contains(caller)) site_.violate("{} has left call {} without an answer", name_, caller);
+  });
+  timer_.wake();
+  return caller;
+}
+
+void replica::answer(deployment::ticket caller, bool has_succeeded) {
+  if (site_.defect == sabotage::loses_answers && site_.random.chance(1, 20)) return;
+  const auto call = calls_.extract(caller);
+  if (call.empty()) {
+    site_.violate("{} answers call {} twice", name_, caller);
+    return;
+  }
+  if (has_succeeded) ++successes_;
+  call.mapped()(has_succeeded);
+}
+
+replica* any_running(replica_list& replicas, prng& random) {
+  const auto first = random.below(replicas.size());
+  for (std::size_t step = 0; step < replicas.size(); ++step) {
+    if (auto& candidate = replicas[(first + step) % replicas.size()]; candidate.runs()) return &candidate;
+  }
+  return nullptr;
+}
+
+}  // namespace muster::sim::nodes

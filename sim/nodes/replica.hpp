@@ -1,0 +1,79 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "muster/deployment/node_tracker.hpp"
+#include "muster/locator/resolver.hpp"
+#include "sim/nodes/history.hpp"
+#include "sim/nodes/network.hpp"
+#include "sim/nodes/observer.hpp"
+
+namespace muster::sim::nodes {
+
+/// A replica's process: a real tracker and resolver, on a copy of the history that may lag. It checks that each call
+/// gets one answer within its bound.
+class replica {
+ public:
+  using call_done = std::function<void(bool has_succeeded)>;
+  /// Gets the null proxy if the request failed.
+  using locate_done = std::function<void(const catalog::encoded_proxy&)>;
+
+  replica(site& place, const history& committed, node_index index);
+
+  void start();
+  void stop();
+  void kill();
+  /// Takes the history's role and term, and its changes up to this serial.
+  void catch_up(std::uint64_t serial);
+  void accept(connection& opened);
+
+  // The replica must run.
+  /// Sends the command to the node that this replica's catalog names for the server.
+  void request(const std::string& server, node_protocol::command command, const call_done& done);
+  void locate(const std::string& id, const locate_done& done);
+  void await_applied();
+
+  [[nodiscard]] bool runs() const noexcept { return tracker_ != nullptr; }
+  [[nodiscard]] const std::string& name() const noexcept { return name_; }
+  [[nodiscard]] const catalog::encoded_proxy& address() const noexcept { return address_; }
+  [[nodiscard]] const deployment::picture& picture() const noexcept { return picture_; }
+  [[nodiscard]] bool has_open_calls() const noexcept { return !calls_.empty(); }
+  [[nodiscard]] std::uint64_t successes() const noexcept { return successes_; }
+
+ private:
+  void publish();
+  void receive(node_protocol::link_id link, std::optional<node_protocol::to_replica> message);
+  void turn();
+  void send(deployment::outgoing message);
+  [[nodiscard]] deployment::ticket enlist(call_done done);
+  void answer(deployment::ticket caller, bool has_succeeded);
+
+  site& site_;
+  const history& history_;
+  node_index index_;
+  std::string name_;
+  catalog::encoded_proxy address_;
+  turn_timer timer_;
+  observer observer_{site_};
+  node_protocol::position stored_;
+
+  std::unique_ptr<deployment::node_tracker> tracker_;
+  deployment::picture picture_;
+  locator::view view_;
+  locator::resolver resolver_;
+  std::map<node_protocol::link_id, connection*> links_;
+  std::map<deployment::ticket, call_done> calls_;
+  std::uint64_t last_number_{0};  ///< of links and tickets
+  std::uint64_t successes_{0};
+};
+
+using replica_list = std::deque<replica>;
+
+/// Null if none runs.
+[[nodiscard]] replica* any_running(replica_list& replicas, prng& random);
+
+}  // namespace muster::sim::nodes

@@ -1,0 +1,80 @@
+#include "sim/nodes/run.hpp"
+
+#include "sim/faults.hpp"
+#include "sim/nodes/checker.hpp"
+#include "sim/nodes/fault_injector.hpp"
+#include "sim/nodes/workload.hpp"
+
+namespace muster::sim::nodes {
+namespace {
+
+void run_for(grid& all, duration time) {
+  const auto end = all.clock().now() + time;
+  while (all.clock().now() < end && all.step()) {
+  }
+}
+
+void end_faults(grid& all) {
+  using std::chrono::seconds;
+  all.place.note("sim", "** the faults end");
+  all.place.is_fault_free = true;
+  all.wires.cuts().heal_all();
+  for (auto& ended : all.replicas) ended.start();
+  // The grid may look quiet while late messages and slow processes are still under way.
+  run_for(all, seconds{10});
+  if (step_until(
+          all, [&] { return check_quiet(all).has_value(); }, seconds{100}, seconds{1}))
+    return;
+  if (const auto verdict = check_quiet(all); !verdict) all.place.violate("{}", verdict.error().message);
+}
+
+void expect_located(site& place, replica& through, const machine& host, const std::string& server) {
+  through.locate(server, [&place, &through, &host, server](const catalog::encoded_proxy& proxy) {
+    const auto process = host.processes().find(server);
+    if (process == host.processes().end() || proxy != proxy_at(process->second.pid)) {
+      place.violate("{} does not locate {}", through.name(), server);
+    }
+  });
+}
+
+void locate_all(grid& all) {
+  if (all.replicas.size() > 1) all.replicas[all.committed.master()].kill();
+  for (const auto& located : all.nodes) {
+    for (const auto& status : located.core()->statuses()) {
+      if (!status.is_enabled || !status.starts_on_demand) continue;
+      for (auto& through : all.replicas) {
+        if (through.runs()) expect_located(all.place, through, located.host(), status.id);
+      }
+    }
+  }
+  run_for(all, std::chrono::seconds{1});
+  for (const auto& through : all.replicas) {
+    if (through.has_open_calls()) all.place.violate("{} has left a locate request without an answer", through.name());
+  }
+}
+
+}  // namespace
+
+run_outcome run_seed(std::uint64_t seed, const run_options& options) {
+  prng random{seed};
+  const auto settings = scenario::of_seed(random, options.is_long);
+  trace log{options.trace};
+  site place{settings, options.defect, random, log};
+  run_outcome out;
+  out.seed = seed;
+  out.scenario = settings.describe();
+  place.note("sim", "seed {}: {}", seed, out.scenario);
+
+  grid all{place};
+  keep_calling(all);
+  keep_troubling(all);
+  run_for(all, settings.fault_phase);
+  if (place.violation.empty()) end_faults(all);
+  if (place.violation.empty()) locate_all(all);
+
+  close(out, place.violation, place.clock, log);
+  for (const auto& counted : all.replicas) out.achieved += counted.successes();
+  return out;
+}
+
+}  // namespace muster::sim::nodes

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+#include <cstdio>
+
+#include "sim/nodes/scenario.hpp"
+#include "sim/outcome.hpp"
+
+namespace muster::sim::nodes {
+
+struct run_options {
+  sabotage defect{sabotage::none};
+  bool is_long{false};        ///< the faults last six times as long
+  std::FILE* trace{nullptr};  ///< the file for the trace; null for none
+};
+
+/// Runs one grid. First callers change the application and use its servers while faults occur. Then the grid must
+/// become quiet (checker.hpp). Last the master ends, and each other replica must locate every server that starts on
+/// demand.
+[[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_options& options);
+
+}  // namespace muster::sim::nodes

@@ -1,0 +1,36 @@
+#include "sim/nodes/run.hpp"
+
+#include <gtest/gtest.h>
+
+namespace muster::sim::nodes {
+namespace {
+
+bool is_found(sabotage defect, std::string_view verdict) {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    if (run_seed(seed, {.defect = defect}).violation.find(verdict) != std::string::npos) return true;
+  }
+  return false;
+}
+
+TEST(simulated_nodes, give_the_same_trace_for_the_same_seed_and_get_work_done) {
+  std::uint64_t succeeded = 0;
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    const auto once = run_seed(seed, {});
+    EXPECT_EQ(once.trace_hash, run_seed(seed, {}).trace_hash) << "seed " << seed;
+    succeeded += once.achieved;
+  }
+  EXPECT_GT(succeeded, 100U);
+}
+
+TEST(simulated_nodes, show_each_sabotage_as_the_promise_that_it_breaks) {
+  EXPECT_TRUE(is_found(sabotage::loses_reports, "wrong picture"));
+  EXPECT_TRUE(is_found(sabotage::loses_plans, "outdated"));
+  EXPECT_TRUE(is_found(sabotage::removes_dropped, "no administrator has removed"));
+  EXPECT_TRUE(is_found(sabotage::overlooks_leftovers, "second process"));
+  EXPECT_TRUE(is_found(sabotage::loses_notifications, "observer has missed"));
+  EXPECT_TRUE(is_found(sabotage::loses_answers, "without an answer"));
+}
+
+}  // namespace
+
+}  // namespace muster::sim::nodes

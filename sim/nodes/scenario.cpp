@@ -1,0 +1,55 @@
+#include "sim/nodes/scenario.hpp"
+
+#include <initializer_list>
+
+#include <fmt/format.h>
+
+#include "muster/base/duration_text.hpp"
+
+namespace muster::sim::nodes {
+
+std::string_view to_string(sabotage defect) noexcept {
+  switch (defect) {
+    case sabotage::none: return "none";
+    case sabotage::loses_reports: return "loses_reports";
+    case sabotage::loses_plans: return "loses_plans";
+    case sabotage::removes_dropped: return "removes_dropped";
+    case sabotage::overlooks_leftovers: return "overlooks_leftovers";
+    case sabotage::loses_notifications: return "loses_notifications";
+    case sabotage::loses_answers: return "loses_answers";
+  }
+  return "unknown";
+}
+
+scenario scenario::of_seed(prng& random, bool is_long) {
+  using namespace std::chrono_literals;
+  const auto one_of = [&](std::initializer_list<duration> choices) {
+    return choices.begin()[random.below(choices.size())];
+  };
+  scenario made;
+  made.replicas = 1 + random.below(3);
+  made.nodes = 1 + random.below(3);
+  made.servers = 1 + random.below(6);
+  made.session_timeout = one_of({3s, 10s, 30s});
+  made.network_delay_max = one_of({1ms, 20ms, 800ms});
+  made.host_delay_max = one_of({1ms, 50ms, 600ms});
+  made.slave_lag_max = one_of({2ms, 100ms, 4s});
+  made.disable_on_failure = one_of({0s, 0s, 3s});
+  made.failure_percent = 10 * random.below(3);
+  made.call_interval = one_of({100ms, 400ms, 1500ms});
+  made.fault_interval = one_of({700ms, 2s, 6s});
+  made.fault_phase = one_of({10s, 30s}) * (is_long ? 6 : 1);
+  for (unsigned kind = 0; kind <= static_cast<unsigned>(fault::server_crash); ++kind) {
+    if (random.chance(1, 2)) made.faults.push_back(static_cast<fault>(kind));
+  }
+  return made;
+}
+
+std::string scenario::describe() const {
+  return fmt::format(
+      "{} replicas, {} nodes, {} servers, session timeout {}, messages take up to {}, {} kinds of faults for {}",
+      replicas, nodes, servers, to_duration_text(session_timeout), to_duration_text(network_delay_max), faults.size(),
+      to_duration_text(fault_phase));
+}
+
+}  // namespace muster::sim::nodes

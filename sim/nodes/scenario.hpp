@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/prng.hpp"
+
+namespace muster::sim::nodes {
+
+/// A defect outside the cores, which the checks must find.
+enum class sabotage : std::uint8_t {
+  none,
+  loses_reports,        ///< a replica misses some reports
+  loses_plans,          ///< a node misses the plans of partial assignments
+  removes_dropped,      ///< a master tells a node to delete the data of a moved server
+  overlooks_leftovers,  ///< a restarted node is not told of its predecessor's processes
+  loses_notifications,  ///< an observer misses some calls
+  loses_answers,        ///< a replica leaves some callers without an answer
+};
+inline constexpr std::size_t sabotages = static_cast<std::size_t>(sabotage::loses_answers) + 1;
+
+[[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
+
+enum class fault : std::uint8_t {
+  node_killed,
+  node_loses_power,
+  node_stopped,
+  replica_killed,
+  replica_stopped,
+  promotion,
+  cut,
+  reset,
+  server_crash
+};
+
+/// The choices of a seed.
+struct scenario {
+  std::size_t replicas{};
+  std::size_t nodes{};
+  std::size_t servers{};  ///< the number of ids in use
+  duration session_timeout{};
+  duration network_delay_max{};
+  duration host_delay_max{};
+  duration slave_lag_max{};
+  duration disable_on_failure{};
+  std::uint64_t failure_percent{};  ///< of a host's actions, and of a server's starts and stops
+  duration call_interval{};
+  duration fault_interval{};
+  duration fault_phase{};
+  std::vector<fault> faults;  ///< a random subset, so that common faults do not hide rare combinations
+
+  [[nodiscard]] static scenario of_seed(prng& random, bool is_long);
+  [[nodiscard]] std::string describe() const;
+};
+
+}  // namespace muster::sim::nodes

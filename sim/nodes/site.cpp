@@ -1,0 +1,34 @@
+#include "sim/nodes/site.hpp"
+
+#include <algorithm>
+
+#include "muster/locator/test_proxies.hpp"
+
+namespace muster::sim::nodes {
+
+duration site::delay(duration longest) {
+  if (is_fault_free) longest = std::min<duration>(longest, std::chrono::milliseconds{2});
+  return duration{static_cast<duration::rep>(random.below(static_cast<std::uint64_t>(longest.count())))};
+}
+
+void site::note_events(std::string_view source, const std::vector<event>& events) {
+  for (const auto& line : events) {
+    std::string values;
+    for (const auto& field : line.fields) values.append(" ").append(field.value);
+    note(source, "!! {}{}", line.name, values);
+  }
+}
+
+void turn_timer::wake_at(instant when) {
+  if (when >= due_) return;
+  due_ = when;
+  clock_.at(when, [this, when] {
+    if (due_ != when) return;
+    due_ = instant_never;
+    turn_();
+  });
+}
+
+catalog::encoded_proxy proxy_at(std::int32_t port) { return locator::testing::dummy({port}); }
+
+}  // namespace muster::sim::nodes

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "muster/base/event.hpp"
+#include "muster/catalog/encoded_proxy.hpp"
+#include "sim/nodes/scenario.hpp"
+#include "sim/scheduler.hpp"
+#include "sim/trace.hpp"
+
+namespace muster::sim::nodes {
+
+/// The clock, the randomness and the trace of one run, and its verdict.
+struct site {
+  const scenario& settings;
+  sabotage defect;
+  prng& random;
+  trace& log;
+  scheduler clock{};
+  bool is_fault_free{false};  ///< the faults are over, and nothing is slow
+  std::string violation{};    ///< the first broken promise
+
+  /// A random time up to `longest`.
+  [[nodiscard]] duration delay(duration longest);
+  [[nodiscard]] bool fails_by_chance() { return !is_fault_free && random.chance(settings.failure_percent, 100); }
+
+  template <typename... Args>
+  void note(std::string_view source, fmt::format_string<Args...> text, Args&&... args) {
+    log.line(clock.now(), source, text, std::forward<Args>(args)...);
+  }
+  void note_events(std::string_view source, const std::vector<event>& events);
+
+  template <typename... Args>
+  void violate(fmt::format_string<Args...> sentence, Args&&... args) {
+    if (violation.empty()) violation = fmt::format(sentence, std::forward<Args>(args)...);
+  }
+};
+
+/// Runs the turns of one core. Inputs of the same instant share a turn, as they do on a strand.
+class turn_timer {
+ public:
+  turn_timer(scheduler& clock, task turn) : clock_{clock}, turn_{std::move(turn)} {}
+
+  void wake_at(instant when);
+  void wake() { wake_at(clock_.now()); }
+
+ private:
+  scheduler& clock_;
+  task turn_;
+  instant due_{instant_never};
+};
+
+/// A direct proxy that stands for a replica or for a server's process.
+[[nodiscard]] catalog::encoded_proxy proxy_at(std::int32_t port);
+
+}  // namespace muster::sim::nodes

@@ -1,0 +1,130 @@
+#include "sim/peers/receptionist_driver.hpp"
+
+#include <string>
+#include <utility>
+
+#include "muster/cluster/identity.hpp"
+
+namespace muster::sim::peers {
+
+using receptionist::listing_table;
+
+namespace {
+
+actor_address address_of_row(const receptionist::row& row) {
+  return {cluster::to_node(row.origin->id), std::string{row.path.view()}, actor_incarnation{row.incarnation}};
+}
+
+}  // namespace
+
+receptionist_driver::receptionist_driver(const scenario& settings, gossip::node_id own, sabotage defect, prng& random,
+                                         listing_checker& checker)
+    : settings_{settings},
+      defect_{defect},
+      random_{random},
+      checker_{checker},
+      shown_{std::make_shared<receptionist::published>()},
+      core_{settings.subscribers, shown_, std::move(own), nullptr} {}
+
+void receptionist_driver::add(const any_key& key, const gossip::entry& entry) {
+  if (core_.has_own(key, entry) || own_.size() >= settings_.core.gossip.registrations_per_origin_max) return;
+  const gossip::registration whole{key.text(), entry};
+  steps_.push_back({whole, false, ++steps_made_});
+  last_added_[whole] = steps_made_;
+  own_.insert(whole);
+  checker_.on_own(key, entry, false);
+  (void)core_.add_own(key, entry);
+}
+
+void receptionist_driver::remove(const any_key& key, const gossip::entry& entry) {
+  if (!core_.remove_own(key, entry)) return;
+  const gossip::registration whole{key.text(), entry};
+  checker_.on_own(key, entry, true);
+  own_.erase(whole);
+  if (defect_ == sabotage::forgets_withdrawals && random_.chance(1, 20)) return;
+  steps_.push_back({whole, true, ++steps_made_});
+}
+
+void receptionist_driver::refuse(const step& step) {
+  // The registration may have been withdrawn, or registered again, in the meantime.
+  if (last_added_[step.registration] != step.number || own_.erase(step.registration) == 0) return;
+  checker_.on_own(any_key{step.registration.key}, step.registration.entry, true);
+  (void)core_.remove_own(any_key{step.registration.key}, step.registration.entry);
+}
+
+void receptionist_driver::subscribe(const any_key& key, subscriber_id subscriber) {
+  const listing_table::subscribed outcome = core_.subscribe(key, subscriber);
+  checker_.on_subscribed(key, subscriber, outcome);
+  if (outcome.status == listing_table::outcome::subscribed) subscriptions_.emplace(key, subscriber);
+}
+
+void receptionist_driver::unsubscribe(const any_key& key, subscriber_id subscriber) {
+  if (!core_.unsubscribe(key, subscriber)) return;
+  checker_.on_unsubscribed(key, subscriber);
+  subscriptions_.erase({key, subscriber});
+}
+
+void receptionist_driver::forget(subscriber_id subscriber) {
+  core_.forget(subscriber);
+  std::erase_if(subscriptions_, [&](const auto& entry) {
+    if (entry.second != subscriber) return false;
+    checker_.on_unsubscribed(entry.first, subscriber);
+    return true;
+  });
+}
+
+void receptionist_driver::find(const any_key& key) { checker_.on_found(key, core_.current(key)); }
+
+void receptionist_driver::handle(const receptionist::directory_news& news) {
+  checker_.on_news(news);
+  core_.handle(news);
+  for (const receptionist::reachability& reach : news.reach) {
+    if (reach.now != receptionist::reachability::state::reachable) known_.erase(reach.origin);
+  }
+  for (const gossip::change& change : news.changes) {
+    if (!change.vanished && !known_.contains(change.origin)) appeared_.push_back(change);
+  }
+}
+
+std::optional<actor_address> receptionist_driver::some_reachable(const any_key& key, std::string_view name) {
+  const receptionist::roster_ptr rows = shown_->find(key);
+  std::vector<actor_address> all;
+  if (rows) {
+    rows->for_each([&](const receptionist::row& row) {
+      const bool is_meant = name.empty() || row.origin->id.node.view() == name;
+      if (is_meant && !row.origin->is_own && rows->is_reachable(row)) all.push_back(address_of_row(row));
+    });
+  }
+  if (all.empty()) return std::nullopt;
+  return all[random_.below(all.size())];
+}
+
+std::vector<actor_address> receptionist_driver::take_newcomers() {
+  std::vector<actor_address> out;
+  for (const gossip::change& change : std::exchange(appeared_, {})) {
+    if (known_.contains(change.origin)) continue;
+    const receptionist::roster_ptr rows = shown_->find(any_key{change.key});
+    if (!rows) continue;
+    rows->for_each([&](const receptionist::row& row) {
+      if (row.origin->is_own || row.origin->id != change.origin || !rows->is_reachable(row)) return;
+      if (known_.insert(change.origin).second) out.push_back(address_of_row(row));
+    });
+  }
+  return out;
+}
+
+std::vector<receptionist_driver::step> receptionist_driver::end_turn() {
+  for (const listing_table::notice& notice : core_.poll_notices()) {
+    for (const auto& [subscriber, told] : notice.to) {
+      if (defect_ == sabotage::withholds_listings && random_.chance(1, 50)) continue;
+      checker_.on_told(notice.key, subscriber, notice.rows);
+      if (defect_ == sabotage::repeats_listings && random_.chance(1, 50)) {
+        checker_.on_told(notice.key, subscriber, notice.rows);
+      }
+    }
+  }
+  checker_.on_turn(*shown_);
+  return std::exchange(steps_, {});
+}
+
+}  // namespace muster::sim::peers

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <vector>
+
+#include "muster/actor/actor_address.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/receptionist/listing_table.hpp"
+#include "sim/peers/listing_checker.hpp"
+#include "sim/peers/scenario.hpp"
+
+namespace muster::sim::peers {
+
+/// Drives the receptionist state of one process like the real actor. Passes local registrations to the node, which may
+/// still refuse them.
+class receptionist_driver {
+ public:
+  receptionist_driver(const scenario& settings, gossip::node_id own, sabotage defect, prng& random,
+                      listing_checker& checker);
+
+  /// A change for the node to apply, in order.
+  struct step {
+    gossip::registration registration;
+    bool removes{false};
+    std::uint64_t number{0};
+  };
+
+  // --- callers ---
+
+  void add(const any_key& key, const gossip::entry& entry);
+  void remove(const any_key& key, const gossip::entry& entry);
+  void subscribe(const any_key& key, subscriber_id subscriber);
+  void unsubscribe(const any_key& key, subscriber_id subscriber);
+  void forget(subscriber_id subscriber);
+  void find(const any_key& key);
+
+  // --- the node ---
+
+  void handle(const receptionist::directory_news& news);
+  /// The node has refused a registration over a bound.
+  void refuse(const step& step);
+
+  /// A random reachable remote actor under this key, if any. A non-empty name restricts it to that node.
+  [[nodiscard]] std::optional<actor_address> some_reachable(const any_key& key, std::string_view name);
+  /// One actor of each node that the last turn has begun to list as reachable.
+  [[nodiscard]] std::vector<actor_address> take_newcomers();
+
+  /// Publishes the listings and notifies the subscribers. Returns the changes for the node.
+  [[nodiscard]] std::vector<step> end_turn();
+
+  [[nodiscard]] const std::set<gossip::registration>& own() const noexcept { return own_; }
+  [[nodiscard]] const receptionist::published& shown() const noexcept { return *shown_; }
+  [[nodiscard]] const std::set<std::pair<any_key, subscriber_id>>& subscriptions() const noexcept {
+    return subscriptions_;
+  }
+
+ private:
+  const scenario& settings_;
+  sabotage defect_;
+  prng& random_;
+  listing_checker& checker_;
+  const std::shared_ptr<receptionist::published> shown_;
+  receptionist::listing_table core_;
+  std::set<gossip::registration> own_;
+  std::map<gossip::registration, std::uint64_t> last_added_;  ///< the number of the step
+  std::set<std::pair<any_key, subscriber_id>> subscriptions_;
+  std::vector<step> steps_;
+  std::uint64_t steps_made_{0};
+  std::set<gossip::origin_id> known_;     ///< nodes already reported as newcomers
+  std::vector<gossip::change> appeared_;  ///< remote registrations added in this turn
+};
+
+}  // namespace muster::sim::peers

@@ -1,0 +1,71 @@
+#include "sim/placement/checker.hpp"
+
+#include <set>
+
+namespace muster::sim::placement {
+
+std::size_t checker::handle_start(const std::string& key, const programs::process& on) {
+  const std::size_t number = actors_.size();
+  actors_.push_back({key, &on});
+  if (!actors_.back().is_alive()) return number;
+  const instant now = site_.clock.now();
+  site_.log.line(now, on.name, "starts actor {} for {}", number, key);
+  const auto [latest, is_first] = latest_actor_.try_emplace(key, number);
+  const instance& former = actors_[std::exchange(latest->second, number)];
+  // After a fault the former actor may still be in the memory of a paused process. `handle_turn` sees if it runs.
+  if (!is_first && former.is_alive() && site_.is_fault_free(now, now)) {
+    site_.violate("{} has two actors, on {} and {}", key, former.host->name, on.name);
+  }
+  return number;
+}
+
+void checker::handle_turn(std::size_t actor_number) {
+  const instance& running = actors_[actor_number];
+  if (!is_exclusive_ || !running.is_alive()) return;
+  if (const std::size_t latest = latest_actor_.at(running.key); latest != actor_number) {
+    site_.violate("{} runs on {} after its successor has started on {}", running.key, running.host->name,
+                  actors_[latest].host->name);
+  }
+}
+
+void checker::handle_end(std::size_t actor_number) {
+  instance& ended = actors_[actor_number];
+  if (ended.is_alive()) site_.log.line(site_.clock.now(), ended.host->name, "ends actor {}", actor_number);
+  ended.has_ended = true;
+}
+
+std::size_t checker::handle_send(const std::string& key, const programs::process& from) {
+  site_.log.line(site_.clock.now(), from.name, "sends message {} to {}", messages_.size(), key);
+  messages_.push_back({key, &from, site_.clock.now()});
+  return messages_.size() - 1;
+}
+
+void checker::handle_receipt(std::size_t actor_number, std::size_t message_number) {
+  const instance& receiver = actors_[actor_number];
+  if (!receiver.is_alive()) return;
+  site_.log.line(site_.clock.now(), receiver.host->name, "handles message {}", message_number);
+  ++site_.achieved;
+  sent_message& sent = messages_[message_number];
+  if (sent.key != receiver.key) site_.violate("message {} for {} reaches {}", message_number, sent.key, receiver.key);
+  if (std::exchange(sent.is_handled, true)) site_.violate("message {} is handled twice", message_number);
+  const std::size_t before = std::exchange(latest_handled_[{sent.key, sent.sender}], message_number);
+  if (before > message_number && site_.is_fault_free(sent.sent_at, site_.clock.now())) {
+    site_.violate("message {} overtakes message {}", before, message_number);
+  }
+}
+
+void checker::check_at_end() {
+  // No bound is reached in these runs, so not even a dead letter excuses a loss.
+  for (std::size_t number = 0; number < messages_.size(); ++number) {
+    const sent_message& sent = messages_[number];
+    if (!sent.is_handled && site_.is_fault_free(sent.sent_at, sent.sent_at + std::chrono::seconds{1})) {
+      site_.violate("message {} from {} to {} is lost without a fault", number, sent.sender->name, sent.key);
+    }
+  }
+  std::set<std::string> keys;
+  for (const instance& last : actors_) {
+    if (last.is_alive() && !keys.insert(last.key).second) site_.violate("{} keeps two actors", last.key);
+  }
+}
+
+}  // namespace muster::sim::placement

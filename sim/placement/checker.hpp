@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "sim/programs/site.hpp"
+
+namespace muster::sim::placement {
+
+/// Checks the promises of singletons and entities. The singleton counts as one more key.
+class checker {
+ public:
+  /// `is_exclusive`: the cluster promises one actor a key during faults, too.
+  checker(programs::site& run, bool is_exclusive) noexcept : site_{run}, is_exclusive_{is_exclusive} {}
+
+  /// Returns the number of the new actor.
+  [[nodiscard]] std::size_t handle_start(const std::string& key, const programs::process& on);
+  /// The actor runs any code of its user.
+  void handle_turn(std::size_t actor_number);
+  void handle_end(std::size_t actor_number);
+
+  /// Returns the number of the new message.
+  [[nodiscard]] std::size_t handle_send(const std::string& key, const programs::process& from);
+  void handle_receipt(std::size_t actor_number, std::size_t message_number);
+
+  void check_at_end();
+
+ private:
+  struct instance {
+    std::string key;
+    const programs::process* host;
+    bool has_ended{false};
+
+    [[nodiscard]] bool is_alive() const { return !has_ended && host->state != programs::process::life::killed; }
+  };
+  struct sent_message {
+    std::string key;
+    const programs::process* sender;
+    instant sent_at;
+    bool is_handled{false};
+  };
+
+  programs::site& site_;
+  const bool is_exclusive_;
+  std::vector<instance> actors_;
+  std::vector<sent_message> messages_;
+  std::map<std::string, std::size_t> latest_actor_;
+  std::map<std::pair<std::string, const programs::process*>, std::size_t> latest_handled_;  // by key and sender
+};
+
+}  // namespace muster::sim::placement

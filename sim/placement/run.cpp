@@ -1,0 +1,112 @@
+#include "sim/placement/run.hpp"
+
+#include "muster/placement/entities.hpp"
+#include "muster/placement/singleton.hpp"
+#include "sim/placement/checker.hpp"
+#include "sim/programs/run.hpp"
+
+namespace muster::sim::placement {
+namespace {
+
+using programs::process;
+
+struct numbered {
+  static constexpr std::string_view message_name = "sim.placement.numbered";
+  std::uint64_t number{0};
+};
+constexpr std::uint64_t own_timer = UINT64_MAX;
+constexpr std::uint64_t entity_count = 8;
+
+/// Reports everything that it does to the checker.
+class witness final : public actor<numbered> {
+ public:
+  witness(const std::string& key, checker* judge, const process* host)
+      : checker_{*judge}, number_{judge->handle_start(key, *host)} {}
+  ~witness() override { checker_.handle_end(number_); }
+
+  void on_start(context& self) override { self.every(std::chrono::milliseconds{300}, {own_timer}); }
+  void receive(context&, numbered received) override {
+    checker_.handle_turn(number_);
+    if (received.number != own_timer) checker_.handle_receipt(number_, received.number);
+  }
+  void on_stop(context&) override { checker_.handle_turn(number_); }
+
+ private:
+  checker& checker_;
+  const std::size_t number_;
+};
+
+class senders final : public programs::workload {
+ public:
+  senders(programs::site& run, sabotage defect) : site_{run}, defect_{defect}, checker_{run, run.keeps_majority} {
+    if (defect == sabotage::ignores_majority) run.keeps_majority = false;
+    run.pauses_stop_clocks = defect == sabotage::stops_clocks;
+    if (!run.keeps_majority) options_.members_min = run.node_count / 2 + 1;
+    options_.idle_timeout = std::chrono::milliseconds{run.random.chance(1, 2) ? 800 : 60'000};
+  }
+
+  void start(process& started) override {
+    // In some lives, D only sends and E takes no part.
+    if (started.name == "E" && site_.random.chance(1, 3)) return;
+    const auto services = receptionist::start(*started.system, started.node);
+    const handles made{services,
+                       {*started.system, started.node, services, key_, options_},
+                       {*started.system, started.node, "cart", options_}};
+    handles_.emplace(&started, made);
+    if (started.name == "D" && site_.random.chance(1, 3)) return;
+    made.single.host<witness>(std::string{key_.id()}, &checker_, &started);
+    made.carts.host<witness>(&checker_, &started);
+  }
+
+  void act(process& on) override { send(on, site_.random.below(entity_count + 3)); }
+
+  void probe(process& from) override {
+    for (std::uint64_t target = 0; target <= entity_count; ++target) send(from, target);
+    const auto own = handles_.find(&from);
+    if (own != handles_.end() && own->second.services.lookup(key_).refs.size() != 1) {
+      site_.violate("{} does not list exactly one singleton", from.name);
+    }
+  }
+
+  void check_at_end() override { checker_.check_at_end(); }
+
+ private:
+  struct handles {
+    receptionist::handle services;
+    cluster::singleton<numbered> single;
+    entities<numbered> carts;
+  };
+
+  /// Targets from `entity_count` on stand for the singleton.
+  void send(const process& from, std::uint64_t target) {
+    const auto own = handles_.find(&from);
+    if (own == handles_.end()) return;
+    const bool is_entity = target < entity_count;
+    const std::string key = is_entity ? fmt::format("cart-{}", target) : std::string{key_.id()};
+    const auto to = is_entity ? own->second.carts.ref(key) : own->second.single.ref();
+    const numbered sent{checker_.handle_send(key, from)};
+    if (defect_ != sabotage::drops_messages || sent.number % 100 != 0) to.tell(sent);
+    if (defect_ == sabotage::sends_twice) to.tell(sent);
+  }
+
+  programs::site& site_;
+  const sabotage defect_;
+  const service_key<numbered> key_{"singleton"};
+  checker checker_;
+  placement_options options_;
+  std::map<const process*, handles> handles_;
+};
+
+}  // namespace
+
+std::vector<std::string_view> sabotage_names() {
+  return {"none", "ignores_majority", "stops_clocks", "sends_twice", "drops_messages"};
+}
+
+run_outcome run_seed(std::uint64_t seed, const run_style& style) {
+  return programs::run_cluster(seed, style, [&](programs::site& run) {
+    return std::make_unique<senders>(run, static_cast<sabotage>(style.defect));
+  });
+}
+
+}  // namespace muster::sim::placement

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "sim/worlds.hpp"
+
+namespace muster::sim::placement {
+
+/// Defects outside the library, which the checker must find.
+enum class sabotage : std::uint8_t { none, ignores_majority, stops_clocks, sends_twice, drops_messages };
+
+/// In the order of the enumerators.
+[[nodiscard]] std::vector<std::string_view> sabotage_names();
+
+/// Runs programs that host a singleton and entities, and send numbered messages to them.
+[[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_style& style);
+
+}  // namespace muster::sim::placement

@@ -1,0 +1,30 @@
+#include "sim/placement/run.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace muster::sim::placement {
+namespace {
+
+std::string first_violation(sabotage defect) {
+  std::string found;
+  for (std::uint64_t seed = 1; seed <= 100 && found.empty(); ++seed) {
+    found = run_seed(seed, {static_cast<std::size_t>(defect)}).violation;
+  }
+  return found;
+}
+
+TEST(simulated_placement, gives_the_same_trace_for_the_same_seed) {
+  EXPECT_EQ(run_seed(1, {}).trace_hash, run_seed(1, {}).trace_hash);
+}
+
+TEST(simulated_placement, shows_each_sabotage_as_the_promise_that_it_breaks) {
+  using ::testing::HasSubstr;
+  EXPECT_THAT(first_violation(sabotage::ignores_majority), HasSubstr("after its successor has started"));
+  EXPECT_THAT(first_violation(sabotage::stops_clocks), HasSubstr("after its successor has started"));
+  EXPECT_THAT(first_violation(sabotage::sends_twice), HasSubstr("handled twice"));
+  EXPECT_THAT(first_violation(sabotage::drops_messages), HasSubstr("lost without a fault"));
+}
+
+}  // namespace
+}  // namespace muster::sim::placement

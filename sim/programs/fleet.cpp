@@ -1,0 +1,109 @@
+#include "sim/programs/fleet.hpp"
+
+#include <algorithm>
+
+#include "muster/message/inbound.hpp"
+
+namespace muster::sim::programs {
+namespace {
+
+class traced_log final : public event_log {
+ public:
+  traced_log(site& run, const process& source) noexcept : site_{run}, source_{source} {}
+  [[nodiscard]] bool wants(severity) const noexcept override { return true; }
+  void write(const event& entry) override {
+    if (source_.state == process::life::killed) return;
+    std::string fields;
+    for (const auto& item : entry.fields) fields += fmt::format(" {}={}", item.key, item.value);
+    site_.log.line(site_.clock.now(), source_.name, "{}{}", entry.name, fields);
+  }
+
+ private:
+  site& site_;
+  const process& source_;
+};
+
+}  // namespace
+
+fleet::fleet(site& run, workload& work)
+    : site_{run}, workload_{work}, network_{std::make_shared<process_executor>(run.clock, 0), run.random()} {
+  for (std::size_t i = 0; i < site_.node_count; ++i) names_.emplace_back(1, static_cast<char>('A' + i));
+  for (const std::string& name : names_) present_.push_back(start(name));
+}
+
+fleet::~fleet() {
+  for (process* last : present_) kill(*last);
+  // Transports refer to the network, so they must end before it.
+  for (process& ended : site_.processes) {
+    ended.system.reset();
+    ended.node.reset();
+  }
+}
+
+process* fleet::start(const std::string& name) {
+  process& started = site_.processes.emplace_back();
+  started.name = name;
+  started.executor = std::make_shared<process_executor>(site_.clock, site_.random());
+  started.log = std::make_unique<traced_log>(site_, started);
+  started.system =
+      std::make_unique<actor_system>(name, actor_system_options{.runs_on = started.executor, .log = started.log.get()});
+  join(started);
+  workload_.start(started);
+  return &started;
+}
+
+void fleet::join(process& which) {
+  site_.log.line(site_.clock.now(), which.name, "joins");
+  cluster::options settings;
+  settings.cluster = "sim";
+  settings.seeds = names_;
+  settings.roles = workload_.roles_of(which);
+  settings.membership.keep_majority = site_.keeps_majority;
+  settings.membership.majority_delay = std::chrono::seconds{3};
+  settings.membership.removal_timeout = std::chrono::seconds{8};
+  settings.membership.heal_interval = std::chrono::seconds{1};
+  const auto since_start = std::chrono::duration_cast<std::chrono::milliseconds>(site_.clock.now().time_since_epoch());
+  which.node = cluster::join(*which.system, std::move(settings),
+                             {.over = network_.make_transport(which.name),
+                              .codecs = message::inbound_messages(),
+                              .wall_clock_ms = 1'000'000 + static_cast<std::uint64_t>(since_start.count()),
+                              .seed = site_.random()});
+}
+
+void fleet::stop(process& which) {
+  if (which.state != process::life::running) return;
+  site_.log.line(site_.clock.now(), which.name, "shuts down");
+  which.state = process::life::stopping;
+  which.system->begin_shutdown();
+}
+
+void fleet::kill(process& which) {
+  site_.log.line(site_.clock.now(), which.name, "is killed");
+  which.state = process::life::killed;
+  network_.kill(which.name);
+  which.system->begin_shutdown();
+}
+
+void fleet::repair() {
+  for (process*& last : present_) {
+    if (last->state == process::life::killed || last->system->has_stopped()) {
+      last = start(last->name);
+    } else if (last->state == process::life::running && !last->system->find("/system/cluster/node")) {
+      join(*last);
+    }
+  }
+}
+
+bool fleet::is_whole() const {
+  return std::ranges::all_of(present_, [&](const process* viewer) {
+    const auto view = viewer->node->members();
+    const auto is_reached = [&](const process* other) {
+      const cluster::member* const found = view->find(other->node->self());
+      return found != nullptr && found->is_reachable;
+    };
+    return viewer->state == process::life::running && !viewer->executor->is_paused() && view->serves &&
+           view->phase == cluster::phase::joined && std::ranges::all_of(present_, is_reached);
+  });
+}
+
+}  // namespace muster::sim::programs

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "muster/cluster/test_transport.hpp"
+#include "sim/programs/site.hpp"
+
+namespace muster::sim::programs {
+
+/// Starts, stops and restarts the processes of a run, as an operator would.
+class fleet {
+ public:
+  fleet(site& run, workload& work);
+  fleet(const fleet&) = delete;
+  fleet& operator=(const fleet&) = delete;
+  ~fleet();
+
+  /// The latest process of each node.
+  [[nodiscard]] const std::vector<process*>& present() const noexcept { return present_; }
+  [[nodiscard]] cluster::testing::memory_network& network() noexcept { return network_; }
+
+  void stop(process& which);
+  void kill(process& which);
+  /// Replaces processes that have ended, and lets those that had to leave join again.
+  void repair();
+  /// True if all nodes run, serve and reach each other.
+  [[nodiscard]] bool is_whole() const;
+
+ private:
+  [[nodiscard]] process* start(const std::string& name);
+  void join(process& which);
+
+  site& site_;
+  workload& workload_;
+  cluster::testing::memory_network network_;
+  std::vector<std::string> names_;  // also the addresses
+  std::vector<process*> present_;
+};
+
+}  // namespace muster::sim::programs

@@ -1,0 +1,34 @@
+#include "sim/programs/process_executor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::sim::programs {
+
+void process_executor::execute(runnable& work) {
+  // Users' turns sometimes wait much longer than the network takes.
+  const bool is_late = work.turns() != turn_kind::system && random_.chance(1, 10);
+  const std::chrono::microseconds delay{random_.below(is_late ? 20'000 : 100)};
+  clock_.at(std::max(clock_.now(), paused_until_) + delay, [this, &work] { is_paused() ? execute(work) : work.run(); });
+}
+
+void process_executor::wake_at(instant when, std::shared_ptr<runnable> work) {
+  if (std::exchange(alarms_[work.get()], when) == when || when == instant_never) return;
+  clock_.at(when + lost_, [this, due = std::move(work)] { ring(due); });
+}
+
+void process_executor::ring(const std::shared_ptr<runnable>& work) {
+  if (is_paused()) return clock_.at(paused_until_, [this, work] { ring(work); });
+  instant& due = alarms_.at(work.get());
+  if (due > clock_.now()) return;  // replaced by a later alarm
+  due = instant_never;
+  work->run();
+}
+
+bool process_executor::wait(const std::atomic<bool>& flag, instant deadline) {
+  while (!flag && now() < deadline && clock_.run_one()) {
+  }
+  return flag;
+}
+
+}  // namespace muster::sim::programs

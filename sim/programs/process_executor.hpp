@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "muster/actor/executor.hpp"
+#include "muster/base/prng.hpp"
+#include "sim/scheduler.hpp"
+
+namespace muster::sim::programs {
+
+/// Runs the turns of one process in virtual time. Each turn starts after a random delay, as on a pool of threads. Must
+/// live as long as the scheduler runs.
+class process_executor final : public actor_executor {
+ public:
+  process_executor(scheduler& clock, std::uint64_t seed) noexcept : clock_{clock}, random_{seed} {}
+
+  /// SIGSTOP, and SIGCONT after `length`.
+  void pause(duration length) noexcept { paused_until_ = clock_.now() + length; }
+  [[nodiscard]] bool is_paused() const noexcept { return clock_.now() < paused_until_; }
+  /// For a sabotage: the process does not notice this much time.
+  void lose_time(duration length) noexcept { lost_ += length; }
+
+  void execute(runnable& work) override;
+  [[nodiscard]] instant now() const override { return clock_.now() - lost_; }
+  void wake_at(instant when, std::shared_ptr<runnable> work) override;
+  [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
+  void notify() override {}
+
+ private:
+  void ring(const std::shared_ptr<runnable>& work);
+
+  scheduler& clock_;
+  prng random_;
+  instant paused_until_{};
+  duration lost_{0};
+  std::map<const runnable*, instant> alarms_;
+};
+
+}  // namespace muster::sim::programs

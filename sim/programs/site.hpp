@@ -1,0 +1,75 @@
+#pragma once
+
+#include <algorithm>
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/cluster/node.hpp"
+#include "sim/programs/process_executor.hpp"
+#include "sim/trace.hpp"
+
+/// Whole programs in virtual time: real actor systems and nodes on a network in memory. A world adds a `workload`.
+namespace muster::sim::programs {
+
+/// One life of a program. The object stays until the end of the run.
+struct process {
+  enum class life : std::uint8_t {
+    running,
+    stopping,  ///< it shuts down gracefully, or has done so
+    killed,    ///< it is cut off and shuts down; checkers must ignore what its actors still do
+  };
+
+  std::string name;
+  life state{life::running};
+  std::shared_ptr<process_executor> executor;
+  std::unique_ptr<event_log> log;
+  std::unique_ptr<actor_system> system;
+  std::shared_ptr<cluster::node> node;
+};
+
+/// The state of one run, and its verdict.
+struct site {
+  prng random;
+  trace log;
+  std::size_t node_count{0};
+  bool keeps_majority{false};
+  bool pauses_stop_clocks{false};  ///< a sabotage
+  scheduler clock{};
+  std::deque<process> processes{};
+  /// From each fault until the cluster is whole again. Graceful restarts are no faults.
+  std::vector<std::pair<instant, instant>> faults{};
+  std::uint64_t achieved{0};
+  std::string violation{};  ///< the first broken promise
+
+  [[nodiscard]] bool is_fault_free(instant from, instant to) const {
+    return std::ranges::none_of(faults, [&](const auto& fault) { return fault.first <= to && from <= fault.second; });
+  }
+  template <typename... Args>
+  void violate(fmt::format_string<Args...> sentence, Args&&... args) {
+    if (violation.empty()) violation = fmt::format(sentence, std::forward<Args>(args)...);
+  }
+};
+
+/// What the programs do, and the checks of it. It outlives all actors.
+class workload {
+ public:
+  workload() = default;
+  workload(const workload&) = delete;
+  workload& operator=(const workload&) = delete;
+  virtual ~workload() = default;
+
+  [[nodiscard]] virtual std::vector<std::string> roles_of(const process&) const { return {}; }
+  /// The process has just called `join`.
+  virtual void start(process& started) = 0;
+  /// One random action of a running process.
+  virtual void act(process& on) = 0;
+  /// Called for each running process when the faults are over and the cluster is quiet.
+  virtual void probe(process& from) = 0;
+  /// Called two seconds after the probes.
+  virtual void check_at_end() = 0;
+};
+
+}  // namespace muster::sim::programs

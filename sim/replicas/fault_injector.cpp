@@ -1,0 +1,272 @@
+#include "sim/replicas/fault_injector.hpp"
+
+#include <array>
+#include <tuple>
+#include <utility>
+
+#include "muster/replication/durable_meta.hpp"
+#include "sim/faults.hpp"
+
+namespace muster::sim::replicas {
+
+using replication::role;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+fault_injector::fault_injector(cluster& on, sabotage defect) : cluster_{on}, defect_{defect}, backups_(on.size()) {
+  cluster_.on_refused_start([this](node_index index) { refused_start(index); });
+}
+
+void fault_injector::begin() {
+  active_ = true;
+  schedule_next();
+}
+
+duration fault_injector::random_length() {
+  return fault_length(cluster_.random(), cluster_.settings().fault_length_max);
+}
+
+void fault_injector::note(node_index index, std::string_view text) {
+  cluster_.log().line(cluster_.clock().now(), cluster_.at(index).name(), "** {}", text);
+}
+
+node_index fault_injector::intended_master() {
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    if (cluster_.intended(i).order.role == role::master) return i;
+  }
+  return 0;
+}
+
+void fault_injector::schedule_next() {
+  cluster_.clock().after(until_next_fault(cluster_.random(), cluster_.settings().fault_interval), [this] {
+    if (!active_) return;
+    inject();
+    schedule_next();
+  });
+}
+
+void fault_injector::inject() {
+  if (defect_ == sabotage::clones_a_master && cluster_.random().chance(1, 4)) {
+    clone_master();
+    return;
+  }
+  const fault_weights& t = cluster_.settings().faults;
+  if (t.total() == 0) return;
+  const bool careful = cluster_.settings().habit == operator_habit::careful;
+  const std::array<std::pair<std::uint32_t, void (*)(fault_injector&)>, 14> choices{{
+      {t.kill, [](fault_injector& m) { m.kill_some(); }},
+      {t.kill_all, [](fault_injector& m) { m.kill_all(); }},
+      {t.stop, [](fault_injector& m) { m.stop_some(); }},
+      {t.pause, [](fault_injector& m) { m.pause_some(); }},
+      {t.partition, [](fault_injector& m) { m.partition_network(); }},
+      {t.reset_connection, [](fault_injector& m) { m.cluster_.net().break_random_connection(); }},
+      {careful ? t.promote : 0, [](fault_injector& m) { m.promote_carefully(); }},
+      {careful ? 0 : t.promote, [](fault_injector& m) { m.promote_recklessly(); }},
+      {t.disk_full, [](fault_injector& m) { m.fill_disk(); }},
+      {t.disk_broken, [](fault_injector& m) { m.break_disk(); }},
+      {t.disk_slow, [](fault_injector& m) { m.slow_disk(); }},
+      {t.stage_fails + t.new_endpoints,
+       [](fault_injector& m) {
+         const auto& weights = m.cluster_.settings().faults;
+         const node_index index = m.any();
+         if (m.cluster_.random().below(weights.stage_fails + weights.new_endpoints) < weights.stage_fails) {
+           m.cluster_.at(index).fail_next_stage();
+         } else {
+           m.cluster_.at(index).change_endpoints();
+         }
+       }},
+      {t.copy_database, [](fault_injector& m) { m.order_copy(); }},
+      {t.restore_backup, [](fault_injector& m) { m.restore_some(); }},
+  }};
+  do_one_of(choices, t.total(), cluster_.random(), *this);
+}
+
+void fault_injector::kill_some() { cluster_.at(any()).kill(); }
+
+void fault_injector::kill_all() {
+  for (node_index i = 0; i < cluster_.size(); ++i) cluster_.at(i).kill();
+}
+
+void fault_injector::stop_some() { cluster_.at(any()).stop(); }
+
+void fault_injector::pause_some() {
+  const node_index index = any();
+  cluster_.at(index).pause();
+  cluster_.clock().after(random_length(), [this, index] { cluster_.at(index).resume(); });
+}
+
+void fault_injector::partition_network() {
+  const std::size_t all = cluster_.size();
+  // Puts each machine on one of two sides, and cuts the network between the sides in one direction or both.
+  const std::uint64_t sides = 1 + cluster_.random().below((std::uint64_t{1} << all) - 2);
+  const bool one_way = cluster_.random().chance(1, 4);
+  cluster_.log().line(cluster_.clock().now(), "net", "** is cut: sides {:b}{}", sides, one_way ? ", one way" : "");
+  for (node_index from = 0; from < all; ++from) {
+    for (node_index to = 0; to < all; ++to) {
+      const bool from_one = ((sides >> from) & 1U) != 0;
+      const bool to_one = ((sides >> to) & 1U) != 0;
+      if (from_one != to_one && (from_one || !one_way)) cluster_.net().between().set_cut(from, to, true);
+    }
+  }
+  cluster_.clock().after(random_length(), [this] {
+    cluster_.log().line(cluster_.clock().now(), "net", "** is whole");
+    cluster_.net().between().heal_all();
+  });
+}
+
+void fault_injector::promote_carefully() {
+  const node_index old = intended_master();
+  // The old master must be down first. Until then it may acknowledge more changes.
+  cluster_.intended(old).restarts = false;
+  cluster_.at(old).kill();
+  std::vector<node_index> candidates;
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    if (i != old && cluster_.watch().durable_history(i).has_copy() && cluster_.watch().holds_all_answered(i)) {
+      candidates.push_back(i);
+    }
+  }
+  cluster_.intended(old).restarts = true;
+  if (candidates.empty()) return;  // It comes back as it was.
+  const node_index chosen = candidates[cluster_.random().below(candidates.size())];
+  note(chosen, "is promoted");
+  cluster_.intended(old).order = {.role = role::slave, .force = false, .copy_from = std::nullopt};
+  cluster_.intended(chosen).order = {.role = role::master, .force = false, .copy_from = std::nullopt};
+  cluster_.at(chosen).kill();
+  cluster_.start_later(chosen, milliseconds{10 + static_cast<std::int64_t>(cluster_.random().below(500))});
+}
+
+void fault_injector::promote_recklessly() {
+  const node_index index = any();
+  const bool now_master = cluster_.intended(index).order.role == role::slave;
+  note(index, now_master ? "is promoted" : "becomes a slave");
+  cluster_.intended(index).order = {.role = now_master ? role::master : role::slave,
+                                    .force = now_master && cluster_.random().chance(1, 4),
+                                    .copy_from = std::nullopt};
+  if (now_master && cluster_.random().chance(2, 3)) {
+    // The other masters become slaves when they next start; until then there are several.
+    for (node_index i = 0; i < cluster_.size(); ++i) {
+      if (i == index) continue;
+      cluster_.intended(i).order.role = role::slave;
+      if (cluster_.random().chance(1, 2)) cluster_.at(i).stop();
+    }
+  }
+  if (cluster_.random().chance(1, 2)) {
+    cluster_.at(index).kill();
+  } else {
+    cluster_.at(index).stop();
+  }
+}
+
+void fault_injector::refused_start(node_index index) {
+  if (!active_) return;
+  const bool careful = cluster_.settings().habit == operator_habit::careful;
+  if (!careful && cluster_.random().chance(1, 2)) {
+    cluster_.intended(index).order.force = true;
+    return;
+  }
+  if (cluster_.intended(index).order.role != role::master) return;
+  // Another replica has more changes or a higher term. A careful operator never gives up an acknowledged change. A
+  // reckless one chooses the highest term.
+  const auto standing = [&](node_index i) {
+    const auto& held = cluster_.watch().durable_history(i);
+    return std::tuple{careful && cluster_.watch().holds_all_answered(i), held.terms.current().number, held.last,
+                      i == index};
+  };
+  node_index best = index;
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    if (standing(i) > standing(best)) best = i;
+  }
+  cluster_.intended(best).order.force = careful;
+  // Cancels a planned copy, because the replica's present data is needed.
+  cluster_.intended(best).order.copy_from.reset();
+  if (best == index) return;
+  note(index, fmt::format("is refused as a master; the operator chooses {}", cluster_.at(best).name()));
+  cluster_.intended(index).order.role = role::slave;
+  cluster_.at(index).stop();  // it may have restarted as master in the meantime
+  if (cluster_.intended(best).order.role == role::slave) {
+    cluster_.intended(best).order.role = role::master;
+    cluster_.at(best).stop();
+  }
+}
+
+void fault_injector::fill_disk() {
+  const node_index index = any();
+  note(index, "has a full disk");
+  cluster_.at(index).storage().set_fault(disk::fault::full);
+  cluster_.clock().after(random_length(), [this, index] {
+    note(index, "has room on its disk");
+    cluster_.at(index).storage().set_fault(disk::fault::none);
+  });
+}
+
+void fault_injector::break_disk() {
+  const node_index index = any();
+  note(index, "has a disk that fails once");
+  cluster_.at(index).storage().set_fault(disk::fault::broken);
+}
+
+void fault_injector::slow_disk() {
+  const node_index index = any();
+  note(index, "has a slow disk");
+  cluster_.at(index).set_commit_time(seconds{1});
+  cluster_.clock().after(random_length(), [this, index] {
+    if (!active_) return;
+    note(index, "has a disk as quick as before");
+    cluster_.at(index).set_commit_time(cluster_.settings().commit_time_max);
+  });
+}
+
+void fault_injector::order_copy() {
+  const node_index index = any();
+  if (cluster_.settings().habit == operator_habit::careful && cluster_.intended(index).order.role == role::master) {
+    return;
+  }
+  node_index from = any();
+  if (from == index) return;
+  note(index, fmt::format("is to become a copy of {}", cluster_.at(from).name()));
+  cluster_.intended(index).order.copy_from = cluster_.at(from).name();
+  cluster_.at(index).kill();
+}
+
+void fault_injector::restore_some() {
+  const node_index index = any();
+  auto& backup = backups_[index];
+  if (!backup) {
+    if (!cluster_.watch().durable_history(index).has_copy()) return;
+    note(index, "is backed up");
+    backup = cluster_.at(index).storage().durable();
+    return;
+  }
+  if (cluster_.settings().habit == operator_habit::careful && cluster_.intended(index).order.role == role::master) {
+    return;
+  }
+  note(index, "gets its backup restored");
+  cluster_.at(index).kill();
+  disk_image restored = *std::exchange(backup, std::nullopt);
+  auto meta = replication::mark_restored(restored.meta);
+  if (!meta) {
+    cluster_.watch().on_violation(fmt::format("a backup cannot be restored: {}", meta.error().message));
+    return;
+  }
+  restored.meta = *std::move(meta);
+  cluster_.at(index).storage().overwrite(std::move(restored));
+  cluster_.watch().on_overwritten(index);
+}
+
+void fault_injector::clone_master() {
+  const node_index from = intended_master();
+  const node_index to = any();
+  if (from == to) return;
+  note(to, fmt::format("gets a clone of the disk of {}", cluster_.at(from).name()));
+  cluster_.at(to).kill();
+  cluster_.at(to).storage().overwrite(cluster_.at(from).storage().durable());
+  cluster_.watch().on_overwritten(to);
+  cluster_.intended(to).order = {.role = role::master, .force = false, .copy_from = std::nullopt};
+  // Cuts the two masters off from each other. Otherwise one of them would not start.
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    cluster_.net().between().set_cut(to, i, true);
+    cluster_.net().between().set_cut(i, to, true);
+  }
+}
+
+}  // namespace muster::sim::replicas

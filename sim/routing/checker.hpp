@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <span>
+#include <vector>
+
+#include "sim/programs/site.hpp"
+
+namespace muster::sim::routing {
+
+/// An actor that gets numbered messages: a worker at the well-known path, or a subscriber.
+struct receiver {
+  const programs::process* host{nullptr};
+  bool is_worker{false};
+  instant since{};
+  bool is_retired{false};  ///< its program has stopped or unsubscribed it
+  any_ref ref{};
+  std::map<const programs::process*, std::uint64_t> last_number_from{};
+};
+
+/// Checks the promises of path routers and topics:
+/// - A job is handled at most once, and only on a member with the role.
+/// - Every receiver gets the messages of one sender in order, each at most once.
+/// - Without a fault, a job is handled, even if its worker's node leaves. If the worker itself stops, the job may be a
+///   dead letter instead.
+/// - Without a fault, news reach every established subscriber, and a router has every established worker.
+/// - At quiet, a router has no other routees, and news go to no node without subscribers.
+class checker {
+ public:
+  explicit checker(programs::site& run) noexcept : site_{run} {}
+
+  void handle_start(const programs::process& started, bool has_role);
+  [[nodiscard]] receiver& add_receiver(const programs::process& host, bool is_worker);
+  /// These two return the number for the message, and check its fate a little later.
+  [[nodiscard]] std::uint64_t handle_job(const programs::process& sender, const any_ref& routee);
+  [[nodiscard]] std::uint64_t handle_publication(const programs::process& sender);
+  void handle_receipt(receiver& by, std::uint64_t number);
+
+  void check_routees(const programs::process& owner, std::span<const any_ref> routees);
+  void check_at_quiet(const programs::process& owner, std::size_t routee_count, std::size_t topic_node_count);
+
+ private:
+  struct program {
+    instant since;
+    bool has_role{false};
+  };
+  struct sent_message {
+    const programs::process* sender{nullptr};
+    std::vector<const receiver*> handled_by{};
+  };
+
+  /// Whether the sender must have known the receiver at that time, and nothing has happened to it since.
+  [[nodiscard]] bool is_established(const receiver& target, const programs::process& sender, instant at) const;
+  [[nodiscard]] bool is_eligible(const receiver& target) const;
+
+  programs::site& site_;
+  std::map<const programs::process*, program> programs_;
+  std::deque<receiver> receivers_;
+  std::vector<sent_message> messages_;  // by number
+};
+
+}  // namespace muster::sim::routing

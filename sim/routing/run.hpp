@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "sim/worlds.hpp"
+
+namespace muster::sim::routing {
+
+/// Defects of the simulated programs. They show that each rule of the checker can fail.
+enum class sabotage : std::uint8_t {
+  none,
+  ignores_role,
+  misnames_worker,
+  drops_jobs,
+  drops_news,
+  publishes_twice,
+  delays_news,
+  stays_subscribed,
+};
+[[nodiscard]] std::vector<std::string_view> sabotage_names();
+
+/// Runs programs that route jobs to a path and publish news, while their workers and subscribers come and go.
+[[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_style& style);
+
+}  // namespace muster::sim::routing

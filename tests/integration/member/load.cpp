@@ -1,0 +1,45 @@
+#include <chrono>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "muster/actor/guarded.hpp"
+#include "tests/integration/member/member.hpp"
+
+namespace muster::tests {
+namespace {
+
+struct load {
+  actor_kernel::guarded<std::map<std::string, std::size_t>> outcomes;
+  std::vector<std::jthread> threads;
+
+  void start(const std::function<result<std::string>()>& request) {
+    threads.emplace_back([this, request](const std::stop_token& stop) {
+      while (!stop.stop_requested()) {
+        const auto answer = request();
+        outcomes.with([&](auto& counts) { ++counts[answer ? *answer : "failed: " + answer.error().message]; });
+        // tidy: allow, because this waits for nothing. It limits the rate, for other tests on the machine.
+        std::this_thread::sleep_for(std::chrono::milliseconds{5});
+      }
+    });
+  }
+};
+
+}  // namespace
+
+void add_load_commands(member& self) {
+  const auto running = std::make_shared<load>();
+  self.commands["load"] = [&self, running](const std::string& name) {
+    for (int i = 0; i < 2; ++i) running->start(self.requests.at(name));
+    return "null";
+  };
+  self.commands["rest"] = [running](const std::string&) {
+    running->threads.clear();
+    return "null";
+  };
+  self.commands["tally"] = [running](const std::string&) {
+    return to_json(running->outcomes.with([](auto& counts) { return std::exchange(counts, {}); }));
+  };
+}
+
+}  // namespace muster::tests

@@ -1,0 +1,58 @@
+#include <atomic>
+#include <chrono>
+#include <fstream>
+#include <utility>
+
+#include "muster/placement/entities.hpp"
+#include "muster/placement/singleton.hpp"
+#include "tests/integration/member/member.hpp"
+
+namespace muster::tests {
+namespace {
+
+struct placed_job {
+  static constexpr std::string_view message_name = "test.placed_job";
+  actor_ref<std::string> reply_to;
+};
+
+/// Appends "KEY ACTOR" to a file that all members share, then answers with its kind and node.
+class journal_writer final : public actor<placed_job> {
+ public:
+  journal_writer(std::string key, std::string kind) : key_{std::move(key)}, kind_{std::move(kind)} {}
+
+  void receive(context& self, placed_job job) override {
+    const actor_address own = self.self().address();
+    if (identity_.empty()) identity_ = fmt::format("{}@{}", own, own.node.incarnation);
+    journal_ << key_ << ' ' << identity_ << '\n' << std::flush;
+    job.reply_to.tell(fmt::format("{} on {}", kind_, own.node.name));
+  }
+
+ private:
+  const std::string key_;
+  const std::string kind_;
+  std::string identity_;
+  std::ofstream journal_{"journal", std::ios::app};
+};
+
+}  // namespace
+
+void add_placement_commands(member& self) {
+  // Hosts a singleton and entities. "load placed" then asks them in turn, with this timeout.
+  self.commands["host"] = [&self](const std::string& timeout_ms) {
+    const placement_options options{.members_min = 3};
+    const cluster::singleton leader{self.system, self.node, self.services, service_key<placed_job>{"leader"}, options};
+    const entities<placed_job> carts{self.system, self.node, "cart", options};
+    leader.host<journal_writer>("leader", "singleton");
+    carts.host<journal_writer>("entity");
+    self.requests["placed"] = [&self, leader, carts, timeout = std::chrono::milliseconds{std::stoi(timeout_ms)},
+                               count = std::make_shared<std::atomic<unsigned>>(0)] {
+      const unsigned number = ++*count % 64;
+      const auto target = number % 4 == 0 ? leader.ref() : carts.ref(std::to_string(number));
+      const auto make_job = [](const actor_ref<std::string>& reply_to) { return placed_job{reply_to}; };
+      return self.system.ask<std::string>(target, make_job, timeout).get();
+    };
+    return "null";
+  };
+}
+
+}  // namespace muster::tests

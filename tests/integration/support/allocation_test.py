@@ -1,0 +1,52 @@
+"""The base of the tests in which clients allocate objects."""
+
+from typing import Any
+
+import Ice
+from support.descriptors import adapter, server, well_known
+from support.grid import INSTANCE, PATIENCE_S, Replica, wait_until
+from support.ice_client import IceGrid, communicator
+from support.node_test import NodeTest
+
+TYPE = "::Test::Hello"
+SEAT = Ice.stringToIdentity("seat")
+DESK = Ice.stringToIdentity("desk")
+
+
+def lender(name: str, *objects: Ice.Identity, **members: Any) -> IceGrid.ServerDescriptor:
+    """A server with these allocatable objects."""
+    allocatables = [well_known(each.name, TYPE) for each in objects]
+    return server(name, adapters=[adapter(allocatables=allocatables)], **members)
+
+
+def granted(call: Ice.Future) -> Ice.Identity:
+    return call.result(PATIENCE_S).ice_getIdentity()
+
+
+class AllocationTest(NodeTest):
+    def registry(self, replica: Replica | None = None) -> IceGrid.RegistryPrx:
+        """The master's Registry, for a new client that sends heartbeats."""
+        made = self.enterContext(communicator(
+            self.grid.locator_of(replica or self.master), Ice__Default__LocatorCacheTimeout=0,
+            Ice__ACM__Client__Timeout=1, Ice__ACM__Client__Close=0, Ice__ACM__Client__Heartbeat=3,
+            Ice__Default__InvocationTimeout=int(PATIENCE_S * 1000), Ice__Override__CloseTimeout=100))
+        return IceGrid.RegistryPrx.uncheckedCast(made.stringToProxy(f"{INSTANCE}/Registry"))
+
+    def sessions(self, *users: str) -> list[IceGrid.SessionPrx]:
+        return [self.registry().createSession(user, "any") for user in users]
+
+    def wait_figure(self, name: str, value: int) -> None:
+        wait_until(lambda: self.master.metrics()[name] == value, f"{name} is {value}")
+
+    def waiting(self, session: IceGrid.SessionPrx, target: Ice.Identity | str) -> Ice.Future:
+        """Asks for an object or a type, and returns once the request waits."""
+        allocate = session.allocateObjectByTypeAsync if isinstance(target, str) else session.allocateObjectByIdAsync
+        call = allocate(target)
+        session.keepAlive()  # The registry handles the requests of a connection in order.
+        self.assertFalse(call.done())
+        return call
+
+    def assert_refused(self, call: Ice.Future, reason: str) -> None:
+        with self.assertRaises(IceGrid.AllocationException) as refused:
+            call.result(PATIENCE_S)
+        self.assertIn(reason, refused.exception.reason)

@@ -1,0 +1,18 @@
+"""Commands that end by themselves."""
+
+import os
+import subprocess
+
+from support.grid import MUSTER, PATIENCE_S
+
+
+def run(*command: str | os.PathLike[str]) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S,
+                          check=False)
+
+
+def muster(*arguments: str | os.PathLike[str], status: int = 0) -> str:
+    """Runs muster, which must end with this status. Returns its output and its errors."""
+    done = run(MUSTER, *arguments)
+    assert done.returncode == status, f"exit status {done.returncode}: {done.stdout}{done.stderr}"
+    return done.stdout + done.stderr

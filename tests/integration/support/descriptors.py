@@ -1,0 +1,95 @@
+"""Application descriptors for the programs in servers/. Further keyword arguments are members of the descriptor.
+
+Paths are relative to `${node.data}`, so one descriptor fits any `NodeGrid`.
+"""
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import Ice
+from support.ice_client import IceGrid
+
+PROGRAMS = "${node.data}/../../programs"
+SCRATCH = "${node.data}/../../scratch"
+# For `Test.StartGate` and `Test.StopGate`: see `NodeGrid.open_gate`.
+GATE = SCRATCH + "/${server}.gate"
+
+# The application `app` with the server `a`, as a file has it.
+XML = """<icegrid><application name="app">
+  <server-template id="Hello">
+    <parameter name="id"/>
+    <server id="${id}" exe="%s/test_server" activation="on-demand">
+      <adapter name="Hello" endpoints="tcp -h 127.0.0.1"/>
+      <target name="loud"><property name="Volume" value="11"/></target>
+    </server>
+  </server-template>
+  <node name="node1"><server-instance template="Hello" id="a"/></node>
+</application></icegrid>""" % PROGRAMS
+
+Properties = Mapping[str, str]
+
+
+def property_set(properties: Properties) -> IceGrid.PropertySetDescriptor:
+    return IceGrid.PropertySetDescriptor([], [IceGrid.PropertyDescriptor(*each) for each in properties.items()])
+
+
+def well_known(identity: str, type_id: str = "::Test::Hello") -> IceGrid.ObjectDescriptor:
+    return IceGrid.ObjectDescriptor(Ice.stringToIdentity(identity), type_id)
+
+
+def adapter(name: str = "Hello", **members: Any) -> IceGrid.AdapterDescriptor:
+    """An adapter with the id `<server>.<name>`."""
+    return IceGrid.AdapterDescriptor(**{"name": name, "id": "${server}." + name, "serverLifetime": True, **members})
+
+
+def _communicator(properties: Properties | None, members: dict[str, Any]) -> dict[str, Any]:
+    endpoints = {f"{each.name}.Endpoints": "default -h 127.0.0.1" for each in members["adapters"]}
+    return {"propertySet": property_set({**endpoints, **(properties or {})}), **members}
+
+
+def server(name: str, properties: Properties | None = None, **members: Any) -> IceGrid.ServerDescriptor:
+    """servers/test_server.cpp, started on demand, with the adapter `<name>.Hello`."""
+    return IceGrid.ServerDescriptor(**_communicator(
+        {"Test.Journal": SCRATCH + "/${server}.journal", **(properties or {})},
+        {"id": name, "exe": f"{PROGRAMS}/test_server", "activation": "on-demand", "adapters": [adapter()], **members}))
+
+
+def member(name: str, properties: Properties | None = None, priority: str = "",
+           **members: Any) -> IceGrid.ServerDescriptor:
+    """The same, as a member of the replica group `group`."""
+    return server(name, properties, adapters=[adapter(replicaGroupId="group", priority=priority)], **members)
+
+
+def python_server(name: str, **members: Any) -> IceGrid.ServerDescriptor:
+    return server(name, exe="/usr/bin/python3", options=[f"{PROGRAMS}/python_server.py"], **members)
+
+
+def script(name: str, text: str, *arguments: str, **members: Any) -> IceGrid.ServerDescriptor:
+    """A manual server that runs a shell script and then becomes the test server."""
+    options = ["-c", f'{text}; exec "$0" "$@"', f"{PROGRAMS}/test_server", *arguments]
+    return server(name, **{"exe": "/bin/sh", "options": options, "activation": "manual", **members})
+
+
+def service(name: str, properties: Properties | None = None, **members: Any) -> IceGrid.ServiceInstanceDescriptor:
+    """servers/test_service.cpp, with the adapter `<server>.<name>`."""
+    defaults = {"name": name, "entry": f"{PROGRAMS}/test_service:create", "adapters": [adapter(name)]}
+    descriptor = IceGrid.ServiceDescriptor(**_communicator(properties, {**defaults, **members}))
+    return IceGrid.ServiceInstanceDescriptor(descriptor=descriptor)
+
+
+def icebox(name: str, services: Sequence[IceGrid.ServiceInstanceDescriptor], properties: Properties | None = None,
+           **members: Any) -> IceGrid.IceBoxDescriptor:
+    defaults = {"id": name, "exe": "icebox++11", "activation": "on-demand", "adapters": [], "services": list(services)}
+    return IceGrid.IceBoxDescriptor(**_communicator(properties, {**defaults, **members}))
+
+
+def group(policy: IceGrid.LoadBalancingPolicy | None = None, **members: Any) -> IceGrid.ReplicaGroupDescriptor:
+    """The replica group `group`. By default it gives all members, in random order."""
+    policy = policy or IceGrid.RandomLoadBalancingPolicy("0")
+    return IceGrid.ReplicaGroupDescriptor(**{"id": "group", "loadBalancing": policy, **members})
+
+
+def application(name: str = "app", groups: Sequence[IceGrid.ReplicaGroupDescriptor] = (),
+                **servers_of_node: Sequence[IceGrid.ServerDescriptor]) -> IceGrid.ApplicationDescriptor:
+    nodes = {node: IceGrid.NodeDescriptor(servers=list(servers)) for node, servers in servers_of_node.items()}
+    return IceGrid.ApplicationDescriptor(name=name, replicaGroups=list(groups), nodes=nodes)

@@ -1,0 +1,209 @@
+"""The Ice.Admin objects of servers, nodes and replicas, reached through administrative sessions."""
+
+import os
+import queue
+import signal
+import threading
+
+import Ice
+import IceMX
+from support.certificates import Authority
+from support.descriptors import server
+from support.grid import PATIENCE_S, wait_until
+from support.ice_client import IceGrid, communicator
+from support.node_test import NodeTest, State
+from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
+
+TRACED = {"Ice.Trace.Admin.Properties": "2"}
+
+
+def properties(admin: Ice.ObjectPrx) -> Ice.PropertiesAdminPrx:
+    return Ice.PropertiesAdminPrx.uncheckedCast(admin, "Properties")
+
+
+def logger(admin: Ice.ObjectPrx) -> Ice.LoggerAdminPrx:
+    return Ice.LoggerAdminPrx.uncheckedCast(admin, "Logger")
+
+
+class Follower(Ice.RemoteLogger):
+    def __init__(self) -> None:
+        self.messages: queue.Queue[str] = queue.Queue()
+        self.keeps_up = threading.Event()
+        self.keeps_up.set()
+
+    def init(self, *_: object) -> None:
+        pass
+
+    def log(self, message: Ice.LogMessage, _: Ice.Current) -> None:
+        self.keeps_up.wait(PATIENCE_S)
+        self.messages.put(message.message)
+
+
+class FacetTest(NodeTest):
+    def all_admins(self, admin: IceGrid.AdminPrx) -> list[Ice.ObjectPrx]:
+        return [admin.getServerAdmin("a"), admin.getNodeAdmin("node1"), admin.getRegistryAdmin("slave1"),
+                admin.getRegistryAdmin("Master")]
+
+    def callback(self, session: IceGrid.AdminSessionPrx, follower: Follower) -> Ice.RemoteLoggerPrx:
+        template = session.getAdminCallbackTemplate()
+        adapter = session.ice_getCommunicator().createObjectAdapter("")
+        adapter.add(follower, template.ice_getIdentity())
+        session.ice_getConnection().setAdapter(adapter)
+        return Ice.RemoteLoggerPrx.uncheckedCast(template)
+
+    def check_following(self, admin: IceGrid.AdminPrx, follower: Follower, callback: Ice.RemoteLoggerPrx) -> None:
+        for each in self.all_admins(admin):
+            logger(each).attachRemoteLogger(callback, [Ice.LogMessageType.TraceMessage], ["Admin.Properties"], 0)
+            for number in range(10):
+                properties(each).setProperties({f"Number{number}": "set"})
+            for number in range(10):
+                self.assertIn(f"Number{number}", follower.messages.get(timeout=PATIENCE_S))
+
+
+class AdminObjectTest(FacetTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.grid.properties.update({**TRACED, **ADMIN_SESSIONS, "IceGrid.Registry.AdminSessionFilters": "1"})
+        self.start_grid(has_slave=True, **TRACED, Ice__StdOut="output")
+        self.deploy(server("a", TRACED))
+        self.admin.startServer("a")
+        self.wait_registered("a")
+
+    def test_each_process_has_its_own_properties_and_metrics_and_can_be_shut_down(self) -> None:
+        admins = self.all_admins(self.admin)
+        for each, directory in zip(admins, ("servers/a", "node1", "slave1", "Master")):
+            self.assertIn(f"/{directory}/", properties(each).getProperty("Ice.Config"))
+            metrics = IceMX.MetricsAdminPrx.checkedCast(each, "Metrics")
+            self.assertRaises(IceMX.UnknownMetricsView, metrics.getMetricsView, "All")
+            properties(each).setProperties({"IceMX.Metrics.All.Map.Dispatch.GroupBy": "context.who"})
+            properties(each).ice_ping({"who": "me"})
+            self.assertEqual([row.id for row in metrics.getMetricsView("All")[0]["Dispatch"]], ["me"])
+        self.assertEqual(self.ask("a.Hello"), "a")
+        Ice.ProcessPrx.uncheckedCast(admins[0], "Process").shutdown()
+        self.wait_state("a", State.Inactive)
+        self.assertRaises(Ice.ObjectNotExistException, properties(admins[0]).ice_ping)
+        for each, member in zip(admins[1:], (self.node, self.slave, self.master)):
+            Ice.ProcessPrx.uncheckedCast(each, "Process").shutdown()
+            self.assertEqual(member.wait_end(), 0)
+
+    def test_logs_are_followed_in_order_over_the_connection_of_the_session_until_it_ends(self) -> None:
+        session, follower = self.grid.session(self.master), Follower()
+        callback = self.callback(session, follower)
+        self.check_following(session.getAdmin(), follower, callback)
+        session.destroy()
+        self.assertRaises(Ice.ObjectNotExistException, callback.ice_collocationOptimized(False).ice_ping)
+        self.assertEqual([member.stop() for member in (self.node, self.slave, self.master)], [0, 0, 0])
+        self.assertEqual(self.master.log().count("event=serving"), 1)
+
+    def test_logs_and_files_pass_a_router_with_filters(self) -> None:
+        with Router(self.grid, "AdminSessionManager") as router, \
+                communicator(Ice__Default__Router=router.proxy) as made:
+            entrance = Glacier2.RouterPrx.uncheckedCast(made.getDefaultRouter())
+            session = IceGrid.AdminSessionPrx.uncheckedCast(entrance.createSession("alice", "any"))
+            adapter, follower = made.createObjectAdapterWithRouter("", entrance), Follower()
+            callback = adapter.add(follower, Ice.Identity("follower", entrance.getCategoryForClient()))
+            self.check_following(session.getAdmin(), follower, Ice.RemoteLoggerPrx.uncheckedCast(callback))
+            Ice.ProcessPrx.uncheckedCast(session.getAdmin().getNodeAdmin("node1"), "Process").writeMessage("hello", 1)
+            self.assertEqual(session.openNodeStdOut("node1", 1).read(100), (True, ["hello", ""]))
+            stranger = self.admin.getNodeAdmin("node1").ice_connectionId("another")
+            self.assertRaises(Ice.ObjectNotExistException, properties(stranger).ice_ping)
+
+    def test_a_follower_that_falls_behind_is_refused_more_and_does_not_keep_the_replica_from_ending(self) -> None:
+        follower = Follower()
+        callback = self.callback(self.grid.session(self.slave), follower)
+        follower.keeps_up.clear()
+        self.addCleanup(follower.keeps_up.set)
+        sender = Ice.RemoteLoggerPrx.uncheckedCast(self.grid.client().stringToProxy(str(callback)))
+        sent = [sender.logAsync(Ice.LogMessage(message="x" * 1_000_000)) for _ in range(20)]
+        self.assertRaises(Ice.ObjectNotExistException, sent[-1].result)
+        with self.takes(at_most_s=30):
+            self.assertEqual(self.slave.stop(), 0)
+
+    def test_a_node_ends_although_the_replica_that_follows_its_log_is_stopped(self) -> None:
+        session, follower = self.grid.session(self.master), Follower()
+        self.check_following(session.getAdmin(), follower, self.callback(session, follower))
+        self.admin.stopServer("a")
+        self.master.suspend()
+        with self.takes(at_most_s=30):
+            self.assertEqual(self.node.stop(), 0)
+
+    def test_only_a_connection_with_an_administrative_session_is_answered(self) -> None:
+        session = self.grid.session(self.master)
+        admins = self.all_admins(session.getAdmin())
+        session.destroy()
+        registry = session.ice_identity(Ice.Identity("Registry", self.grid.instance))
+        IceGrid.RegistryPrx.uncheckedCast(registry).createSession("client", "any")
+        for each in admins:
+            self.assertRaises(Ice.ObjectNotExistException, properties(each).ice_ping)
+
+    def test_a_slave_reaches_all_but_its_master_and_answers_no_other_peer(self) -> None:
+        *reached, master = self.all_admins(self.grid.admin(self.slave))
+        self.assertRaises(Ice.ObjectNotExistException, properties(master).ice_ping)
+        self.master.kill()
+        for each in reached:
+            properties(each).ice_ping()
+        internal = self.grid.client().stringToProxy(
+            f"{self.grid.instance}/MusterReplica:{self.slave.endpoint(self.slave.internal_port)}")
+        read_of_standard_output = bytes.fromhex("0d000000 0101 06 010000000000")
+        self.assertIn(b"answers only its master",
+                      internal.ice_invoke("inspect", Ice.OperationMode.Normal, read_of_standard_output)[1])
+
+    def test_a_stopped_server_delays_only_the_calls_to_it_and_they_are_limited(self) -> None:
+        self.check_stopped_server(self.grid.session(self.master).getAdmin(), self.admin)
+
+    def test_calls_to_a_stopped_server_do_not_lock_out_the_other_clients_of_a_router(self) -> None:
+        with Router(self.grid, "AdminSessionManager") as router, router.session(IceGrid.AdminSessionPrx) as busy, \
+                router.session(IceGrid.AdminSessionPrx) as other:
+            self.check_stopped_server(busy.getAdmin(), other.getAdmin())
+
+    def check_stopped_server(self, busy: IceGrid.AdminPrx, other: IceGrid.AdminPrx) -> None:
+        stopped = properties(busy.getServerAdmin("a"))
+        pid = self.admin.getServerPid("a")
+        os.kill(pid, signal.SIGSTOP)
+        wait_until(lambda: self.times_out(stopped), "the server is stopped")
+        calls = [stopped.getPropertyAsync("Ice.ProgramName") for _ in range(1000)]
+        self.assertRaises(Ice.UnknownException, calls[-1].result)
+        properties(other.getNodeAdmin("node1")).ice_ping()
+        os.kill(pid, signal.SIGCONT)
+        self.assertEqual(calls[0].result(), "a")
+
+    @staticmethod
+    def times_out(proxy: Ice.ObjectPrx) -> bool:
+        return proxy.ice_invocationTimeout(300).ice_pingAsync().exception() is not None
+
+    def test_facets_can_be_left_out_and_the_trace_says_why_a_call_failed(self) -> None:
+        self.master.stop()
+        self.master.start(**{"Ice.Admin.Facets": "Logger", "IceGrid.Registry.Trace.Admin": "1"})
+        master = self.admin.getRegistryAdmin("Master")
+        self.assertRaises(Ice.ObjectNotExistException, properties(master).ice_ping)
+        messages, _ = logger(master).getLog([Ice.LogMessageType.TraceMessage], ["admin_request_routed"], 1)
+        self.assertIn("user=test target=Master facet=Properties operation=ice_ping message=", messages[0].message)
+        self.node.stop()
+        self.node.start(Ice__Admin__Enabled=0)
+        self.assertRaises(Ice.ObjectNotExistException, logger(self.admin.getNodeAdmin("node1")).ice_ping)
+
+
+class TlsFacetTest(FacetTest):
+    protocol = "ssl"
+
+    def test_logs_are_followed_over_tls(self) -> None:
+        certificate = Authority(self.grid.directory, "ours").issue("all")
+        os.chmod(certificate["IceSSL.KeyFile"], 0o644)
+        self.grid.client_properties = certificate
+        self.grid.properties.update(certificate | TRACED)
+        self.start_grid(has_slave=True, **certificate, **TRACED)
+        self.deploy(server("a", certificate | TRACED))
+        self.admin.startServer("a")
+        session, follower = self.grid.session(self.master), Follower()
+        self.check_following(session.getAdmin(), follower, self.callback(session, follower))
+        self.assertEqual([member.stop() for member in (self.node, self.slave, self.master)], [0, 0, 0])
+
+
+class CollocatedFacetTest(NodeTest):
+    def test_a_node_and_its_registry_both_show_their_logs(self) -> None:
+        master = self.grid.add("Master")
+        self.grid.add_node("node1", IceGrid__Node__CollocateRegistry=1, **master.configuration()).start()
+        self.grid.nodes[0].wait_log("event=serving")
+        shown = self.grid.icegridadmin("registry show Master log"), self.grid.icegridadmin("node show node1 log")
+        self.assertEqual([("replica=Master" in log, "node=node1" in log) for log in shown],
+                         [(True, False), (True, True)])

@@ -1,0 +1,202 @@
+"""Client sessions allocate objects and servers. `LikeStockTest` also passes with MUSTER_TEST_STOCK=1."""
+
+import unittest
+
+import Ice
+from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, lender
+from support.descriptors import application
+from support.grid import wait_until
+from support.ice_client import IceGrid
+from support.node_test import State
+from support.nodes import is_alive
+
+PER_SESSION = lender("a", SEAT, DESK, activation="session", properties={"Owner": "${session.id}"})
+
+
+def owner_at(proxy: Ice.ObjectPrx) -> str:
+    return Ice.PropertiesAdminPrx.uncheckedCast(proxy).getProperty("Owner")
+
+
+class LikeStockTest(AllocationTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.start_grid()
+        self.ann, self.bob, self.eve = self.sessions("ann", "bob", "eve")
+
+    def test_mistakes_get_their_exceptions(self) -> None:
+        self.deploy(lender("a", SEAT))
+        for call in (self.ann.allocateObjectById, self.ann.releaseObject):
+            with self.assertRaises(IceGrid.ObjectNotRegisteredException) as unknown:
+                call(DESK)
+            self.assertEqual(unknown.exception.id, DESK)
+        self.assert_refused(self.ann.allocateObjectByTypeAsync("::No"), "type `::No' registered")
+        self.ann.allocateObjectById(SEAT).ice_ping()
+        self.assert_refused(self.ann.allocateObjectByIdAsync(SEAT), "already allocated by the session")
+        self.assert_refused(self.bob.releaseObjectAsync(SEAT), "can't release object which is not allocated")
+        for timeout_ms in (0, 200):
+            self.bob.setAllocationTimeout(timeout_ms)
+            with self.takes(timeout_ms / 1000), self.assertRaises(IceGrid.AllocationTimeoutException):
+                self.bob.allocateObjectByType(TYPE)
+
+    def test_an_object_goes_to_the_next_waiter_however_its_holder_lets_go(self) -> None:
+        self.deploy(lender("a", SEAT))
+        self.ann.allocateObjectById(SEAT)
+        first, second = self.waiting(self.bob, SEAT), self.waiting(self.eve, TYPE)
+        self.ann.releaseObject(SEAT)
+        self.assertEqual(granted(first), SEAT)
+        self.bob.destroy()
+        self.assertEqual(granted(second), SEAT)
+        third = self.waiting(self.ann, SEAT)
+        self.eve.ice_getConnection().close(Ice.ConnectionClose.Forcefully)
+        self.assertEqual(granted(third), SEAT)
+
+    def test_an_allocatable_server_belongs_to_one_session(self) -> None:
+        self.deploy(lender("a", SEAT, DESK, allocatable=True))
+        self.ann.allocateObjectById(SEAT)
+        leaving, staying = self.waiting(self.eve, DESK), self.waiting(self.bob, DESK)
+        self.sync(lender("a", SEAT, DESK))  # An update does not take the server from its owner.
+        self.eve.destroy()
+        self.assert_refused(leaving, "session destroyed")
+        self.ann.allocateObjectById(DESK)
+        for held in (DESK, SEAT):
+            self.ann.releaseObject(held)
+        self.assertEqual(granted(staying), DESK)
+
+
+class ChangeTest(AllocationTest):
+    def test_an_update_keeps_serves_or_fails_each_waiter(self) -> None:
+        self.start_grid()
+        self.ann, self.bob = self.sessions("ann", "bob")
+        self.deploy(lender("a", SEAT))
+        self.ann.allocateObjectById(SEAT)
+        by_id, served, by_type = (self.waiting(self.bob, target) for target in (SEAT, TYPE, TYPE))
+        self.sync(lender("a", SEAT, deactivationTimeout="9"), lender("b", DESK))
+        self.assertEqual(granted(served), DESK)
+        self.admin.removeApplication("app")
+        self.assertRaises(IceGrid.ObjectNotRegisteredException, granted, by_id)
+        self.assert_refused(by_type, "registered")
+
+    def test_a_type_passes_over_disabled_and_unreachable_servers(self) -> None:
+        self.start_grid()
+        far = Ice.stringToIdentity("far")
+        self.admin.addApplication(application(node1=[lender("a", SEAT), lender("b", DESK)], node2=[lender("c", far)]))
+        self.admin.enableServer("b", False)
+        ann, = self.sessions("ann")
+        self.assertEqual(granted(ann.allocateObjectByTypeAsync(TYPE)), SEAT)
+        first, second = self.waiting(ann, TYPE), self.waiting(ann, TYPE)
+        self.admin.enableServer("b", True)
+        self.assertEqual(granted(first), DESK)
+        self.wait_figure("muster_allocations_waiting", 1)
+        self.grid.add_node("node2").start()
+        self.assertEqual(granted(second), far)
+        for name in "abc":
+            self.admin.enableServer(name, False)
+        self.assert_refused(ann.allocateObjectByTypeAsync(TYPE), "enabled")
+
+    def test_a_silent_client_loses_its_objects(self) -> None:
+        self.master = self.grid.add("Master", IceGrid__Registry__SessionTimeout=2, IceGrid__Registry__Trace__Object=2)
+        self.master.start()
+        self.deploy(lender("a", SEAT))
+        ann, bob = self.sessions("ann", "bob")
+        ann.allocateObjectByType(TYPE)
+        ann.ice_getConnection().setACM(0, Ice.ACMClose.CloseOff, Ice.ACMHeartbeat.HeartbeatOff)
+        bob.allocateObjectById(SEAT)
+        self.master.wait_log("object_allocated object=seat user=bob")
+
+
+class SessionActivationTest(AllocationTest):
+    def allocate(self, has_slave: bool = False) -> None:
+        """Ann holds the server, which runs as `self.pid`. Bob waits for it with `self.next`."""
+        self.start_grid(has_slave)
+        self.deploy(PER_SESSION)
+        self.ann, self.bob = self.sessions("ann", "bob")
+        self.seat = self.ann.allocateObjectById(SEAT)
+        self.assertEqual(self.admin.getServerState("a"), State.Active)
+        self.pid = self.admin.getServerPid("a")
+        self.wait_registered("a")
+        self.next = self.waiting(self.bob, DESK)
+
+    def wait_stopped(self) -> None:
+        wait_until(lambda: not is_alive(self.pid), "the server of the ended session has stopped")
+
+    def test_each_allocation_gets_a_process_of_its_own(self) -> None:
+        self.allocate(has_slave=True)
+        self.wait_state("a", State.Active, self.slave)
+        self.assertEqual(self.ask("a.Hello", self.slave, about="Owner"), "ann")
+        self.assertEqual(self.admin.getServerInfo("a").sessionId, "ann")
+        self.ann.releaseObject(SEAT)
+        self.assertFalse(is_alive(self.pid))
+        self.assertEqual(owner_at(self.next.result()), "bob")
+        namesake, = self.sessions("bob")
+        last = self.waiting(namesake, SEAT)
+        self.bob.destroy()
+        self.assertEqual(owner_at(last.result()), "bob")
+        namesake.releaseObject(SEAT)
+        self.assertEqual(self.grid.journal("a"), ["started", "shutdown", "ended"] * 3)
+        self.assertRaises(Ice.NoEndpointException, self.seat.ice_ping)
+        self.assertIn("no session owns", self.start_failure("a"))
+
+    def test_the_owner_keeps_its_server_through_an_update_a_stop_and_a_restart_of_the_node(self) -> None:
+        self.allocate()
+        self.ann.allocateObjectById(DESK)
+        self.ann.releaseObject(DESK)
+        self.sync(lender("a", SEAT, DESK, activation="session", properties={"Owner": "dear ${session.id}"}))
+        self.assertEqual((owner_at(self.seat), self.admin.getServerPid("a")), ("dear ann", self.pid))
+        self.admin.stopServer("a")
+        self.assertEqual(owner_at(self.seat), "dear ann")
+        self.node.kill_with_servers()
+        self.node.start()
+        self.assertEqual(owner_at(self.seat), "dear ann")
+        self.bob.destroy()
+
+    def test_a_silent_node_does_not_leave_the_next_session_with_the_previous_process(self) -> None:
+        self.allocate()
+        self.node.suspend()
+        self.ann.destroy()
+        self.assert_refused(self.next, "may still run for another session")
+        self.wait_figure("muster_allocated_objects", 0)
+        self.node.resume()
+        self.wait_stopped()
+
+    def test_a_restart_of_the_master_frees_everything(self) -> None:
+        self.allocate()
+        self.assertEqual(self.master.stop(), 0)
+        self.assert_refused(self.next, "shutting down")
+        self.master.start()
+        self.wait_stopped()
+        self.assertEqual(owner_at(self.sessions("eve")[0].allocateObjectByType(TYPE)), "eve")
+
+    def test_the_same_user_gets_a_new_process_after_the_master_was_killed(self) -> None:
+        self.allocate()
+        self.master.kill()
+        self.master.start()
+        self.assertEqual(owner_at(self.sessions("ann")[0].allocateObjectById(SEAT)), "ann")
+        self.assertFalse(is_alive(self.pid))
+
+    def promote_slave(self) -> None:
+        self.master.suspend()
+        self.slave.stop()
+        self.slave.replica_name = "Master"
+        self.slave.start()
+        self.master.resume()
+
+    def test_a_replaced_master_does_not_keep_a_session_that_never_allocated(self) -> None:
+        self.grid.properties["IceGrid.Registry.SessionTimeout"] = "600"
+        self.start_grid(has_slave=True)
+        self.registry(self.master).createSession("eve", "")
+        self.wait_figure('muster_sessions{kind="client"}', 1)
+        self.promote_slave()
+        self.wait_figure('muster_sessions{kind="client"}', 0)
+
+    def test_a_promotion_frees_everything_and_the_old_master_ends_its_sessions(self) -> None:
+        self.allocate(has_slave=True)
+        self.promote_slave()
+        self.wait_stopped()
+        self.assertEqual(owner_at(self.registry(self.slave).createSession("eve", "").allocateObjectById(SEAT)), "eve")
+        self.assert_refused(self.next, "not the master any more")
+        self.wait_figure('muster_sessions{kind="client"}', 0)
+        self.assertEqual(self.grid.journal("a"), ["started", "shutdown", "ended", "started"])
+
+
+if __name__ == "__main__":
+    unittest.main()

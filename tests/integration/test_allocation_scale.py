@@ -1,0 +1,89 @@
+"""Allocation with thousands of sessions."""
+
+import resource
+import subprocess
+import sys
+import unittest
+
+import Ice
+from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, lender
+from support.grid import suspend
+from support.ice_client import IceGrid
+from support.node_test import IS_SANITIZED
+
+# Holds `desk`, and waits for a second object.
+VANISHING_CLIENT = """
+import sys, Ice
+from support.ice_client import IceGrid, communicator
+with communicator(sys.argv[1]) as made:
+    session = IceGrid.LocatorPrx.uncheckedCast(made.getDefaultLocator()).getLocalRegistry().createSession("gone", "")
+    session.allocateObjectById(Ice.stringToIdentity("desk"))
+    session.allocateObjectById(Ice.stringToIdentity("lamp"))
+"""
+LAMP = Ice.stringToIdentity("lamp")
+
+
+def create_sessions(registry: IceGrid.RegistryPrx, count: int) -> list[IceGrid.SessionPrx]:
+    return [call.result() for call in [registry.createSessionAsync("ann", "") for _ in range(count)]]
+
+
+class ScaleTest(AllocationTest):
+    def setUp(self) -> None:
+        super().setUp()
+        _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(files_max, 65536), files_max))
+        self.master = self.grid.add("Master", IceGrid__Registry__SessionTimeout=600).start(
+            **{"Muster.Registry.SessionsMax": "10001"})
+
+    def test_ten_thousand_waiters_are_served_in_order(self) -> None:
+        self.deploy(lender("a", SEAT))
+        sessions = create_sessions(self.registry(), 10001)
+        calls = [each.allocateObjectByIdAsync(SEAT) if number % 3 else each.allocateObjectByTypeAsync(TYPE)
+                 for number, each in enumerate(sessions)]
+        self.wait_figure("muster_allocations_waiting", 10000)
+        # Each release fails unless it is that session's turn.
+        for release in [each.releaseObjectAsync(SEAT) for each in sessions]:
+            release.result()
+        self.assertEqual({granted(call).name for call in calls}, {"seat"})
+
+    def test_one_vanished_client_among_a_thousand_delays_no_other(self) -> None:
+        self.deploy(lender("a", SEAT, DESK, LAMP))
+        registry = self.grid.client().stringToProxy(f"{self.grid.instance}/Registry:{self.master.client_endpoint}")
+        others = [IceGrid.RegistryPrx.uncheckedCast(registry.ice_connectionId(name)).createSession(name, "")
+                  .ice_connectionId(name) for name in map(str, range(999))]
+        others[0].allocateObjectById(LAMP)
+        vanishing = self.enterContext(subprocess.Popen([sys.executable, "-c", VANISHING_CLIENT, self.grid.locator]))
+        self.addCleanup(vanishing.kill)
+        self.wait_figure("muster_allocations_waiting", 1)
+        suspend(vanishing)
+        others[0].releaseObject(LAMP)
+        for each in others:
+            with self.takes():
+                each.releaseObject(each.allocateObjectByType(TYPE).ice_getIdentity())
+        self.wait_figure('muster_sessions{kind="client"}', 1000)
+        waiters = [self.waiting(others[1], held) for held in (DESK, LAMP)]
+        vanishing.kill()
+        self.assertEqual([granted(call) for call in waiters], [DESK, LAMP])
+
+    def test_memory_stays_flat_when_allocating_sessions_come_and_go(self) -> None:
+        self.deploy(lender("a", SEAT, allocatable=True))
+        registry = self.registry()
+
+        def cycles(count: int) -> None:
+            for _ in range(count // 100):
+                sessions = create_sessions(registry, 100)
+                allocations = [each.allocateObjectByTypeAsync(TYPE) for each in sessions]
+                for call in allocations + [each.destroyAsync() for each in sessions]:
+                    call.result()
+
+        cycles(5000)
+        # A sanitizer keeps freed memory, and reports leaks itself at the end.
+        if not IS_SANITIZED:
+            before = self.master.anonymous_kb()
+            cycles(100000)
+            self.assertLess(self.master.anonymous_kb() - before, 2000)
+        self.assertEqual(self.master.stop(), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()

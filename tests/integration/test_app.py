@@ -1,0 +1,257 @@
+"""`muster app`, against a registry of muster and against icegridregistry."""
+
+import json
+import os
+import subprocess
+import unittest
+from pathlib import Path
+from typing import Any
+
+from support.certificates import Authority
+from support.grid import INSTANCE, MUSTER, PATIENCE_S
+from support.nodes import NodeGrid
+
+SAMPLES = Path(__file__).resolve().parent / "descriptors"
+EVERYTHING = str(SAMPLES / "everything.xml")
+DEFAULTS = str(SAMPLES / "default_templates.xml")
+
+
+def server(name: str, exe: str = "run", colour: str = "red", content: str = "") -> str:
+    return f'<server id="{name}" exe="{exe}"><property name="Colour" value="{colour}"/>{content}</server>'
+
+
+def plain(value: Any) -> Any:
+    """A descriptor as lists and dictionaries, because Ice compares instances of classes by their identity."""
+    if isinstance(value, list):
+        return [plain(one) for one in value]
+    if isinstance(value, dict):
+        return {key: plain(one) for key, one in value.items()}
+    return {type(value).__name__: plain(vars(value))} if hasattr(value, "__dict__") else value
+
+
+class AppTest(unittest.TestCase):
+    is_stock = False
+    maxDiff = None
+
+    def setUp(self) -> None:
+        self.grid = self.enterContext(
+            NodeGrid(self.is_stock, properties={"IceGrid.Registry.DefaultTemplates": DEFAULTS}))
+
+    def write(self, name: str, *servers: str, head: str = "") -> str:
+        Path(self.grid.directory, f"{name}.xml").write_text(
+            f'<icegrid><application name="{name}">{head}<node name="n">\n{"".join(servers)}</node></application>'
+            "</icegrid>")
+        return f"{name}.xml"
+
+    def app(self, *words: str, status: int = 0) -> subprocess.CompletedProcess[str]:
+        locator = ["--locator", self.grid.locator] if self.grid.replicas else []
+        done = subprocess.run([MUSTER, "app", *words, *locator], cwd=self.grid.directory, capture_output=True,
+                              encoding="utf-8", timeout=PATIENCE_S, check=False)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done
+
+    def results(self, *words: str) -> list[dict[str, Any]]:
+        return json.loads(self.app(*words, "--json").stdout)["applications"]
+
+    def refusal(self, *words: str) -> str:
+        return self.app(*words, status=1).stderr
+
+
+class WithoutARegistry(AppTest):
+    def test_validate_reports_every_file(self) -> None:
+        files = [self.write("Typo", "<sever/>"), self.write("Good", server("a")),
+                 self.write("Undefined", server("a", exe="${where}")), "missing.xml"]
+        done = self.app("validate", *files, status=1)
+        self.assertEqual(done.stdout,
+                         "Good.xml: application 'Good' is valid: 1 server on 1 node, 0 adapters, 0 replica groups\n")
+        self.assertRegex(done.stderr, r"\Amuster app validate: error: Typo.xml:2:1: .*<sever>.*\n"
+                                      r".*Undefined.xml:2:1: .*where.*\n.*missing.xml.*\n\Z")
+        whole = json.loads(self.app("validate", "--json", *files, status=1).stdout)
+        self.assertEqual([one["file"] for one in whole["applications"]], ["Good.xml"])
+        self.assertEqual([one["code"] for one in whole["errors"]], ["invalid_argument"] * 2 + ["not_found"])
+
+    def test_errors_of_the_expansion_have_file_line_and_column(self) -> None:
+        Path(self.grid.directory, "A.xml").write_text(
+            '<icegrid><application name="A"><variable name="server"/>\n'
+            '<replica-group id="good"/>\n<replica-group id="${group}"/>\n'
+            '<node name="n" load-factor="heavy"><server id="good" exe="x"/><include file="part.xml"/>\n'
+            '  <server-instance template="Missing"/></node></application></icegrid>')
+        Path(self.grid.directory, "part.xml").write_text('<icegrid>\n <server id="s" exe="${exe}"/></icegrid>')
+        self.assertRegex(self.app("validate", "A.xml", status=1).stderr,
+                         "A.xml:1:10: .*reserved.*\n.*A.xml:3:1: .*group.*\n.*A.xml:4:1: .*heavy.*\n"
+                         ".*part.xml:2:2: .*exe.*\n.*A.xml:5:3: .*Missing")
+
+    def test_show_expands_templates_and_variables(self) -> None:
+        words = ("show", EVERYTHING, "debug", "city=Graz", "--default-templates", DEFAULTS)
+        servers = self.results(*words)[0]["servers"]
+        self.assertEqual([servers["Desk"]["properties"][name] for name in ("City", "Debug", "Price")],
+                         ["Graz", "1", "${literal}"])
+        self.assertEqual(servers["North"]["services"]["Titles"]["adapters"]["Titles"]["id"], "North.Titles.Titles")
+        self.assertEqual(servers["North"]["properties"]["Audit"], "${node.data}/servers/North/data/audit")
+        text = self.app(*words).stdout
+        self.assertIn("\n    Clock:\n      node: west\n      exe: clock\n      activation: manual\n", text)
+        self.assertIn('\n        Unset: ""\n', text)
+
+    def test_warnings_do_not_fail_a_file(self) -> None:
+        file = self.write("A", server("a", content='<dbenv name="d"/><adapter name="H" replica-group="Elsewhere"/>'))
+        done = self.app("validate", file, "debgu", "--json")
+        for cause in ("debgu", "dbenv", "Elsewhere"):
+            self.assertRegex(done.stderr, f"warning: A.xml: .*{cause}")
+        self.assertEqual(len(json.loads(done.stdout)["warnings"]), 3)
+
+    def test_a_cycle_of_includes_is_found_through_a_link(self) -> None:
+        os.symlink(self.write("A", '<include file="./link.xml"/>'), Path(self.grid.directory, "link.xml"))
+        self.assertIn("A.xml:2:1: the includes form a cycle: A.xml -> ./link.xml", self.refusal("validate", "A.xml"))
+
+    def test_a_file_of_100_megabytes_is_refused(self) -> None:
+        os.truncate(Path(self.grid.directory, self.write("A")), 100_000_000)
+        self.assertIn("'A.xml' is larger than", self.refusal("validate", "A.xml"))
+
+    def test_errors_say_what_is_missing(self) -> None:
+        self.assertIn("--default-templates FILE", self.refusal("validate", EVERYTHING))
+        self.assertIn("--locator", self.refusal("list"))
+        self.assertIn("FILE is required", self.app("add", status=2).stderr)
+        self.grid.add("Master")
+        self.assertIn("the master cannot be reached", self.refusal("add", self.write("A")))
+
+
+class WithARegistry(AppTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.master = self.grid.add("Master").start()
+
+    def revisions(self, *options: str) -> dict[str, int]:
+        return {one["name"]: one["revision"] for one in self.results("list", *options)}
+
+    def test_an_application_is_added_updated_and_removed(self) -> None:
+        file = self.write("A", server("a"))
+        self.assertIn("does not exist", self.refusal("update", file))
+        self.assertEqual(self.app("add", file, "-u", "ada").stdout, "application 'A' added\n  servers added: a\n")
+        self.assertIn("already exists", self.refusal("add", file))
+        self.app("update", self.write("A", server("a", exe="new")), "-u", "bob")
+        described, = self.results("describe", "A")
+        self.assertEqual([described[key] for key in ("created_by", "updated_by", "problems")], ["ada", "bob", []])
+        self.assertEqual(self.grid.admin().getServerInfo("a").descriptor.exe, "new")
+        self.assertRegex(self.app("list").stdout, r"\AA  revision 2 of \S+Z by bob: 1 server on 1 node")
+        self.assertEqual([one["outcome"] for one in self.results("sync", file, self.write("B"))],
+                         ["unchanged", "added"])
+        self.app("remove", "A", "B")
+        self.assertEqual(self.revisions(), {})
+        for verb in ("describe", "remove"):
+            self.assertIn("'A' does not exist", self.refusal(verb, "A"))
+
+    def test_diff_and_dry_runs_show_the_effect_and_change_nothing(self) -> None:
+        self.app("add", self.write("A", *map(server, ("same", "tuned", "rebuilt", "old"))))
+        file = self.write("A", server("same"), server("tuned", colour="blue"), server("rebuilt", "run2"), server("new"))
+        self.assertEqual(self.app("diff", file).stdout.splitlines(), [
+            "application 'A' would be updated",
+            "  servers added: new",
+            "  servers removed, with their data: old",
+            "  servers changed without a restart: tuned",
+            "  servers restarted: rebuilt",
+            "  servers left alone: same",
+            "  ~ servers / tuned / properties / Colour: red -> blue",
+            "  ~ servers / rebuilt / exe: run -> run2",
+            "  - servers / old",
+            "  + servers / new"])
+        self.assertIn({"path": ["servers", "rebuilt", "exe"], "before": "run", "after": "run2"},
+                      self.results("update", "--dry-run", file)[0]["changes"])
+        self.assertEqual(len(self.results("remove", "--dry-run", "A")[0]["servers"]["removed"]), 4)
+        self.app("add", "--dry-run", self.write("B"))
+        self.assertEqual(self.revisions(), {"A": 1})
+
+    def test_no_restart_names_the_servers_that_would_stop(self) -> None:
+        self.app("add", self.write("A", server("a"), server("b"), server("c")))
+        self.app("update", "--no-restart", self.write("A", server("a", colour="blue"), server("b"), server("c")))
+        for verb in ("diff", "update"):
+            self.assertIn("would stop b, c\n",
+                          self.refusal(verb, "--no-restart", self.write("A", server("a"), server("b", exe="new"))))
+        self.assertEqual(self.revisions(), {"A": 2})
+
+    def test_no_file_is_sent_if_one_clashes(self) -> None:
+        self.app("add", self.write("A", server("taken")))
+        files = self.write("B", server("b")), self.write("C", server("taken"))
+        for verb in ("diff", "add"):
+            self.assertRegex(self.refusal(verb, *files), "C.xml: .*taken")
+        self.assertIn("more than once", self.refusal("sync", "B.xml", "B.xml"))
+        self.assertEqual(self.revisions(), {"A": 1})
+
+    def test_a_clash_names_both_applications_and_the_node_server_and_adapter(self) -> None:
+        adapter = '<adapter name="H" id="taken" endpoints="tcp"/>'
+        self.app("add", self.write("A", server("a", content=adapter)))
+        self.assertIn(
+            "B.xml: application `B': node `n': server `b': adapter `taken' is already registered by application `A'",
+            self.refusal("add", self.write("B", server("b", content=adapter))))
+
+    def test_a_refusal_of_the_registry_is_shown(self) -> None:
+        self.grid.admin().addObjectWithType(self.grid.client().stringToProxy("taken@Adapter"), "::T")
+        file = self.write("A", head='<replica-group id="G"><object identity="taken"/></replica-group>')
+        self.assertRegex(self.refusal("add", file), "A.xml: .*taken")
+
+    def test_default_templates_come_from_the_registry(self) -> None:
+        self.app("add", EVERYTHING)
+        self.assertIn("Clock", self.grid.admin().getAllServerIds())
+
+    def test_a_slave_answers_but_takes_no_change(self) -> None:
+        self.grid.add("Slave").start()
+        self.app("add", self.write("A"))
+        self.assertEqual(self.revisions("--replica", "Slave"), {"A": 1})
+        self.assertIn("master", self.refusal("remove", "A", "--replica", "Slave"))
+        self.assertIn("the replica 'Other' cannot be reached", self.refusal("list", "--replica", "Other"))
+        self.master.kill()
+        self.assertEqual(self.revisions(), {"A": 1})
+        self.assertIn("the master cannot be reached", self.refusal("remove", "A"))
+
+
+class LoggingIn(AppTest):
+    def test_a_wrong_password_is_not_refused_with_an_empty_reason(self) -> None:
+        passwords = Path(self.grid.directory, "passwords")
+        passwords.write_bytes(b"ada " + subprocess.check_output(["openssl", "passwd", "-6", "secret"]))
+        self.grid.add("Master", IceGrid__Registry__AdminPermissionsVerifier=None,
+                      IceGrid__Registry__AdminCryptPasswords=passwords).start()
+        self.app("list", "-u", "ada", "-p", "secret")
+        self.assertIn("it does not accept the credentials (check IceGridAdmin.Username",
+                      self.refusal("list", "-u", "ada", "-p", "wrong"))
+
+    def test_a_certificate_names_the_administrator(self) -> None:
+        authority = Authority(self.grid.directory, "ours")
+        self.grid.protocol = "ssl"
+        self.grid.add("Master", IceGrid__Registry__AdminSSLPermissionsVerifier=f"{INSTANCE}/NullSSLPermissionsVerifier",
+                      **authority.issue("Master")).start()
+        tls = [f"--{name}={value}" for name, value in authority.issue("ada").items()]
+        self.app("add", self.write("A"), "--IceGridAdmin.AuthenticateUsingSSL", *tls)
+        self.assertIn("CN=ada", self.results("list", *tls)[0]["created_by"])
+
+
+class WithAStockRegistry(AppTest):
+    is_stock = True
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.grid.add("Master").start()
+
+    def take_library(self) -> Any:
+        stored = self.grid.admin().getApplicationInfo("Library").descriptor
+        self.app("remove", "Library")
+        return plain(stored)
+
+    def test_the_reader_gives_the_same_descriptor_as_icegridadmin(self) -> None:
+        seen = []
+        for words in ([], ["debug", "verbose"], ["Library.east.debug"], ["Library.west.Box.Search.debug"],
+                      ["verbose", "city=Graz", "extra=a=b"]):
+            with self.subTest(words):
+                self.grid.icegridadmin(f"application add -n '{EVERYTHING}' {' '.join(words)}")
+                expected = self.take_library()
+                self.assertNotIn(expected, seen)
+                seen.append(expected)
+                self.app("add", EVERYTHING, *words)
+                self.assertEqual(self.take_library(), expected)
+
+    def test_a_stored_application_says_what_is_wrong_with_it(self) -> None:
+        # A stock registry does not notice a cycle of variables that are never used.
+        file = self.write("A", head='<variable name="loop" value="${loop}"/>')
+        self.grid.icegridadmin(f"application add '{self.grid.directory}/{file}'")
+        for words in (["list"], ["describe", "A"]):
+            self.assertRegex(self.app(*words).stdout, "\n  problem: .*loop")
+        self.app("update", self.write("A"))
+        self.assertEqual(self.results("list")[0]["problems"], [])

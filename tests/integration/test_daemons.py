@@ -1,0 +1,173 @@
+"""What registry and node have in common: configuration files, log, output, user and pid file."""
+
+import contextlib
+import os
+import pwd
+import signal
+import unittest
+from pathlib import Path
+
+from support import objects
+from support.certificates import Authority
+from support.commands import muster
+from support.grid import Member, wait_until
+from support.nodes import NodeGrid, is_alive, processes_configured_in
+
+
+class DaemonCases:
+    """Both programs pass these."""
+
+    verb: str
+    endpoints: str  # the name of a property
+    data: str  # likewise
+    member: Member
+
+    def setUp(self) -> None:
+        self.grid = self.enterContext(NodeGrid())
+        self.master = self.grid.add("Master")
+        self.file = Path(self.grid.directory, "more.conf")
+        self.pid_file = Path(self.grid.directory, "pid")
+        self.errors = Path(self.grid.directory, "errors")
+        self.addCleanup(self.kill_daemons)
+
+    def kill_daemons(self) -> None:
+        for pid in processes_configured_in(self.grid.directory):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+
+    def command(self, *lines: str) -> list[str]:
+        """The member's command, with these lines in a second file."""
+        self.file.write_text("\r\n".join(lines), encoding="utf-8-sig")
+        return [self.verb, f"--Ice.Config={self.member.write_configuration(self.member.configuration())},{self.file}"]
+
+    def start(self, *lines: str, status: int = 0) -> str:
+        return muster(*self.command(*lines), "--daemon", "--pidfile", self.pid_file, f"--Ice.StdErr={self.errors}",
+                      status=status)
+
+    def end(self, by: signal.Signals = signal.SIGTERM) -> None:
+        pid = int(self.pid_file.read_text())
+        os.kill(pid, by)
+        wait_until(lambda: not is_alive(pid), "the daemon has ended")
+
+    def test_each_line_without_effect_is_named_with_its_place(self) -> None:
+        lines = {
+            "IceGrid.Registry.RequireReplicaCertCN 1": "has no '='",
+            "IceSSL.Password secret # =": "has no '='",
+            "= 1": "no name",
+            "IceGird.InstanceName=G": "did you mean IceGrid.InstanceName?",
+            "export Ice.Trace.Retry=1": "has no effect",
+            "Ice.Trace.Netwrok=1": "not a property of Ice",
+            "Ice.Config=other": "no effect in a file",
+            "Ice.LogFile.SizeMax=100": "does not go to Ice.LogFile",
+            "Ice.SyslogFacility=LOG_LOCAL0": "does not go to syslog",
+            "Ice.ServerIdleTime=1": "has no effect",
+            "Ice.Trace.Retry=1": "sets it again",
+        }
+        self.start(*lines, "", " # a comment", " Ice.Trace.Retry = 0")
+        warnings = [line for line in self.errors.read_text().splitlines() if "level=info" not in line]
+        self.assertEqual(len(warnings), len(lines), warnings)
+        for number, cause in enumerate(lines.values(), 1):
+            places = [f"{self.file} line {number}{end}" for end in ":)"]
+            self.assertIn(cause, "".join(line for line in warnings if any(place in line for place in places)))
+        self.assertNotIn("secret", self.errors.read_text())
+
+    def test_a_refusal_names_cause_and_place(self) -> None:
+        for line, cause in (
+                (f'{self.endpoints}="tcp -h 127.0.0.1"', "takes the quotes literally"),
+                (f"Ice.LogFile='{self.errors}'", "takes the quotes literally"),
+                (f"{self.endpoints}=tcp -h ::1 -p 0", 'in quotes: -h "::1"'),
+                (f"{self.endpoints}=tcp -h 0:0::1", 'in quotes: -h "0:0::1"'),
+                ("Ice.Plugin.Mine=Missing:create", "remove the property, or install"),
+                ("Ice.LogFile.SizeMax=10MB", "number of bytes"),
+                ("Ice.SyslogFacility=local0", "LOG_LOCAL0"),
+                (f"Ice.StdOut={self.errors}/no/file", "existing directory"),
+                ("Ice.ChangeUser=no-such-user", "unknown user")):
+            with self.subTest(line):
+                [refusal] = muster(*self.command(line), status=1).splitlines()
+                self.assertIn(cause, refusal)
+                self.assertIn(f"({self.file} line 1)", refusal)
+
+    def test_a_directory_or_a_file_in_utf16_is_no_configuration(self) -> None:
+        self.assertIn("is a directory", muster(self.verb, f"--Ice.Config={self.grid.directory}", status=1))
+        self.file.write_text("Ice.Trace.Retry=0\n", encoding="utf-16")
+        self.assertIn("save it as UTF-8", muster(self.verb, f"--Ice.Config={self.file}", status=1))
+
+    def test_a_daemon_keeps_writing_to_its_output_files_and_may_end_on_hangup(self) -> None:
+        output = self.grid.scratch / "output"
+        self.start(f"Ice.StdOut={output}", "Ice.PrintProcessId=1", "Ice.Nohup=0")
+        self.assertEqual(output.read_text(), self.pid_file.read_text())
+        self.end(signal.SIGHUP)
+        self.assertIn("event=stopped", self.errors.read_text())
+
+    def test_only_root_changes_its_user_and_still_writes_the_pid_file(self) -> None:
+        data = self.grid.scratch / "data"
+        lines = ("Ice.ChangeUser=nobody", f"{self.data}={data}")
+        if os.geteuid() != 0:
+            self.assertIn("only root", muster(*self.command(*lines), status=1))
+            return
+        self.start(*lines)
+        self.assertEqual(data.stat().st_uid, pwd.getpwnam("nobody").pw_uid)
+        self.end()
+        self.assertEqual(self.pid_file.read_text(), "")
+
+
+class NodeTest(DaemonCases, unittest.TestCase):
+    verb, endpoints, data = "node", "IceGrid.Node.Endpoints", "IceGrid.Node.Data"
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.master.start()
+        self.member = self.grid.add_node("node")
+
+
+class RegistryTest(DaemonCases, unittest.TestCase):
+    verb, endpoints, data = "registry", "IceGrid.Registry.Client.Endpoints", "IceGrid.Registry.LMDB.Path"
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.member = self.master
+
+    def test_a_second_daemon_whose_port_is_taken_leaves_the_pid_file(self) -> None:
+        self.start()
+        pid = self.pid_file.read_text()
+        self.member = self.grid.add("second")
+        self.member.replica_name, self.member.client_port = "Master", self.master.client_port
+        self.assertIn(f"Ice.StdErr={self.errors}", self.start(status=1))
+        self.assertIn("in use", self.errors.read_text())
+        wait_until(lambda: not processes_configured_in(self.member.directory), "the second daemon has ended")
+        self.assertEqual(self.pid_file.read_text(), pid)
+
+    def test_a_stale_pid_file_that_names_another_process_is_replaced(self) -> None:
+        self.pid_file.write_text(f"{os.getpid()}\n")
+        self.start()
+        self.assertEqual([int(self.pid_file.read_text())], processes_configured_in(self.master.directory))
+
+    def test_a_full_log_is_archived_as_in_stock(self) -> None:
+        for replica in (self.enterContext(NodeGrid(is_stock=True)).add("Master"), self.master):
+            logs = replica.grid.scratch
+            (logs / "r-other.log").touch()
+            replica.start(**{"Ice.LogFile": logs / "r.log", "Ice.LogFile.SizeMax": 500, "Muster.Log.ArchivesMax": 3,
+                             "IceGrid.Registry.Trace.Object": 1})
+            with objects.administration(replica) as (made, admin):
+                for number in range(50):
+                    admin.addObjectWithType(objects.target(made, f"object{number}"), "::T")
+            replica.stop()
+            (logs / "r-other.log").unlink()
+            for file in logs.iterdir():
+                self.assertRegex(file.name, r"^r(-\d{8}-\d{6}(-\d+)?)?\.log$")
+                self.assertLessEqual(file.stat().st_size, 500)
+        kept = [file.read_text() for file in self.grid.scratch.iterdir()]
+        self.assertEqual(len(kept), 4)
+        self.assertIn("object45", "".join(kept))
+
+    def test_ssl_endpoints_that_admit_no_client_do_not_count_as_serving(self) -> None:
+        secure = f"{self.endpoints}=ssl -h 127.0.0.1"
+        self.assertIn("set IceSSL.CertFile", muster(*self.command(secure), status=1))
+        issued = [f"{name}={value}" for name, value in Authority(self.grid.directory, "ours").issue("Master").items()]
+        self.assertIn("set IceSSL.CAs", muster(*self.command(secure, *issued, "IceSSL.CAs="), status=1))
+        self.start(f"{secure}:{self.master.client_endpoint}")
+        self.assertIn("set IceSSL.CertFile", self.master.health()["trouble"])
+
+
+if __name__ == "__main__":
+    unittest.main()

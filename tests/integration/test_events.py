@@ -1,0 +1,187 @@
+"""The event log, and `muster events`."""
+
+import json
+import subprocess
+import unittest
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+import Ice
+from support.descriptors import application, server
+from support.grid import MUSTER, PATIENCE_S, Replica, wait_until
+from support.ice_client import IceGrid, communicator
+from support.node_test import NodeTest
+from support.observers import admin_of, open_session
+from support.program import Program
+from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
+
+
+def run_events(*arguments: str) -> subprocess.CompletedProcess:
+    return subprocess.run([MUSTER, "events", *arguments], capture_output=True, text=True, timeout=PATIENCE_S,
+                          check=False)
+
+
+def events(replica: Replica, *options: str) -> list[dict[str, Any]]:
+    done = run_events(replica.database, "--json", *options)
+    assert done.returncode == 0, done.stderr
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def subjects(replica: Replica, *options: str) -> list[str]:
+    return [event["subject"] for event in events(replica, *options)]
+
+
+def local_address(proxy: Ice.ObjectPrx) -> str:
+    return f"127.0.0.1:{proxy.ice_getConnection().getInfo().localPort}"
+
+
+class EventLogTest(NodeTest):
+    def proxy(self, name: str) -> Ice.ObjectPrx:
+        return self.grid.client().stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 1")
+
+    def add_object(self, name: str) -> None:
+        self.admin.addObjectWithType(self.proxy(name), "::T")
+
+    def test_each_change_and_command_is_recorded_with_its_author(self) -> None:
+        self.start_grid(has_slave=True)
+        user = 'zoë "z"\nevent=forged'
+        admin = admin_of(open_session(self.grid.client(), self.master, user))
+        admin.addObjectWithType(self.proxy("o"), "::T")
+        self.assertRaises(IceGrid.ObjectExistsException, admin.addObjectWithType, self.proxy("o"), "::T")
+        admin.removeObject(Ice.Identity("o"))
+        admin.addApplication(application(node1=[server("a")]))
+        admin.startServer("a")
+        admin.sendSignal("a", "SIGCONT")
+        self.grid.admin(self.slave).stopServer("a")
+        admin.enableServer("a", False)
+        admin.removeApplication("app")
+        last = self.master.health()["serial"]
+        admin.shutdownNode("node1")
+        address = local_address(admin)
+        self.slave.stop()
+        admin.shutdown()
+        self.master.wait_end()
+
+        recorded = events(self.master)
+        self.assertEqual([(each["event"], each["subject"], each.get("serial")) for each in recorded], [
+            ("add_object", "o", last - 3), ("remove_object", "o", last - 2), ("add_application", "app", last - 1),
+            ("start_server", "a", None), ("signal_server", "a", None), ("disable_server", "a", None),
+            ("remove_application", "app", last), ("shut_down_node", "node1", None),
+            ("shut_down_replica", "Master", None)])
+        self.assertEqual({(each["user"], each["session"], each["address"]) for each in recorded}, {(user, 2, address)})
+        self.assertLess(abs(datetime.now(UTC) - datetime.fromisoformat(recorded[0]["time"])), timedelta(minutes=10))
+        self.assertEqual([each["event"] for each in events(self.slave)], ["stop_server"])
+        self.assertEqual(run_events(f"--Ice.Config={self.master.configuration_file}").stdout.splitlines()[4],
+                         f'time={recorded[4]["time"]} event=signal_server subject=a '
+                         rf'user="zoë \"z\"\nevent=forged" session=2 address={address} detail=SIGCONT')
+
+    def test_changes_through_facets_are_recorded_without_their_values(self) -> None:
+        self.start_grid()
+        admin = admin_of(open_session(self.grid.client(), self.master, "ann"))
+        node = admin.getNodeAdmin("node1").ice_fixed(admin.ice_getConnection())
+        properties = Ice.PropertiesAdminPrx.uncheckedCast(node, "Properties")
+        properties.setProperties({"Password": "secret"})
+        self.assertEqual(properties.getProperty("Password"), "secret")
+        Ice.ProcessPrx.uncheckedCast(node, "Process").shutdown()
+        self.master.stop()
+        self.assertEqual(
+            [(each["event"], each["subject"], each["user"], each["detail"]) for each in events(self.master)],
+            [("call_facet", "node1", "ann", detail) for detail in ("Properties.setProperties", "Process.shutdown")])
+
+    def test_a_file_that_cannot_be_read_does_not_pass_for_an_empty_one(self) -> None:
+        Path(self.grid.directory, "events-1.log").mkdir()
+        done = run_events(str(self.grid.directory))
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, "cannot read '.*events-1.log'")
+
+    def test_a_command_whose_node_does_not_answer_has_an_unknown_outcome(self) -> None:
+        self.start_grid()
+        self.deploy(server("a", {"Test.StartGate": "/nonexistent"}))
+        self.admin.startServerAsync("a")
+        wait_until(lambda: self.admin.getServerPid("a"), "the node has the command")
+        self.node.kill()
+        last = wait_until(lambda: events(self.master)[1], "the command is recorded")
+        self.assertEqual((last["event"], last["outcome"]), ("start_server", "unknown"))
+
+    def test_a_registration_is_recorded_unless_it_changes_nothing(self) -> None:
+        master = self.grid.add("Master").start()
+        registry = self.locator().getRegistry()
+        for proxy in (self.proxy("dummy"), self.proxy("dummy"), None):
+            registry.setAdapterDirectProxy("A", proxy)
+        address = local_address(registry)
+        master.stop()
+        self.assertEqual([(each["event"], each["address"]) for each in events(master)],
+                         [("register_adapter", address), ("deregister_adapter", address)])
+
+    def test_a_router_can_pass_on_the_address_of_its_client(self) -> None:
+        master = self.grid.add("Master", **ADMIN_SESSIONS).start()
+        stock = self.enterContext(Router(self.grid, "AdminSessionManager", **{"Glacier2.AddConnectionContext": 2}))
+        with communicator(Ice__Default__Router=stock.proxy) as client:
+            router = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
+            session = IceGrid.AdminSessionPrx.uncheckedCast(router.createSession("alice", "any"))
+            session.getAdmin().addApplication(application())
+            (event,) = wait_until(lambda: events(master), "the change is recorded")
+            self.assertRegex(event["address"], rf"^{local_address(router)} via 127.0.0.1:\d+$")
+
+    def test_follow_misses_nothing_across_files_and_restarts_and_the_log_stays_bounded(self) -> None:
+        master = self.grid.add("Master", Muster__Registry__EventLogSizeMax=1).start()
+        names = [f"{number:01000}" for number in range(1500)]
+        with Program(MUSTER, "events", master.database, "--follow", "--json") as follower:
+            for start in range(0, len(names), 50):
+                for name in names[start:start + 50]:
+                    self.admin.addObjectWithTypeAsync(self.proxy(name), "::T")
+                wait_until(lambda: len(follower.lines) == start + 50, "the follower has all events")
+                if start == 300:
+                    master.kill()
+                    master.start()
+            self.assertEqual([json.loads(line)["subject"] for line in follower.lines], names)
+            self.assertEqual(follower.errors, [])
+        self.assertLess(sum(file.stat().st_size for file in Path(master.database).glob("events-*")), 1.5 * 2**20)
+        kept = subjects(master)
+        self.assertGreater(len(kept), 700)
+        self.assertEqual(kept, names[-len(kept):])
+
+    def test_since_selects_by_time_and_a_torn_line_spoils_no_other(self) -> None:
+        master = self.grid.add("Master").start()
+        Path(master.database, "events-1.log").write_text(
+            '{"time":"2020-02-29T10:30:00.000Z","event":"add_object","subject":"old"}\n{"time":"20')
+        self.add_object("new")
+        master.stop()
+        for since in ("2020-02-29", "2020-02-29T10:30Z", "2020-02-29T10:30:00.000Z", "100000d"):
+            self.assertEqual(subjects(master, "--since", since), ["old", "new"], since)
+        for since in ("2020-02-29T10:30:01", "1h"):
+            self.assertEqual(subjects(master, "--since", since), ["new"], since)
+        self.assertIn("damaged line", run_events(master.database).stderr)
+
+    def test_a_full_disk_or_a_deleted_file_stops_neither_changes_nor_later_events(self) -> None:
+        master = self.grid.add("Master").start()
+        file = Path(master.database, "events-1.log")
+        file.symlink_to("/dev/full")
+        self.add_object("a")
+        self.add_object("b")
+        wait_until(lambda: master.metrics()["muster_events_lost_total"] == 2, "both events are counted")
+        self.assertEqual(master.log().count("event=event_log_failed"), 1)
+        for name in "cd":
+            file.unlink()
+            self.add_object(name)
+            wait_until(lambda: subjects(master) == [name], "events are recorded again")
+
+    def test_a_size_of_zero_turns_the_log_off(self) -> None:
+        master = self.grid.add("Master", Muster__Registry__EventLogSizeMax=0).start()
+        self.add_object("o")
+        master.stop()
+        self.assertEqual(events(master), [])
+
+    def test_wrong_usage_gets_one_sentence(self) -> None:
+        bad_times = ("yesterday", "42", "2021-02-29", "2021-01-01T24:00", "2021-01-01T10:00+02:00")
+        for arguments, code, text in [((), 2, "no database is named"), (("a", "b"), 2, "one directory"),
+                                      ((self.grid.directory,), 1, "has no database"), (("/nonexistent",), 1, "No such"),
+                                      *((("db", "--since", time), 2, "allowed is a duration") for time in bad_times)]:
+            done = run_events(*arguments)
+            self.assertEqual((done.returncode, done.stdout, done.stderr.count("\n")), (code, "", 1), arguments)
+            self.assertIn(text, done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,208 @@
+"""muster db export and import: as text, from the stock registry, and back to it."""
+
+import json
+import unittest
+from pathlib import Path
+from typing import Any
+
+import Ice
+from support import descriptors, objects
+from support.commands import muster, run
+from support.grid import MUSTER, Replica
+from support.node_test import IS_SANITIZED
+from support.nodes import NodeGrid
+from test_app import DEFAULTS, EVERYTHING, plain
+
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "export-import.md"
+EXAMPLE = PAGE.read_text(encoding="utf-8").split("```json\n")[1].split("```")[0]
+
+
+def content(replica: Replica) -> list[Any]:
+    """What an administrator sees, without the registry's own objects."""
+    admin = replica.grid.admin(replica)
+    return [[plain(admin.getApplicationInfo(name)) for name in sorted(admin.getAllApplicationNames())],
+            {(str(each.proxy), each.type) for each in admin.getAllObjectInfos("")
+             if each.proxy.ice_getIdentity().category != replica.grid.instance},
+            sorted(admin.getAllAdapterIds()),
+            {(each.id, str(each.proxy)) for name in ("pool", "single") for each in admin.getAdapterInfo(name)}]
+
+
+class TransferTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.grid = self.enterContext(NodeGrid())
+        self.master = self.grid.add("Master")
+        self.file = self.grid.scratch / "file"
+
+    def export(self) -> str:
+        return muster("db", "export", self.master.database, "-")
+
+    def import_text(self, text: str, *options: str, status: int = 0, encoding: str = "utf-8") -> str:
+        self.file.write_text(text, encoding=encoding)
+        return muster("db", "import", *options, self.file, self.master.database, status=status)
+
+
+class StockTest(TransferTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.old = self.enterContext(NodeGrid(is_stock=True))
+        self.stock = self.old.add("Master").start(**{"IceGrid.Registry.DefaultTemplates": DEFAULTS})
+        self.old.icegridadmin(f"application add -n {EVERYTHING}")
+        made, admin = self.old.client(), self.old.admin()
+        # The application with the group comes after its user in an export.
+        admin.addApplication(descriptors.application("z", [descriptors.group()]))
+        admin.addApplication(descriptors.application("a", node=[descriptors.member("moved")]))
+        for proxy in ('"é/a b" -f x -o -e 1.0:udp -h "::1" -p 1', "b@single", "c:opaque -t 99 -v AAAA",
+                      'd:tcp -h "two words" -p 1'):
+            admin.addObjectWithType(made.stringToProxy(proxy), "::T")
+        for name, group in (("one", "pool"), ("two", "pool"), ("single", "")):
+            made.getDefaultLocator().getRegistry().setReplicatedAdapterDirectProxy(
+                name, group, objects.target(made, name))
+
+    def import_stock(self, *options: str, status: int = 0) -> str:
+        return muster("db", "import", "--from-icegrid", self.old.locator, self.master.database, *options, status=status)
+
+    def test_a_running_registry_is_imported_repeatedly(self) -> None:
+        self.assertIn("(applications: 3, objects: 4, adapters: 3)\nleft out", self.import_stock())
+        self.assertIn("the same data", self.import_stock())
+        objects.add(self.stock, "later")
+        self.assertIn("--replace", self.import_stock(status=1))
+        self.import_stock("--replace")
+        self.assertEqual(content(self.master.start()), content(self.stock))
+
+    def test_data_goes_through_icegriddb_and_text_and_back_unchanged(self) -> None:
+        before = content(self.stock)
+        self.stock.stop()
+        self.assertIn("cannot be reached", self.import_stock(status=1))
+        run("icegriddb", "--export", self.file, "--dbpath", self.stock.database).check_returncode()
+        between = self.grid.scratch / "between"
+        muster("db", "import", self.file, between)
+        self.file.write_bytes(self.file.read_bytes()[:-1])
+        self.assertIn("cut off", muster("db", "import", self.file, between, status=1))
+        self.import_text(muster("db", "export", between, "-"))
+        self.assertEqual(content(self.master.start()), before)
+        muster("db", "export", "--icegriddb", self.master.database, self.file)
+        self.stock.database = str(self.old.scratch)
+        run("icegriddb", "--import", self.file, "--dbpath", self.stock.database).check_returncode()
+        # icegriddb builds no index of replica groups. A copy from a slave has one.
+        self.stock.start()
+        slave = self.old.add("slave").start()
+        self.assertEqual(content(slave), before)
+        self.stock.stop()
+        self.stock.start("--initdb-from-replica", "slave", **{"Ice.Default.Locator": self.old.locator_of(slave)})
+        self.assertEqual(content(self.stock), before)
+
+    def test_a_file_of_icegriddb_does_not_bring_the_objects_of_the_former_replicas(self) -> None:
+        self.old.add("former").start()
+        self.import_stock()
+        self.stock.stop()
+        run("icegriddb", "--export", self.file, "--dbpath", self.stock.database).check_returncode()
+        self.assertIn("the same data", muster("db", "import", self.file, self.master.database))
+
+    def test_each_member_has_its_name_from_slice(self) -> None:
+        def compare(written: Any, value: Any) -> None:
+            if isinstance(written, list):
+                for pair in zip(written, value, strict=True):
+                    compare(*pair)
+            elif isinstance(written, dict):
+                if isinstance(value, Ice.Value):
+                    self.assertEqual(written.pop("class"), value.ice_id())
+                for name, member in written.items():
+                    compare(member, value[name] if isinstance(value, dict) else getattr(value, name))
+            else:
+                self.assertEqual(written, value)
+
+        self.import_stock()
+        admin = self.old.admin()
+        compare(json.loads(self.export())["applications"],
+                [admin.getApplicationInfo(name) for name in sorted(admin.getAllApplicationNames())])
+
+
+class TextTest(TransferTest):
+    def test_slaves_and_nodes_follow_a_replacement_and_later_changes_overwrite_nothing(self) -> None:
+        self.master.start()
+        slave = self.grid.add("slave").start()
+        node = self.grid.add_node("node").start()
+        self.grid.admin().addApplication(descriptors.application(node=[descriptors.server("before")]))
+        text = self.export().replace("before", "after")
+        more = {**json.loads(text), "objects": [{"proxy": f"o{n}@a", "type": "::Many"} for n in range(20)]}
+        objects.add(self.master, "dropped")
+        self.assertIn("needs a stopped master", self.import_text(text, "--replace", status=1))
+        self.master.stop()
+        self.import_text(json.dumps(more), "--replace")
+        objects.wait_active_slaves(self.master.start(), 1)
+        objects.add(self.master, "later")
+        self.assertCountEqual(objects.names(slave), ["later"])
+        self.assertEqual(len(json.loads(self.export())["objects"]), 21)
+        self.assertEqual(muster("db", "export", slave.database, "-"), self.export())
+        node.wait_up().wait_log("server_data_kept")
+        self.grid.admin().startServer("after")
+        slave.stop()
+        self.assertIn("of a slave", muster("db", "import", "--replace", self.file, slave.database, status=1))
+
+    def test_a_new_slave_copies_an_import_and_can_be_promoted(self) -> None:
+        self.import_text(EXAMPLE.replace("\n", "\r\n"), encoding="utf-8-sig")
+        self.master.start()
+        slave = self.grid.add("slave").start()
+        self.master.stop()
+        slave.stop()
+        slave.replica_name = "Master"
+        self.assertEqual(self.grid.admin(slave.start()).getApplicationInfo("Shop").revision, 3)
+
+    def test_a_bad_file_is_refused_with_the_place_and_replaces_nothing(self) -> None:
+        self.import_text(EXAMPLE)
+        before = self.export()
+        for old, new, cause in (
+                ("]\n}", "]", "incomplete JSON"),
+                ('"version": 1,', '"version": 1', "line 4: syntax error"),
+                ('"version": 1', '"version": 2', ".version"),
+                ("muster-registry", "other", "not an export"),
+                ('"adapters"', '"objects"', 'line 19: "objects" appears twice'),
+                ('"type"', '"typ"', ".objects[0].typ: no such member; allowed are proxy, type"),
+                ('"2"', "2", "loadBalancing.nReplicas: allowed is a string"),
+                (": 3", ": 3000000000", ".revision: allowed is a whole number"),
+                ("RandomLoadBalancingPolicy", "ServerDescriptor", ".class: allowed are"),
+                ("-p 10000", "-p port", "the proxy is invalid"),
+                ("Tills", "${undefined}", "application 'Shop'"),
+                ('"adapters": [', '"adapters": [{"id": "Store1"},', "appears twice"),
+                ("Stores", "Tills", "adapter 'Store1'")):
+            with self.subTest(cause):
+                self.assertIn(cause, self.import_text(EXAMPLE.replace(old, new), "--replace", status=1))
+        self.assertIn("line 17 is not in UTF-8", self.import_text(EXAMPLE, encoding="cp1252", status=1))
+        self.assertIn("UTF-16", self.import_text(EXAMPLE, encoding="utf-16", status=1))
+        muster("db", "export", self.master.database, Path(self.master.database, "data.mdb"), status=1)
+        self.assertEqual(self.export(), before)
+
+    def test_a_wrong_size_in_a_file_of_icegriddb_neither_crashes_the_import_nor_passes(self) -> None:
+        start = b"\x07IceGrid" + (30708).to_bytes(4, "little")
+        self.file.write_bytes(start + bytes(5) + b"more")
+        self.assertIn("is damaged", muster("db", "import", self.file, self.master.database, status=1))
+        # A sanitizer ends the process when an allocation fails.
+        if not IS_SANITIZED:
+            self.file.write_bytes(start + b"\x00\xff" + (2**30).to_bytes(4, "little"))
+            done = run("prlimit", f"--as={2**32}", MUSTER, "db", "import", self.file, self.master.database)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("is damaged", done.stderr)
+
+    def test_a_null_does_not_pass_for_zero_or_an_empty_value(self) -> None:
+        for value, cause in ((": 3", ".revision: allowed is a whole"), (': "2"', ".nReplicas: allowed is a string")):
+            self.assertIn(cause, self.import_text(EXAMPLE.replace(value, ": null"), status=1))
+
+    def test_skipping_an_application_also_skips_those_that_need_it(self) -> None:
+        admin = self.grid.admin(self.master.start())
+        admin.addApplication(descriptors.application("z", [descriptors.group(description="fine")]))
+        admin.addApplication(descriptors.application("a", node=[descriptors.member("user")]))
+        objects.add(self.master, "kept")
+        self.master.stop()
+        report = self.import_text(self.export().replace("fine", "${undefined}"), "--replace", "--skip-invalid")
+        for part in ("applications: 0, objects: 1", "left out: application 'z'", "left out: application 'a'"):
+            self.assertIn(part, report)
+
+    def test_strings_that_are_not_utf8_are_kept(self) -> None:
+        self.import_text(EXAMPLE.replace("{", '{"rawBytes": true,', 1).replace("Counter", "ß"), encoding="latin-1")
+        muster("db", "export", self.master.database, self.file)
+        self.assertIn(b"::Shop::\xdf", self.file.read_bytes())
+        self.assertIn("the same data", muster("db", "import", self.file, self.master.database))
+
+
+if __name__ == "__main__":
+    unittest.main()

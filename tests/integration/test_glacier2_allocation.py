@@ -1,0 +1,115 @@
+"""Allocation through a stock glacier2router, and the filters that the registry sets there."""
+
+import signal
+import unittest
+
+import Ice
+from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, lender
+from support.certificates import Authority
+from support.descriptors import adapter, server, well_known
+from support.grid import INSTANCE, suspend, wait_until
+from support.ice_client import IceGrid, communicator
+from test_glacier2 import ADMIN_SESSIONS, CLIENT_SESSIONS, Glacier2, Router
+
+FILTERS = {"IceGrid.Registry.SessionFilters": "1", "IceGrid.Registry.AdminSessionFilters": "1"}
+QUERY = f"{INSTANCE}/Query"
+TARGETS = (QUERY, f"{INSTANCE}/Registry", "seat@a.Hello", "any@a.Hello", "desk@b.Hello", "other@b.Hello", "known")
+
+
+def reached(session: Ice.ObjectPrx) -> set[str]:
+    """The targets that the session's router lets its client call."""
+    def passes(target: str) -> bool:
+        try:
+            session.ice_getCommunicator().stringToProxy(target).ice_ping()
+        except Ice.ObjectNotExistException:
+            return False
+        return True
+    return set(filter(passes, TARGETS))
+
+
+class FilterTest(AllocationTest):
+    def connect(self, properties: dict[str, str], **of_router: str) -> IceGrid.SessionPrx:
+        self.grid.properties = {**ADMIN_SESSIONS, **CLIENT_SESSIONS, **properties}
+        self.start_grid()
+        both = adapter(allocatables=[well_known("desk", "::Desk")], objects=[well_known("known")])
+        self.owned = server("b", adapters=[both], allocatable=True)
+        self.deploy(lender("a", SEAT), self.owned)
+        self.router = self.enterContext(Router(self.grid, "SessionManager", **of_router))
+        return self.enterContext(self.router.session(IceGrid.SessionPrx))
+
+    def test_without_filters_clients_take_turns_and_reach_everything(self) -> None:
+        session = self.connect({})
+        with self.router.session(IceGrid.SessionPrx) as leaving:
+            leaving.allocateObjectByType(TYPE).ice_ping()
+            call = self.waiting(session, SEAT)
+        self.assertEqual(granted(call), SEAT)
+        session.releaseObject(SEAT)
+        self.assertEqual(reached(session), set(TARGETS))
+
+    def test_clients_and_administrators_log_in_with_their_certificates(self) -> None:
+        self.connect(FILTERS)
+        self.sync(lender("b", DESK, activation="session"))
+        certificate = Authority(self.grid.directory, "ours").issue("ann")
+
+        def log_in(manager: str) -> Glacier2.SessionPrx:
+            router = self.enterContext(Router(self.grid, "SessionManager", "ssl", **certificate, **{
+                "Glacier2.SSLPermissionsVerifier": "Glacier2/NullSSLPermissionsVerifier",
+                "Glacier2.SSLSessionManager": f"{INSTANCE}/{manager}"}))
+            made = self.enterContext(communicator(Ice__Default__Router=router.proxy, **certificate))
+            return Glacier2.RouterPrx.uncheckedCast(made.getDefaultRouter()).createSessionFromSecureConnection()
+
+        client = IceGrid.SessionPrx.uncheckedCast(log_in("SSLSessionManager"))
+        admin = IceGrid.AdminSessionPrx.uncheckedCast(log_in("AdminSSLSessionManager")).getAdmin()
+        client.allocateObjectById(DESK).ice_ping()
+        self.assertIn("CN=ann", admin.getServerInfo("b").sessionId)
+        client.releaseObject(DESK)
+        self.assertEqual(reached(client), {QUERY})
+
+    def test_a_client_reaches_only_what_it_holds(self) -> None:
+        session = self.connect(FILTERS)
+        self.assertEqual(reached(session), {QUERY})
+        session.allocateObjectByType(TYPE)
+        self.assertEqual(reached(session), {QUERY, "seat@a.Hello"})
+        session.allocateObjectById(DESK)
+        session.releaseObject(SEAT)
+        self.assertEqual(reached(session), {QUERY, "desk@b.Hello", "other@b.Hello", "known"})
+        session.releaseObject(DESK)
+        self.assertEqual(reached(session), {QUERY})
+
+    def test_filters_follow_an_update_and_the_end_of_the_session(self) -> None:
+        session = self.connect(FILTERS)
+        for wanted in (SEAT, DESK):
+            session.allocateObjectById(wanted)
+        self.sync(lender("a"), self.owned)
+        wait_until(lambda: "seat@a.Hello" not in reached(session), "the removed object is out of reach")
+        session.destroy()
+        wait_until(lambda: reached(session) == {QUERY}, "the ended session reaches no server")
+
+    def test_an_administrator_reaches_only_administrative_objects(self) -> None:
+        self.connect(FILTERS)
+        with Router(self.grid, "AdminSessionManager") as router, router.session(IceGrid.AdminSessionPrx) as session:
+            admin = session.getAdmin()
+            admin.startServer("a")
+            self.assertEqual(reached(session), {QUERY})
+
+    def test_a_router_that_cannot_filter_is_named_in_the_log(self) -> None:
+        self.connect(FILTERS, **{"Glacier2.Server.Endpoints": ""}).allocateObjectById(SEAT).ice_ping()
+        self.master.wait_log("set Glacier2.Server.Endpoints")
+
+    def test_a_stopped_router_blocks_no_other_client_and_loses_what_it_cannot_filter(self) -> None:
+        routed = self.connect({**FILTERS, "Muster.Registry.VerifierTimeout": "3000"})
+        ann, = self.sessions("ann")
+        ann.allocateObjectById(SEAT)
+        self.waiting(routed, SEAT)
+        suspend(self.router.process)
+        self.addCleanup(self.router.process.send_signal, signal.SIGCONT)
+        ann.releaseObject(SEAT)
+        again = self.waiting(ann, SEAT)
+        ann.allocateObjectById(DESK)
+        self.assertFalse(again.done())
+        self.assertEqual(granted(again), SEAT)
+        self.master.wait_log("router_filter_failed")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,154 @@
+"""The directories of servers. A node deletes data only when an administrator has removed its server or service."""
+
+import os
+import shutil
+import unittest
+from pathlib import Path
+
+from support.descriptors import application, icebox, server, service
+from support.grid import wait_until
+from support.ice_client import IceGrid
+from support.node_test import NodeTest
+from support.nodes import Node, NodeGrid
+
+SERVER = server("a", dbEnvs=[IceGrid.DbEnvDescriptor(name="store")])
+BOX = icebox("box", [service("One"), service("Two")])
+DATA = {"a/data", "a/dbs/store", "box/data", "box/data_One", "box/data_Two"}
+
+
+def fill(node: Node) -> None:
+    for directory in DATA:
+        (node.data / "servers" / directory / "precious").touch()
+
+
+def kept(node: Node) -> set[str]:
+    return {directory for directory in DATA if (node.data / "servers" / directory / "precious").exists()}
+
+
+def directories(node: Node) -> set[Path]:
+    return {path.relative_to(node.data) for path in node.data.glob("servers/**")}
+
+
+class DataTest(NodeTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.master = self.grid.add("Master").start()
+        self.admin.addApplication(application("other", node1=[server("witness")]))
+        self.backup = shutil.copytree(self.master.database, os.path.join(self.grid.directory, "backup"))
+        self.node = self.grid.add_node("node1").start()
+        self.deploy(SERVER, BOX)
+        fill(self.node)
+
+    def check_nothing_is_deleted(self) -> None:
+        # Once this server runs, the node has taken its servers from the present registry.
+        self.admin.addApplication(application("probe", node1=[server("probe")]))
+        wait_until(lambda: self.ask("probe.Hello"), "the node follows the registry")
+        self.assertEqual(self.node.stop(), 0)
+        self.assertEqual(kept(self.node), DATA)
+
+    def test_a_removal_deletes_the_data_of_that_service_or_server(self) -> None:
+        self.ask("box.Two")
+        self.sync(SERVER, icebox("box", [service("One")]))
+        self.assertEqual(kept(self.node), DATA - {"box/data_Two"})
+        self.assertFalse((self.node.server_directory("box") / "config/config_Two").exists())
+        self.sync(SERVER)
+        self.assertEqual(kept(self.node), {"a/data", "a/dbs/store"})
+        self.admin.removeApplication("app")
+        self.assertEqual(os.listdir(self.node.data / "servers"), ["witness"])
+
+    def test_a_removal_follows_no_symbolic_link(self) -> None:
+        (self.grid.scratch / "outside").touch()
+        (self.node.server_directory("a") / "data/link").symlink_to(self.grid.scratch)
+        self.admin.removeApplication("app")
+        self.assertEqual(kept(self.node), set())
+        self.assertTrue((self.grid.scratch / "outside").exists())
+
+    def test_data_that_cannot_be_deleted_is_logged(self) -> None:
+        self.node.server_directory("a").joinpath(*["d"] * 300).mkdir(parents=True)
+        self.admin.removeApplication("app")
+        self.node.wait_log("trash_not_emptied")
+        self.assertIn(str(self.node.data / "muster/trash"), self.node.log())
+
+    def test_a_removal_reaches_a_node_that_was_away(self) -> None:
+        self.node.stop()
+        self.sync(BOX)
+        self.node.start()
+        wait_until(lambda: not self.node.server_directory("a").exists(), "the directory is deleted")
+        self.assertEqual(kept(self.node), DATA - {"a/data", "a/dbs/store"})
+
+    def test_updates_and_restarts_delete_nothing(self) -> None:
+        self.sync(server("a", exe="/no/such/program"), BOX)
+        self.assertRaises(IceGrid.DeploymentException, self.sync, server("b", {"A": "${undefined}"}))
+        self.node.kill()
+        self.master.kill()
+        self.master.start()
+        self.node.start()
+        self.check_nothing_is_deleted()
+
+    def test_an_empty_registry_deletes_nothing(self) -> None:
+        self.master.kill()
+        shutil.rmtree(self.master.database)
+        self.master.start()
+        self.check_nothing_is_deleted()
+
+    def test_a_restored_registry_deletes_nothing(self) -> None:
+        self.master.kill()
+        self.master.database = self.backup
+        self.master.start()
+        self.check_nothing_is_deleted()
+
+    def test_a_foreign_registry_with_fewer_services_deletes_nothing(self) -> None:
+        self.node.stop()
+        self.master.kill()
+        shutil.rmtree(self.master.database)
+        self.master.start()
+        self.deploy(icebox("box", [service("One")]))
+        self.node.start()
+        self.check_nothing_is_deleted()
+
+    def test_an_outdated_slave_deletes_nothing(self) -> None:
+        self.node.stop()
+        self.master.kill()
+        slave = self.grid.add("slave1")
+        slave.database = self.backup
+        slave.start(wait=False)
+        self.node.start()
+        self.assertEqual(self.ask("witness.Hello", slave), "witness")
+        self.master.start()
+        self.check_nothing_is_deleted()
+
+
+class TakeOverTest(NodeTest):
+    def start_stock_node(self) -> Node:
+        stock = self.enterContext(NodeGrid(is_stock=True))
+        stock.add("Master").start()
+        old = stock.add_node("node1").start()
+        stock.admin().addApplication(application(node1=[SERVER, BOX]))
+        return old
+
+    def test_the_servers_of_a_running_stock_node_do_not_get_a_second_node(self) -> None:
+        old = self.start_stock_node()
+        old.grid.admin().startServer("a")
+        self.start_grid()  # A node with another directory may run beside it.
+        second = self.grid.add_node("node2").start(wait=False, IceGrid__Node__Data=old.data)
+        self.assertEqual(second.wait_end(), 1)
+        self.assertIn(f"icegridnode (pid {old.process.pid}) runs servers in this directory", second.log())
+
+    def test_the_directory_of_a_stock_node_is_taken_over_with_its_data(self) -> None:
+        old = self.start_stock_node()
+        fill(old)
+        old.kill()
+
+        self.start_grid()
+        self.deploy(SERVER, BOX)
+        self.assertEqual(directories(self.node), directories(old))
+        self.node.stop()
+        shutil.rmtree(self.node.data)
+        old.data.rename(self.node.data)
+        self.node.start()
+        self.assertEqual((self.ask("a.Hello"), self.ask("box.Two")), ("a", "box-Two"))
+        self.assertEqual(kept(self.node), DATA)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,143 @@
+"""Replica groups, queries and registrations of deployed adapters."""
+
+import os
+import unittest
+
+import Ice
+from support.descriptors import GATE, adapter, application, group, member, server, well_known
+from support.grid import wait_until
+from support.ice_client import IceGrid
+from support.node_test import NodeTest, State
+from support.ports import free_port
+
+
+class GroupTest(NodeTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.start_grid()
+
+    def start_all(self) -> None:
+        for name in self.admin.getAllServerIds():
+            self.admin.startServer(name)
+
+    def located(self) -> str:
+        """The names of the servers at the endpoints of one answer, in their order."""
+        proxy = Ice.PropertiesAdminPrx.uncheckedCast(self.locator().findAdapterById("group"))
+        endpoints = proxy.ice_getEndpoints() if proxy else []
+        return "".join(proxy.ice_endpoints([each]).getProperty("Ice.ProgramName") for each in endpoints)
+
+    def query(self) -> IceGrid.QueryPrx:
+        return IceGrid.QueryPrx.uncheckedCast(self.grid.client().stringToProxy(f"{self.grid.instance}/Query"))
+
+    def test_round_robin_starts_all_members_and_gives_them_in_turn(self) -> None:
+        self.deploy(*map(member, "abc"), groups=[group(IceGrid.RoundRobinLoadBalancingPolicy("1"))])
+        for name in "abc":
+            wait_until(lambda: self.located() == name, f"{name} has its turn")
+        turns = [self.located() for _ in range(9)]
+        self.assertEqual((sorted(turns[:3]), turns), (["a", "b", "c"], turns[:3] * 3))
+
+    def test_random_gives_every_pair_of_different_members(self) -> None:
+        self.deploy(*map(member, "abc"), groups=[group(IceGrid.RandomLoadBalancingPolicy("2"))])
+        self.start_all()
+        self.assertEqual({self.located() for _ in range(200)}, {"ab", "ac", "ba", "bc", "ca", "cb"})
+
+    def test_ordered_gives_all_running_enabled_members_by_priority(self) -> None:
+        members = [member(name, priority=priority, activation="manual") for name, priority in
+                   (("a", "10"), ("b", "9"), ("c", "-1"))]
+        self.deploy(*members, groups=[group(IceGrid.OrderedLoadBalancingPolicy("0"))])
+        self.assertEqual(self.located(), "")
+        self.start_all()
+        self.assertEqual(self.located(), "cba")
+        self.admin.sendSignal("b", "SIGKILL")
+        self.wait_state("b", State.Inactive)
+        self.assertEqual(self.located(), "ca")
+        self.admin.enableServer("c", False)
+        self.assertEqual(self.located(), "a")
+
+    def test_adaptive_prefers_the_node_with_the_lower_load_factor(self) -> None:
+        while os.getloadavg()[0] < 0.05:
+            pass  # A factor needs a load above zero, and this loop makes one.
+        self.node.stop()
+        self.node.start()
+        self.grid.add_node("node2").start()
+        self.deploy()
+        for light, heavy, expected in (("node1", "node2", "a"), ("node2", "node1", "b")):
+            descriptor = application(groups=[group(IceGrid.AdaptiveLoadBalancingPolicy("1", "1"))],
+                                     node1=[member("a", activation="always")], node2=[member("b", activation="always")])
+            descriptor.nodes[light].loadFactor, descriptor.nodes[heavy].loadFactor = "0.001", "1000"
+            self.admin.syncApplication(descriptor)
+            for name in "ab":
+                self.wait_state(name, State.Active)
+            self.assertEqual({self.located() for _ in range(20)}, {expected})
+
+    def test_disabled_and_failing_members_are_passed_over(self) -> None:
+        self.deploy(member("a", priority="1"), member("b", {"Test.ExitCode": "1"}, priority="2"),
+                    member("c", priority="3", exe="/no/such/program"), member("d", priority="4"),
+                    groups=[group(IceGrid.OrderedLoadBalancingPolicy("1"))])
+        self.admin.enableServer("a", False)
+        with self.takes():
+            self.assertEqual(self.located(), "d")
+        self.assertEqual(self.grid.journal("a"), [])
+
+    def test_an_active_member_answers_while_another_is_activated(self) -> None:
+        self.deploy(member("a", {"Test.StartGate": GATE}, priority="1"), member("b", priority="2"),
+                    groups=[group(IceGrid.OrderedLoadBalancingPolicy("0"))])
+        self.admin.startServer("b")
+        with self.takes():
+            self.assertEqual(self.located(), "b")
+        self.grid.open_gate("a")
+        self.wait_state("a", State.Active)
+        self.assertEqual(self.located(), "ab")
+
+    def test_a_client_of_encoding_1_1_gets_no_member_that_has_only_1_0(self) -> None:
+        self.deploy(member("a", {"Ice.Default.EncodingVersion": "1.0"}), member("b"), groups=[group()])
+        self.start_all()
+        self.assertEqual(self.located(), "b")
+        old = self.locator().ice_encodingVersion(Ice.Encoding_1_0)
+        self.assertEqual(len(old.findAdapterById("group").ice_getEndpoints()), 2)
+
+    def test_a_filter_is_reported_at_deployment(self) -> None:
+        self.deploy(member("a"), groups=[group(filter="by-currency")])
+        self.master.wait_log("by-currency")
+
+    def test_find_all_replicas_gives_a_proxy_for_each_member(self) -> None:
+        self.deploy(*map(member, "ab"), groups=[group(objects=[well_known("hello")])])
+        replicas = self.query().findAllReplicas(self.grid.client().stringToProxy("hello"))
+        self.assertEqual(sorted(each.ice_getAdapterId() for each in replicas), ["a.Hello", "b.Hello"])
+
+    def test_the_least_loaded_node_is_one_that_runs(self) -> None:
+        a, b = (server(name, adapters=[adapter(objects=[well_known(name)])]) for name in "ab")
+        self.deploy(b, away=[a])
+        for sample in [IceGrid.LoadSample.LoadSample1, IceGrid.LoadSample.LoadSample15] * 10:
+            found = self.query().findObjectByTypeOnLeastLoadedNode("::Test::Hello", sample)
+            self.assertEqual(found.ice_getIdentity().name, "b")
+
+
+class RegistrationTest(NodeTest):
+    def register_elsewhere(self) -> Ice.ObjectPrx:
+        """Starts a server, and registers its adapter once more with another endpoint."""
+        self.deploy(server("a"))
+        self.admin.startServer("a")
+        other = self.grid.client().stringToProxy(f"dummy:tcp -h 127.0.0.1 -p {free_port()}")
+        self.locator().getRegistry().setAdapterDirectProxy("a.Hello", other)
+        return other
+
+    def test_an_active_adapter_keeps_its_registration(self) -> None:
+        self.start_grid()
+        self.assertRaises(Ice.AdapterAlreadyActiveException, self.register_elsewhere)
+        self.assertEqual(self.ask("a.Hello"), "a")
+
+    def test_a_node_may_allow_other_endpoints(self) -> None:
+        self.start_grid(IceGrid__Node__AllowEndpointsOverride=1)
+        other = self.register_elsewhere()
+        self.assertEqual(self.locator().findAdapterById("a.Hello").ice_getEndpoints(), other.ice_getEndpoints())
+
+    def test_deployed_servers_need_no_dynamic_registration(self) -> None:
+        self.grid.properties["IceGrid.Registry.DynamicRegistration"] = "0"
+        self.start_grid()
+        self.deploy(member("a"), groups=[group()])
+        self.assertEqual(self.ask("group"), "a")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,75 @@
+"""Many nodes, and many starts of servers."""
+
+import os
+import re
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from support.descriptors import application, group, member, server
+from support.grid import Member, wait_until
+from support.node_test import IS_SANITIZED, NodeTest
+
+CYCLES = 100 if IS_SANITIZED else 1000
+SERVERS = "abcd"
+
+
+def open_files(process: Member) -> int:
+    return len(os.listdir(f"/proc/{process.process.pid}/fd"))
+
+
+def memory_kib(process: Member) -> int:
+    return int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{process.process.pid}/status").read_text())[1])
+
+
+def children(process: Member) -> str:
+    threads = Path(f"/proc/{process.process.pid}/task")
+    # A read fails if an idle thread ends meanwhile.
+    return "".join(wait_until(lambda: [file.read_text() for file in threads.glob("*/children")], "all are read"))
+
+
+class ScaleTest(NodeTest):
+    def test_a_group_follows_ten_nodes_through_the_loss_of_five_and_of_the_master(self) -> None:
+        master, slave = self.grid.add("Master").start(), self.grid.add("slave1").start()
+        nodes = [self.grid.add_node(f"node{number}").start(wait=False) for number in range(10)]
+        self.admin.addApplication(application(groups=[group()], **{node.name: [member(node.name)] for node in nodes}))
+
+        def wait_members(count: int) -> None:
+            wait_until(lambda: len(self.locator(slave).findAdapterById("group").ice_getEndpoints()) == count,
+                       f"the group has {count} members")
+        wait_members(10)
+        master.kill()
+        for node in nodes[:5]:
+            node.kill_with_servers()
+        wait_members(5)
+        for node in nodes[:5]:
+            node.start(wait=False)
+        wait_members(10)
+
+    def cycle(self, count: int) -> None:
+        def start_and_stop(name: str) -> None:
+            for _ in range(count // len(SERVERS)):
+                self.admin.startServer(name)
+                self.admin.stopServer(name)
+        with ThreadPoolExecutor(len(SERVERS)) as pool:
+            list(pool.map(start_and_stop, SERVERS))
+
+    def test_starts_and_stops_leak_no_files_no_zombies_and_no_memory(self) -> None:
+        # Ice's connection management holds closed connections for up to 30 s, which would look like a leak.
+        self.grid.properties = {f"IceGrid.Registry.{name}.ACM.Timeout": "0" for name in ("Client", "Server")}
+        self.start_grid(Ice__ACM__Timeout=0)
+        self.deploy(*map(server, SERVERS))
+        self.cycle(CYCLES // 5)
+        before = {each: (open_files(each), memory_kib(each)) for each in (self.node, self.master)}
+        self.cycle(CYCLES)
+        self.assertEqual(children(self.node), "")
+        for each, (files, memory) in before.items():
+            wait_until(lambda: open_files(each) <= files, f"{each.name} has at most {files} open files")
+            # AddressSanitizer holds freed memory back. It reports leaks by the exit code instead.
+            if not IS_SANITIZED:
+                self.assertLess(memory_kib(each) - memory, 256, each.name)
+            self.assertEqual(each.stop(), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,151 @@
+"""Updates of an application whose servers run."""
+
+import unittest
+
+import Ice
+from support.descriptors import GATE, XML, adapter, application, icebox, server, service
+from support.grid import wait_until
+from support.ice_client import IceGrid
+from support.node_test import NodeTest, State
+from support.nodes import is_alive
+
+
+class UpdateTest(NodeTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.start_grid(has_slave=True)
+
+    def start_servers(self, *names: str) -> dict[str, int]:
+        for name in names:
+            self.admin.startServer(name)
+        return self.pids(*names)
+
+    def pids(self, *names: str) -> dict[str, int]:
+        return {name: self.admin.getServerPid(name) for name in names}
+
+    def test_icegridadmin_deploys_updates_and_removes(self) -> None:
+        file = self.grid.scratch / "app.xml"
+        file.write_text(XML)
+        self.grid.icegridadmin(f"application add {file}", "server start a")
+        pid = self.admin.getServerPid("a")
+        self.grid.icegridadmin(f"application update -n {file} loud", "server template instantiate app node1 Hello id=b")
+        self.assertEqual([self.ask(f"{name}.Hello", self.slave, about="Volume") for name in "ab"], ["11", "11"])
+        self.assertEqual(self.grid.icegridadmin("server state a"), f"active (pid = {pid}, enabled)\n")
+        self.grid.icegridadmin("application remove app")
+        self.assertFalse(is_alive(pid))
+        self.assertRaises(Ice.NotRegisteredException, self.ask, "a.Hello", self.slave)
+
+    def test_only_changed_servers_stop_and_their_mode_says_whether_they_return(self) -> None:
+        def servers(**change: object) -> list[IceGrid.ServerDescriptor]:
+            return [server("untouched"), server("idle", activation="manual", **change),
+                    *(server(mode, activation=mode, **change) for mode in ("manual", "always", "on-demand"))]
+        self.deploy(*servers())
+        before = {**self.start_servers("untouched", "manual", "on-demand"), "always": self.wait_new_process("always")}
+        self.sync(*servers(envs=["NEW=1"]))
+        for name in ("manual", "always"):
+            self.wait_new_process(name, before[name])
+        self.assertEqual(self.pids("untouched", "idle", "on-demand"),
+                         {"untouched": before["untouched"], "idle": 0, "on-demand": 0})
+
+    def test_changed_properties_reach_running_servers_and_services(self) -> None:
+        def with_properties(properties: dict[str, str]) -> IceGrid.ApplicationDescriptor:
+            return application(node1=[
+                server("a", properties),
+                icebox("box", [service("Own", properties), service("Shared", properties)],
+                       {"IceBox.UseSharedCommunicator.Shared": "1"})])
+        self.admin.addApplication(with_properties({"Changed": "0", "Removed": "0"}))
+        before = self.start_servers("a", "box")
+        for value, sync in (("1", self.admin.syncApplicationWithoutRestart), ("2", self.admin.syncApplication)):
+            sync(with_properties({"Changed": value, "Added": value}))
+            for adapter_id in ("a.Hello", "box.Own", "box.Shared"):
+                self.assertEqual([self.ask(adapter_id, about=name) for name in ("Changed", "Added", "Removed")],
+                                 [value, value, ""], adapter_id)
+            self.assertEqual(self.node.server_properties("a")["Changed"], value)
+            self.assertEqual(self.pids(*before), before)
+
+    def test_properties_that_change_during_activation_are_delivered(self) -> None:
+        self.deploy(server("a", {"Test.StartGate": GATE}))
+        starting = self.admin.startServerAsync("a")
+        self.wait_event("a", "started")
+        syncing = self.admin.syncApplicationAsync(application(node1=[server("a", {"Test.StartGate": GATE, "A": "1"})]))
+        wait_until(lambda: self.admin.getApplicationInfo("app").revision == 2, "the update is stored")
+        self.grid.open_gate("a")
+        starting.result()
+        syncing.result()
+        wait_until(lambda: self.ask("a.Hello", about="A") == "1", "the server has the property")
+
+    def test_without_restart_names_the_servers_and_changes_nothing(self) -> None:
+        self.deploy(server("first"), server("second"), server("third"))
+        before = self.start_servers("first", "second", "third")
+        with self.assertRaises(IceGrid.DeploymentException) as raised:
+            self.admin.syncApplicationWithoutRestart(application(node1=[
+                server("first", envs=["A=1"]), server("second", options=["-x"]), server("third", {"A": "1"})]))
+        self.assertEqual([name for name in before if name in raised.exception.reason], ["first", "second"])
+        self.assertEqual(self.pids(*before), before)
+        self.assertEqual(self.ask("third.Hello", about="A"), "")
+
+    def test_servers_go_on_when_the_registry_restarts_after_an_update_without_restart(self) -> None:
+        self.deploy(server("a"))
+        before = self.start_servers("a")
+        self.admin.syncApplicationWithoutRestart(application(node1=[server("a", {"A": "1"})]))
+        for replica in self.grid.replicas:
+            replica.stop()
+            replica.start()
+            self.assertEqual(self.grid.admin(replica).getServerState("a"), State.Active)
+            self.assertEqual(self.ask("a.Hello", replica, about="A"), "1")
+        self.sync(server("a", {"A": "2"}))
+        self.assertEqual((self.ask("a.Hello", about="A"), self.pids("a")), ("2", before))
+
+    def test_an_icebox_that_gains_an_adapter_activates_through_both_replicas(self) -> None:
+        self.deploy(icebox("box", [service("One")]))
+        self.ask("box.One", self.slave)
+        self.sync(icebox("box", [service("One", adapters=[adapter("One"), adapter("OneMore")]), service("Two")]))
+        for replica in (self.slave, self.master):
+            self.wait_state("box", State.Inactive, replica)
+            self.assertEqual([self.ask(f"box.{name}", replica) for name in ("OneMore", "Two")], ["box-One", "box-Two"])
+            self.admin.stopServer("box")
+
+    def test_an_update_that_the_node_cannot_install_leaves_the_application_updatable(self) -> None:
+        self.deploy(server("a"))
+        before = self.start_servers("a")
+        obstacle = self.node.server_directory("blocked")
+        obstacle.touch()
+        with self.assertRaises((IceGrid.DeploymentException, IceGrid.ServerStartException)) as raised:
+            self.sync(server("a"), server("blocked"))
+            self.admin.startServer("blocked")
+        self.assertIn(str(obstacle), raised.exception.reason)
+        obstacle.unlink()
+        self.sync(server("a"), server("blocked"), server("b"))
+        self.assertEqual((self.ask("blocked.Hello"), self.ask("b.Hello"), self.pids("a")), ("blocked", "b", before))
+
+    def test_a_server_moves_to_another_node(self) -> None:
+        self.grid.add_node("node2").start()
+        moving = server("a", {"Node": "${node}"})
+        self.deploy(moving)
+        before = self.start_servers("a")
+        self.sync(node2=[moving])
+        self.assertFalse(is_alive(before["a"]))
+        for replica in self.grid.replicas:
+            self.assertEqual(self.ask("a.Hello", replica, about="Node"), "node2")
+
+    def test_a_node_that_was_away_gets_the_update(self) -> None:
+        self.deploy(server("a"))
+        self.node.stop()
+        with self.takes():
+            self.sync(server("a", {"A": "1"}))
+        self.node.start()
+        self.assertEqual(self.ask("a.Hello", about="A"), "1")
+
+    def test_a_disabled_server_stays_so_in_an_update_but_not_after_its_removal(self) -> None:
+        self.deploy(server("a"))
+        self.admin.enableServer("a", False)
+        self.sync(server("a", envs=["A=1"]))
+        self.assertFalse(self.admin.isServerEnabled("a"))
+        self.sync()
+        self.sync(server("a"))
+        wait_until(lambda: self.grid.admin(self.slave).isServerEnabled("a"), "the slave has the node's report")
+        self.assertEqual(self.ask("a.Hello"), "a")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,271 @@
+"""Observers: the same calls as from the stock registry, their order under load, and observers that fail."""
+
+import contextlib
+import unittest
+from typing import Any
+
+import Ice
+from support.descriptors import GATE, application, group, server
+from support.grid import Replica, wait_until
+from support.ice_client import IceGrid, communicator
+from support.node_test import NodeTest, State
+from support.nodes import NodeGrid
+from support.observers import Observers, admin_of, observe, open_session
+from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
+
+# Of these members only the presence is compared.
+VOLATILE = {"uuid", "createTime", "updateTime", "pid", "dataDir"}
+
+
+def comparable(value: Any) -> Any:
+    if isinstance(value, (list, tuple)):
+        return [comparable(each) for each in value]
+    if isinstance(value, Ice.ObjectPrx):
+        return Ice.identityToString(value.ice_getIdentity())
+    if isinstance(value, Ice.EnumBase) or not hasattr(value, "__dict__"):
+        return str(value)
+    return {name: bool(each) if name in VOLATILE else comparable(each) for name, each in vars(value).items()}
+
+
+def proxy(grid: NodeGrid, name: str, port: int = 1) -> Ice.ObjectPrx:
+    return grid.client().stringToProxy(f"{name}:tcp -h 127.0.0.1 -p {port}")
+
+
+def states(observers: Observers) -> list[State]:
+    return [call[2].state for call in observers.calls["Node"] if call[0] == "updateServer"]
+
+
+class LikeStockTest(unittest.TestCase):
+    maxDiff = None
+
+    def change_objects_and_adapters(self, grid: NodeGrid) -> None:
+        admin, registry = grid.admin(), grid.client().getDefaultLocator().getRegistry()
+        for name in ("kept", "brief"):
+            admin.addObjectWithType(proxy(grid, name), "::T")
+            registry.setReplicatedAdapterDirectProxy(name, f"{name}-group", proxy(grid, "dummy"))
+        admin.updateObject(proxy(grid, "brief", 2))
+        admin.removeObject(Ice.Identity("brief"))
+        admin.removeAdapter("brief-group")
+        registry.setAdapterDirectProxy("brief", proxy(grid, "dummy", 2))
+        registry.setAdapterDirectProxy("brief", None)
+
+    def change_applications(self, session: IceGrid.AdminSessionPrx) -> None:
+        session.startUpdate()  # without the lock, the stock registry names no user for a sync
+        admin = admin_of(session)
+        gated = server("a", {"Test.StartGate": GATE})
+        admin.addApplication(application(node1=[gated, server("b")]))
+        changed = application(groups=[group()], node1=[server("b", {"Volume": "11"}), server("c"), gated])
+        changed.variables = {"port": "1"}
+        admin.syncApplication(changed)
+        admin.updateApplication(IceGrid.ApplicationUpdateDescriptor(name="app", removeVariables=["port"]))
+        admin.addApplication(application("brief"))
+        admin.removeApplication("brief")
+
+    def start_server(self, grid: NodeGrid, observers: Observers) -> None:
+        grid.admin().enableServer("b", False)
+        grid.admin().startServerAsync("a")
+        observers.wait("Node", "updateServer", 2)
+        grid.open_gate("a")
+        observers.wait("Node", "updateServer", 3)
+
+    def calls(self, is_stock: bool) -> dict[str, Any]:
+        with NodeGrid(is_stock) as grid:
+            master = grid.add("Master").start()
+            early = observe(open_session(grid.client(), master))
+            self.change_objects_and_adapters(grid)
+            node = grid.add_node("node1").start()
+            early.wait("Node", "nodeUp")
+            self.change_applications(open_session(grid.client(), master))
+            self.start_server(grid, early)
+            late = observe(open_session(grid.client(), master))
+            late.calls["Node"][0][1][0].servers.sort(key=lambda each: each.id)
+            grid.admin().stopServer("a")
+            early.wait("Node", "updateServer", 5)
+            node.stop()
+            early.wait("Node", "nodeDown")
+            grid.add("slave1").start().stop()
+            early.wait("Registry", "registryDown")
+            early.wait("Adapter", "adapterRemoved")
+            early.wait("Application", "applicationRemoved")
+            early.wait("Object", "objectRemoved", 3)
+            calls = {kind: comparable(each) for kind, each in early.calls.items()}
+            # The registry's own objects change in no fixed order, and the stock one also reports unchanged ones.
+            calls["Object"][5:] = sorted({str(call) for call in calls["Object"][5:]})
+            return calls | {f"late {kind}": comparable(each[0]) for kind, each in late.calls.items()}
+
+    def test_observers_get_the_calls_that_the_stock_registry_makes(self) -> None:
+        stock, own = self.calls(is_stock=True), self.calls(is_stock=False)
+        for kind, expected in stock.items():
+            with self.subTest(kind):
+                self.assertEqual(own[kind], expected)
+
+
+class ObserverTest(NodeTest):
+    def session(self, replica: Replica, user: str = "test") -> IceGrid.AdminSessionPrx:
+        return open_session(self.grid.client(), replica, user)
+
+    def add_object(self, name: str) -> None:
+        self.admin.addObjectWithType(proxy(self.grid, name), "::T")
+
+    def wait_observers(self, replica: Replica, count: int) -> None:
+        wait_until(lambda: replica.metrics()["muster_observers"] == count, f"{replica.name} has {count} observers")
+
+    def test_changes_that_share_a_commit_arrive_once_and_in_order_after_any_first_picture(self) -> None:
+        replicas = [self.grid.add(name).start() for name in ("Master", "slave1")]
+        self.add_object("counter")
+        watchers = []
+        for port in range(2, 601):
+            self.admin.updateObjectAsync(proxy(self.grid, "counter", port))
+            if port % 100 == 2:
+                watchers.append(observe(self.session(replicas[len(watchers) % 2])))
+        self.admin.removeObject(Ice.Identity("counter"))
+        for observers in watchers:
+            observers.wait("Object", "objectRemoved")
+            first, *changes, _ = observers.calls["Object"]
+            infos = [*first[1], *(call[1] for call in changes)]
+            ports = [info.proxy.ice_getEndpoints()[0].getInfo().port for info in infos if info.type == "::T"]
+            self.assertEqual(ports, list(range(ports[0], 601)))
+
+    def test_an_observer_that_falls_behind_is_dropped_and_delays_no_other(self) -> None:
+        master = self.grid.add("Master", Muster__Registry__ObserverQueueMax=5).start()
+        session = self.session(master, "sloth")
+        slow, fast = observe(session), observe(self.session(master))
+        slow.answer = Ice.Future()
+        self.addCleanup(slow.answer.set_result, None)
+        for count in range(1, 11):
+            self.add_object(f"o{count}")
+            fast.wait("Object", "objectAdded", count)
+        master.wait_log("event=observer_dropped topic=objects user=sloth")
+        self.assertIn("ObserverQueueMax", master.log())
+        self.assertEqual([master.metrics()[f"muster_observers{end}"] for end in ("", "_dropped_total")], [9, 1])
+        (objects,) = observe(session).wait("Object", "objectInit")
+        self.assertEqual([info.type for info in objects].count("::T"), 10)
+
+    def test_a_silent_observer_and_a_missing_one_are_dropped(self) -> None:
+        master = self.grid.add("Master", Muster__Registry__ObserverTimeout=2000).start()
+        silent = observe(self.session(master))
+        silent.answer = Ice.Future()
+        self.addCleanup(silent.answer.set_result, None)
+        self.add_object("o")
+        self.session(master).setObserversByIdentity(Ice.Identity("missing"), *[Ice.Identity()] * 4)
+        master.wait_log("ObjectNotExistException")
+        master.wait_log("InvocationTimeoutException")
+        self.wait_observers(master, 4)
+        self.admin.addApplication(application())
+        silent.wait("Application", "applicationAdded")
+        self.assertEqual(master.stop(), 0)
+
+    def test_observers_are_replaced_and_end_with_their_session(self) -> None:
+        master = self.grid.add("Master").start()
+        session = self.session(master)
+        former = observe(session)
+        indirect = self.enterContext(communicator(self.grid.locator, A__AdapterId="A", A__Endpoints="tcp -h 127.0.0.1"))
+        present = Observers(indirect.createObjectAdapter("A"))
+        session.setObservers(None, None, None, None, present.proxies[4].ice_encodingVersion(Ice.Encoding_1_0))
+        self.add_object("o")
+        present.wait("Object", "objectAdded")
+        self.assertEqual(len(former.calls["Object"]), 1)
+        self.wait_observers(master, 1)
+        session.ice_getConnection().close(Ice.ConnectionClose.Forcefully)
+        self.wait_observers(master, 0)
+
+    def test_observers_are_called_through_glacier2(self) -> None:
+        master = self.grid.add("Master", **ADMIN_SESSIONS).start()
+        stock = self.enterContext(Router(self.grid, "AdminSessionManager"))
+        with communicator(Ice__Default__Router=stock.proxy) as client:
+            router = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
+            session = IceGrid.AdminSessionPrx.uncheckedCast(router.createSession("alice", "any"))
+            observers = Observers(client.createObjectAdapterWithRouter("", router), router.getCategoryForClient())
+            session.setObservers(*observers.proxies)
+            observers.wait_first_pictures()
+            self.add_object("o")
+            observers.wait("Object", "objectAdded")
+            router.destroySession()
+            self.wait_observers(master, 0)
+
+    def test_a_slave_reports_its_master_and_the_nodes_while_the_master_is_away(self) -> None:
+        self.start_grid(has_slave=True)
+        observers = observe(self.session(self.slave))
+        self.master.kill()
+        self.assertEqual(observers.wait("Registry", "registryDown"), ("Master",))
+        self.node.kill()
+        self.assertEqual(observers.wait("Node", "nodeDown"), ("node1",))
+        self.master.start()
+        self.assertEqual(observers.wait("Registry", "registryUp")[0].name, "Master")
+        self.add_object("o")
+        wait_until(lambda: "::T" in str(observers.calls["Object"]), "the slave reports changes again")
+
+    def test_a_removed_server_is_destroyed_only_when_its_process_has_ended(self) -> None:
+        self.start_grid()
+        self.deploy(server("a", {"Test.StopGate": GATE}))
+        self.admin.startServer("a")
+        observers = observe(self.session(self.master))
+        self.admin.removeApplicationAsync("app")
+        self.assertNotEqual(observers.wait("Node", "updateServer")[1].pid, 0)
+        self.assertNotIn(State.Destroyed, states(observers))
+        self.grid.open_gate("a")
+        wait_until(lambda: states(observers)[-1] == State.Destroyed, "the server is destroyed")
+
+    def test_a_removed_inactive_server_is_not_destroyed_twice(self) -> None:
+        self.start_grid()
+        self.deploy(server("a"))
+        observers = observe(self.session(self.master))
+        self.admin.removeApplication("app")
+        self.node.stop()
+        observers.wait("Node", "nodeDown")
+        self.assertEqual(states(observers), [State.Destroyed])
+
+    def test_reports_that_reach_a_replica_together_are_not_merged(self) -> None:
+        self.start_grid(has_slave=True)
+        self.deploy(server("a"))
+        observers = observe(self.session(self.slave))
+        switches = [False, True] * 20
+        self.slave.suspend()
+        for is_enabled in switches:
+            self.admin.enableServer("a", is_enabled)
+        self.slave.resume()
+        observers.wait("Node", "updateServer", len(switches))
+        self.assertEqual([call[2].enabled for call in observers.calls["Node"][1:]], switches)
+
+    def test_the_graphical_tool_can_log_in_show_a_node_and_start_a_server_on_each_replica(self) -> None:
+        self.start_grid(has_slave=True)
+        self.deploy(server("Master"), server("slave1"))
+        for replica in (self.master, self.slave):
+            registry = IceGrid.LocatorPrx.checkedCast(self.locator(replica)).getLocalRegistry()
+            self.assertGreater(registry.getACMTimeout(), 0)
+            session = self.session(replica)
+            admin = admin_of(session)
+            self.assertEqual(session.getReplicaName(), replica.name)
+            self.assertEqual(admin.ice_getIdentity().category, self.grid.instance, "the tool's name for the grid")
+            self.assertTrue(session.getAdminCallbackTemplate().ice_getEndpoints())
+            observers = observe(session)
+            (registries,) = observers.wait("Registry", "registryInit")
+            self.assertEqual([each.name for each in registries], ["Master", "slave1"])
+            self.assertEqual(observers.wait("Application", "applicationInit")[1][0].descriptor.name, "app")
+            self.assertEqual(observers.wait("Node", "nodeInit")[0][0].info, admin.getNodeInfo("node1"))
+            self.assertGreaterEqual(admin.getNodeLoad("node1").avg1, 0)
+            admin.startServer(replica.name)
+            running = IceGrid.ServerDynamicInfo(replica.name, State.Active, admin.getServerPid(replica.name), True)
+            wait_until(lambda: observers.calls["Node"][-1] == ("updateServer", "node1", running), "the server runs")
+            # The tool makes a server's proxy itself.
+            process = admin.ice_identity(Ice.Identity(replica.name, admin.getServerAdminCategory()))
+            properties = Ice.PropertiesAdminPrx.uncheckedCast(process, "Properties").getPropertiesForPrefix("")
+            self.assertEqual(properties["Ice.ProgramName"], replica.name)
+            # It shows an error for any exception but these two.
+            for each in filter(None, [admin.getNodeAdmin("node1"), *map(admin.getRegistryAdmin, ("Master", "slave1"))]):
+                with contextlib.suppress(Ice.ObjectNotExistException, Ice.FacetNotExistException):
+                    each.ice_fixed(session.ice_getConnection()).ice_facet("Metrics").ice_ping()
+
+    def test_the_graphical_tool_does_not_wait_for_a_serial_that_no_observer_gets(self) -> None:
+        session = self.session(self.grid.add("Master").start())
+        self.admin.addApplication(application("first"))
+        observers = observe(session)
+        serial, _ = observers.wait("Application", "applicationInit")
+        self.add_object("o")
+        self.admin.addApplication(application("second"))
+        self.assertEqual(observers.wait("Application", "applicationAdded")[0], serial + 1)
+        self.assertEqual(session.startUpdate(), serial + 1)
+
+
+if __name__ == "__main__":
+    unittest.main()

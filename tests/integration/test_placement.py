@@ -1,0 +1,125 @@
+"""A singleton and entities among real processes that are killed, stopped, cut off and restarted."""
+
+import os
+import time
+import unittest
+from collections import Counter
+
+from support.bad_network import BadNetwork
+from support.grid import wait_until
+from support.members import PATIENT, Member, MemberTest, once_each
+
+MAJORITY_DELAY_S = 3
+IMPATIENT = {"cluster.keep-majority": "true", "cluster.majority-delay": f"{MAJORITY_DELAY_S}s",
+             "cluster.probe-timeout": "300ms", "cluster.suspicion-time": "1s", "cluster.removal-timeout": "15s"}
+
+
+def serve(members: list[Member], timeout_ms: int) -> None:
+    for member in members:
+        member.do(f"host {timeout_ms}")
+        member.do("load placed")
+
+
+def wait_served(members: list[Member]) -> None:
+    """Waits until the last member gets answers from entities on all of them, and from one singleton."""
+    client = members[-1]
+    before = client.tally().copy()
+
+    def is_served() -> bool:
+        answers = client.tally() - before
+        return (all(answers[f"entity on {member.name}"] for member in members)
+                and any(answers[f"singleton on {member.name}"] for member in members))
+
+    wait_until(is_served, f"the singleton and entities on all nodes answer {client.name}")
+
+
+class PlacementTest(MemberTest):
+    def assert_exclusive(self, interrupted: int = 0) -> None:
+        """No actor has handled a message after its successor, except so many that a pause has interrupted."""
+        latest: dict[str, str] = {}
+        seen: set[str] = set()
+        late: Counter[str] = Counter()
+        with open(os.path.join(self.cluster.directory, "journal"), encoding="utf-8") as journal:
+            for key, actor in (line.split() for line in journal.read().split("\n")[:-1]):
+                if actor not in seen:
+                    seen.add(actor)
+                    latest[key] = actor
+                late[actor] += actor != latest[key]
+        self.assertGreater(len(seen), len(latest), "some actors have moved")
+        self.assertLessEqual(max(late.values()), interrupted, +late)
+
+
+class FaultTest(PlacementTest):
+    def start(self, network: BadNetwork | None = None) -> list[Member]:
+        members = self.start_members(properties=IMPATIENT, network=network)
+        serve(members, 200)
+        whole_since = time.monotonic()
+
+        # A cluster needs all votes until it has been whole for the majority delay.
+        def is_established() -> bool:
+            nonlocal whole_since
+            if any(member.do("reachable") != once_each(members) for member in members):
+                whole_since = time.monotonic()
+            return time.monotonic() > whole_since + MAJORITY_DELAY_S + 1
+
+        wait_until(is_established, "the cluster is established")
+        wait_served(members)
+        members[-1].wait_answers("singleton on A", 1)
+        return members
+
+    def test_the_actors_of_a_killed_and_of_a_stopped_node_start_elsewhere(self) -> None:
+        killed, stopped, *others = self.start()
+        killed.kill()
+        others[0].wait_answers("singleton on B", 3)
+        stopped.suspend()
+        wait_served(others)
+        stopped.resume()
+        wait_served([*others, stopped])
+        self.assert_exclusive(interrupted=1)
+
+    def test_the_majority_of_a_partition_takes_over_after_the_minority_has_stopped(self) -> None:
+        network = self.enterContext(BadNetwork())
+        members = self.start(network)
+        network.cut("A", "B")
+        wait_served(members[2:])
+        self.assert_exclusive()
+
+
+class LosslessTest(PlacementTest):
+    def test_a_rolling_restart_under_load_loses_no_request(self) -> None:
+        members = self.start_members(properties={**PATIENT, "cluster.keep-majority": "true",
+                                                 "cluster.majority-delay": "30s"})
+        serve(members, 25_000)
+        for _ in range(len(members)):
+            wait_served(members)
+            oldest = members.pop(0)
+            members[0].wait_answers(f"singleton on {oldest.name}", 3)
+            oldest.do("rest")
+            oldest.tally()
+            self.assertEqual(oldest.quit(), 0, oldest.errors())
+            oldest.join()
+            serve([oldest], 25_000)
+            members.append(oldest)
+        wait_served(members)
+        for member in members:
+            member.do("rest")
+            self.assertEqual(member.failures(), [], member.errors())
+        self.assert_exclusive()
+
+    def test_a_released_node_delays_nothing_and_lists_the_singleton(self) -> None:
+        members = self.start_members("AB", PATIENT)
+        released = self.cluster.add("old")
+        released.program = os.environ["MUSTER_RELEASED"]
+        released.start(**{"cluster.drain-timeout": None})  # which it does not know
+        serve(members, 25_000)
+        wait_served(members)
+        members[0].quit()
+        wait_until(lambda: [ref["node"] for ref in released.listing("leader")["refs"]] == ["B"],
+                   "the released node lists the singleton on B")
+        members[1].do("rest")
+        self.assertEqual(members[1].failures(), [])
+        self.assertNotIn("offence", released.errors())
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,142 @@
+"""Path routers and topics among real processes that are killed, stopped, cut off and restarted."""
+
+import itertools
+import os
+import unittest
+
+from support.bad_network import BadNetwork
+from support.grid import wait_until
+from support.members import PATIENT, Member, MemberTest, once_each
+
+NUMBERS = itertools.count()
+
+
+def serve(*members: Member) -> None:
+    for member in members:
+        for command in ("route", "work", "subscribe"):
+            member.do(command)
+
+
+def wait_connected(members: list[Member]) -> None:
+    """Waits until each of these routes and publishes to exactly these."""
+    for member in members:
+        member.wait_value("routees", once_each(members))
+        member.wait_value("audience", len(members))
+
+
+def publish(member: Member) -> int:
+    number = next(NUMBERS)
+    member.do(f"publish {number}")
+    return number
+
+
+def heard(member: Member) -> list[int]:
+    return [event["value"] for event in member.events("news")]
+
+
+class FaultTest(MemberTest):
+    def start(self, network: BadNetwork | None = None) -> list[Member]:
+        members = self.start_members(network=network)
+        serve(*members)
+        members[0].do("load brief-jobs")
+        self.check(members)
+        return members
+
+    def check(self, members: list[Member]) -> None:
+        """The jobs and the news of the first member reach all of these."""
+        wait_connected(members)
+        first = publish(members[0])
+
+        def has_news(member: Member) -> bool:
+            publish(members[0])  # a busy machine may make a node seem unreachable, and then it misses some
+            return any(number >= first for number in heard(member))
+
+        for member in members:
+            members[0].wait_answers(member.name, 3)
+            wait_until(lambda: has_news(member), f"{member.name} gets news")
+            numbers = heard(member)
+            self.assertEqual(numbers, sorted(set(numbers)))
+
+    def test_a_killed_and_a_stopped_member_are_skipped_until_they_return(self) -> None:
+        *others, stopped, killed = members = self.start()
+        killed.kill()
+        self.check([*others, stopped])
+        stopped.suspend()
+        self.check(others)
+        stopped.resume()
+        killed.join()
+        serve(killed)
+        self.check(members)
+
+    def test_each_side_of_a_partition_serves_itself_until_it_heals(self) -> None:
+        network = self.enterContext(BadNetwork())
+        members = self.start(network)
+        network.cut("D", "E")
+        self.check(members[:3])
+        wait_connected(members[3:])
+        network.heal()
+        self.check(members)
+
+
+class LosslessTest(MemberTest):
+    def assert_hear(self, members: list[Member], numbers: list[int]) -> None:
+        for member in members:
+            member.wait_event("news", lambda event: event["value"] == numbers[-1])
+            self.assertEqual(heard(member)[-len(numbers):], numbers)
+
+    def test_a_rolling_restart_under_load_loses_no_request_and_no_news(self) -> None:
+        members = self.start_members(properties=PATIENT)
+        serve(*members)
+        wait_connected(members)
+        for restarted in members:
+            others = [member for member in members if member is not restarted]
+            clients = others[:2]
+            for client in clients:
+                client.do("load jobs")
+                client.wait_answers(restarted.name)
+            restarted.tell("quit")
+            numbers = []
+            wait_until(lambda: numbers.append(publish(others[0])) or restarted.process.poll() is not None,
+                       f"{restarted.name} ends")
+            self.assertEqual(restarted.wait_end(), 0, restarted.errors())
+            restarted.join()
+            restarted.wait_value("reachable", once_each(members))  # a member, but still without its worker
+            numbers.append(publish(others[0]))
+            serve(restarted)
+            wait_connected(members)
+            self.assert_hear(others, numbers)
+            for client in clients:
+                client.wait_answers(restarted.name)
+                client.do("rest")
+                self.assertEqual(client.failures(), [])
+
+    def test_subscribers_that_block_delay_nobody(self) -> None:
+        members = self.start_members("AB", PATIENT)
+        for member in members * 8:
+            self.assertTrue(member.do("subscribe-stuck"))
+        serve(*members)
+        wait_connected(members)
+        self.assert_hear(members, [publish(members[0]) for _ in range(100)])
+
+    def test_a_released_node_passes_roles_on_and_is_no_routee(self) -> None:
+        [first] = self.start_members("A", PATIENT)
+        released = self.cluster.add("old")
+        released.program = os.environ["MUSTER_RELEASED"]
+        released.properties["cluster.drain-timeout"] = None
+        released.start().register("work", "worker")
+        second = Member(self.cluster, "B")
+        second.properties = {"cluster.roles": "web,heavy", "cluster.seeds": released.endpoint}
+        second.join()
+        first.wait_value("reachable", once_each([first, second, released]))
+        serve(first, second)
+        wait_connected([first, second])
+        self.assert_hear([first, second], [publish(first)])
+        first.do("route heavy")
+        first.wait_value("routees", {"B": 1})
+        self.assertEqual(first.do("dead-letters"), 0)
+        self.assertEqual(released.quit(), 0)
+        self.assertNotIn("offence", released.errors())
+
+
+if __name__ == "__main__":
+    unittest.main()

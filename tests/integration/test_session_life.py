@@ -1,0 +1,138 @@
+"""The signs of life that keep a session, for each generation of Ice, and the end of a router's sessions.
+
+The clients are Ice 3.7, with the settings and habits of the generation that they stand for.
+"""
+
+import itertools
+import threading
+import unittest
+from collections.abc import Callable
+
+import Ice
+from support.grid import PATIENCE_S, Grid, suspend, wait_until
+from support.ice_client import IceGrid, communicator
+from support.nodes import NodeGrid
+from support.objects import TYPE, target
+from support.observers import observe
+from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
+from test_sessions import open_sessions, registry_of
+
+TIMEOUT_S = 2
+NO_CONTROL = {"Glacier2.Server.Endpoints": ""}
+Heartbeat = Ice.ACMHeartbeat
+
+
+class LifeTest(unittest.TestCase):
+    def start(self, timeout_s: int = TIMEOUT_S, **more: str) -> None:
+        self.grid = self.enterContext(Grid(properties={
+            **ADMIN_SESSIONS, "IceGrid.Registry.SessionTimeout": timeout_s, "IceGrid.Registry.Trace.Session": "1"}))
+        self.master = self.grid.add("Master").start(**more)
+
+    def direct(self, user: str, heartbeat: Heartbeat = Heartbeat.HeartbeatOff,
+               acm_timeout_s: int = TIMEOUT_S) -> IceGrid.AdminSessionPrx:
+        made = self.enterContext(communicator(self.grid.locator))
+        session = registry_of(made, self.master).createAdminSession(user, "any")
+        session.ice_getConnection().setACM(acm_timeout_s, Ice.ACMClose.CloseOff, heartbeat)
+        return session
+
+    def router(self, **properties: str) -> Router:
+        return self.enterContext(Router(self.grid, "AdminSessionManager", **properties))
+
+    def routed(self, router: Router) -> IceGrid.AdminSessionPrx:
+        return self.enterContext(router.session(IceGrid.AdminSessionPrx))
+
+    def outlive_silent_sessions(self, *habits: Callable[[], object]) -> None:
+        """Repeats the habits while two silent sessions time out, one after the other. No other session may end."""
+        def ended() -> list[str]:
+            for habit in habits:
+                habit()
+            return [line.split("user=")[1] for line in self.master.log().splitlines() if "session_ended" in line]
+
+        for count in (1, 2):
+            self.direct("silent")
+            wait_until(lambda: len(ended()) >= count, "the silent session has ended")
+        self.assertEqual(ended(), ["silent"] * 2)
+
+    def test_each_generation_of_clients_keeps_its_session(self) -> None:
+        self.start(**{"Ice.StdOut": "output", "Ice.Admin.Enabled": "1"})
+        self.direct("3.6-on-idle", Heartbeat.HeartbeatOnIdle)
+        self.direct("3.7-always", Heartbeat.HeartbeatAlways)
+        # With the defaults of both sides, its heartbeats are one whole session timeout apart.
+        self.direct("3.8-idle", Heartbeat.HeartbeatAlways, 2 * TIMEOUT_S)
+        observe(self.direct("3.8-observing"))
+        following, busy, numbers = self.direct("3.8-following"), self.direct("3.8-busy").getAdmin(), itertools.count()
+        callbacks = following.ice_getCommunicator().createObjectAdapter("")
+        callbacks.addDefaultServant(Ice.RemoteLogger(), "")
+        following.ice_getConnection().setAdapter(callbacks)
+        self.outlive_silent_sessions(
+            following.getAdminCallbackTemplate().ice_ping,
+            lambda: busy.addObjectWithType(target(busy.ice_getCommunicator(), f"o{next(numbers)}"), TYPE),
+            self.direct("3.6-keep-alive").keepAlive,
+            self.direct("3.8-reading").openRegistryStdOut("Master", 0).ice_ping,
+            self.direct("3.8-inspecting").getAdmin().getRegistryAdmin("Master").ice_facet("Properties").ice_ping,
+            self.direct("3.8-locating").ice_getCommunicator().getDefaultLocator().getRegistry)
+
+    def test_the_stock_registry_keeps_older_clients_but_not_a_busy_one_of_ice_3_8(self) -> None:
+        self.grid = self.enterContext(NodeGrid(is_stock=True))
+        self.master = self.grid.add("Master", IceGrid__Registry__SessionTimeout=TIMEOUT_S).start()
+        calling, beating = self.direct("3.6"), self.direct("3.7", Heartbeat.HeartbeatAlways)
+        busy = self.direct("3.8").getAdmin()
+        wait_until(lambda: calling.keepAlive() or busy.ice_pingAsync().exception(), "the busy session has ended")
+        beating.keepAlive()
+
+    def test_a_client_gets_signs_of_life_for_its_own(self) -> None:
+        self.start(600)
+        locator = self.enterContext(communicator(self.grid.locator)).getDefaultLocator()
+        locator.ice_ping()
+        idle, oneway = self.direct("idle"), self.direct("oneway").ice_oneway()
+        for proxy, sign in ((locator, None), (idle, None), (oneway, oneway.keepAlive)):
+            answered = threading.Event()
+            connection = proxy.ice_getConnection()
+            connection.setHeartbeatCallback(lambda _, event=answered: event.set())
+            (sign or connection.heartbeat)()
+            self.assertTrue(answered.wait(PATIENCE_S))
+
+    def test_a_session_lives_as_long_as_its_router_has_it(self) -> None:
+        self.start()
+        idle = [self.routed(self.router(**properties)) for properties in (
+            {}, NO_CONTROL, {**NO_CONTROL, "Ice.ACM.Client.Timeout": "1"})]
+        # Like a router of Ice 3.8, this one reports a timeout and never pings: its client is busy with other objects.
+        made = self.routed(self.router(**{"Glacier2.SessionTimeout": str(TIMEOUT_S)})).ice_getCommunicator()
+        self.outlive_silent_sessions(made.stringToProxy(self.grid.locator).ice_ping)
+        for session in idle:
+            session.keepAlive()
+
+    def test_a_routed_session_that_only_reads_a_file_survives_a_broken_connection(self) -> None:
+        self.start(**{"Ice.StdOut": "output"})
+        # Like a router without a session control, this client calls the session manager itself.
+        locator = self.enterContext(communicator(self.grid.locator)).getDefaultLocator()
+        manager = locator.findObjectById(Ice.Identity("AdminSessionManager", locator.ice_getIdentity().category))
+        session = Glacier2.SessionManagerPrx.uncheckedCast(manager).create("reader", None)
+        lines = IceGrid.AdminSessionPrx.uncheckedCast(session).openRegistryStdOut("Master", 0)
+        lines.ice_getConnection().close(Ice.ConnectionClose.Forcefully)
+        self.outlive_silent_sessions(lines.ice_ping)
+
+    def test_the_sessions_of_a_killed_router_make_room_for_others(self) -> None:
+        self.start(600, **{"Muster.Registry.SessionsMax": "2"})
+        router = self.router()
+        for _ in range(2):
+            self.routed(router)
+        self.assertRaises(IceGrid.PermissionDeniedException, self.direct, "third")
+        router.process.kill()
+        wait_until(lambda: open_sessions(self.master) == 0, "the router's sessions have ended")
+        self.direct("third")
+        self.master.wait_log("router_lost")
+
+    def test_sessions_go_with_a_stopped_router_and_with_a_killed_one_without_a_control(self) -> None:
+        self.start(1)
+        stopped, killed = self.router(), self.router(**NO_CONTROL)
+        for router in (stopped, killed):
+            self.routed(router)
+        self.assertEqual(open_sessions(self.master), 2)
+        suspend(stopped.process)
+        killed.process.kill()
+        wait_until(lambda: open_sessions(self.master) == 0, "the sessions of both routers have ended")
+
+
+if __name__ == "__main__":
+    unittest.main()

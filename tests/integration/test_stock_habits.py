@@ -1,0 +1,137 @@
+"""The directories, configurations and clients of people who ran the stock registry."""
+
+import fcntl
+import unittest
+from pathlib import Path
+
+import Ice
+from support import descriptors, objects
+from support.commands import muster, run
+from support.grid import MUSTER, Replica, wait_until
+from support.ice_client import IceGrid, admin_session, communicator, locator_of
+from support.nodes import NodeGrid
+from support.ports import free_port
+from support.program import Program
+
+ADMIN_VERIFIER = "IceGrid.Registry.AdminPermissionsVerifier"
+
+
+class BothTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.ours = self.enterContext(NodeGrid()).add("Master")
+        self.stock = self.enterContext(NodeGrid(is_stock=True)).add("Master")
+
+
+class DirectoryTest(BothTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.stock.database = self.ours.database
+        self.copy = Path(self.ours.directory, "copy")
+        objects.add(self.ours.start(), "kept")
+
+    def test_a_start_of_the_stock_registry_does_not_lock_us_out(self) -> None:
+        self.ours.stop()
+        objects.add(self.stock.start(), "theirs")
+        self.assertEqual(self.ours.start(wait=False).wait_end(), 1)
+        self.assertIn(f"in use by a stock icegridregistry (process {self.stock.process.pid})", self.ours.log())
+        self.stock.stop()
+        muster("db", "stat", self.ours.database)
+        muster("db", "backup", self.ours.database, self.copy)
+        muster("db", "check", self.copy)
+        objects.add(self.ours.start(), "later")
+        self.assertCountEqual(objects.names(self.ours), ["kept", "later"])
+        self.assertEqual(self.ours.log().count("database_shared"), 1)
+
+    def test_the_stock_registry_does_not_start_beside_us(self) -> None:
+        self.assertEqual(self.stock.start(wait=False).wait_end(), 1)
+        self.assertIn("icedb.lock", self.stock.log())
+        self.assertNotIn("applications", muster("db", "stat", self.ours.database))
+
+    def test_a_writer_that_evades_the_lock_is_noticed(self) -> None:
+        Path(self.ours.database, "icedb.lock").unlink()
+        self.stock.start().stop()
+        objects.add(self.ours, "later")
+        self.assertIn("another program writes to this database", self.ours.log())
+
+    def test_tools_read_beside_a_reader_with_their_own_process_id(self) -> None:
+        """This test takes LMDB's lock for the tool's id, as a replica in another container does."""
+        locks = self.enterContext(Path(self.ours.database, "lock.mdb").open("r+b"))
+        for verb, *more in (["stat"], ["check"], ["backup", str(self.copy)]):
+            with Program("sh", "-c", 'read go; exec "$@"', "sh", MUSTER, "db", verb, self.ours.database, *more) as tool:
+                fcntl.lockf(locks, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, tool.process.pid)
+                tool.say("go")
+                self.assertEqual(tool.wait_end(), 0, tool.errors)
+                self.assertTrue(tool.lines)
+        muster("db", "check", self.copy)
+
+
+class ConfigurationTest(BothTest):
+    def log_in(self, replica: Replica, instance: str, **credentials: str) -> None:
+        with communicator(f"{instance}/Locator:{replica.client_endpoint}") as made:
+            wait_until(lambda: made.getDefaultLocator().ice_ids(), f"{instance} answers")
+            with admin_session(made, instance, **credentials) as admin:
+                admin.ice_ping()
+
+    def password_file(self, first: str = "", last: str = "") -> Path:
+        file = Path(self.ours.directory, "passwords")
+        file.write_text(f"{first}test {run('openssl', 'passwd', '-6', 'any').stdout}{last}", encoding="utf-8")
+        return file
+
+    def test_the_crypt_plugin_replaces_the_verifier(self) -> None:
+        for replica in (self.stock, self.ours):
+            replica.start(**{"Ice.Plugin.Crypt": "Glacier2CryptPermissionsVerifier:createCryptPermissionsVerifier",
+                             "Ice.PluginLoadOrder": "Crypt",
+                             f"Glacier2CryptPermissionsVerifier.{ADMIN_VERIFIER}": self.password_file()})
+            self.log_in(replica, replica.grid.instance)
+            with self.assertRaises(IceGrid.PermissionDeniedException):
+                self.log_in(replica, replica.grid.instance, password="wrong")
+
+    def test_a_byte_order_mark_locks_out_no_user_and_a_plain_password_is_named(self) -> None:
+        file = self.password_file("\ufeff", "bob secret\nlocked !\n")
+        self.ours.start(**{ADMIN_VERIFIER: None, "IceGrid.Registry.AdminCryptPasswords": file})
+        self.log_in(self.ours, self.ours.grid.instance)
+        self.assertIn(f"{file} line 2: user bob cannot log in, because the line has a plain-text", self.ours.log())
+        self.assertEqual(self.ours.log().count("configuration_warning"), 1)
+        self.assertNotIn("secret", self.ours.log())
+
+    def start_unnamed(self, replica: Replica) -> Replica:
+        return replica.start(wait=False, **{
+            "IceGrid.InstanceName": None, ADMIN_VERIFIER: "IceGrid/NullPermissionsVerifier",
+            "Ice.Default.Locator": f"{replica.grid.instance}/Locator:{replica.endpoint(free_port())}"})
+
+    def test_a_new_master_is_not_named_after_its_locator_even_at_its_second_start(self) -> None:
+        for replica in (self.stock, self.ours, self.ours):
+            self.log_in(self.start_unnamed(replica), "IceGrid")
+            replica.stop()
+
+    def test_a_promoted_slave_keeps_the_name_of_its_locator(self) -> None:
+        self.ours.start()
+        slave = self.ours.grid.add("slave").start(**{"IceGrid.InstanceName": None})
+        self.ours.stop()
+        slave.stop()
+        slave.replica_name = "Master"
+        self.log_in(self.start_unnamed(slave), slave.grid.instance)
+
+
+class LargeAnswerTest(BothTest):
+    def test_only_the_limit_of_the_client_counts(self) -> None:
+        half = "x" * 600_000
+        for replica in (self.stock, self.ours):
+            with objects.administration(replica.start()) as (made, admin):
+                for name in "ab":
+                    admin.addObjectWithType(objects.target(made, name).ice_facet(half), "::Large")
+                for _ in range(2):
+                    self.assertEqual(len(admin.getObjectInfosByType("::Large")), 2)
+                self.assertEqual(len(locator_of(made).getLocalQuery().findAllObjectsByType("::Large")), 2)
+                admin.addApplication(descriptors.application())
+                for name in "ab":
+                    admin.updateApplication(IceGrid.ApplicationUpdateDescriptor("app", variables={name: half}))
+                self.assertEqual(admin.getApplicationInfo("app").descriptor.variables["b"], half)
+            with self.assertRaises(Ice.MemoryLimitException):
+                replica.grid.admin().getAllObjectInfos("")
+        for operation in ("getObjectInfosByType", "findAllObjectsByType", "getApplicationInfo", "getAllObjectInfos"):
+            self.assertEqual(self.ours.log().count(f"event=large_reply operation={operation} bytes=120"), 1, operation)
+
+
+if __name__ == "__main__":
+    unittest.main()
