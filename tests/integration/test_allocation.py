@@ -188,6 +188,15 @@ class SessionActivationTest(AllocationTest):
         self.promote_slave()
         self.wait_figure('muster_sessions{kind="client"}', 0)
 
+    def test_a_replaced_master_says_why_it_gives_no_session(self) -> None:
+        self.start_grid(has_slave=True)
+        self.promote_slave()
+        self.master.wait_phase("stepped_down")
+        registry = self.grid.client().stringToProxy(f"{self.grid.instance}/Registry:{self.master.client_endpoint}")
+        with self.assertRaises(IceGrid.PermissionDeniedException) as denied:
+            IceGrid.RegistryPrx.uncheckedCast(registry).createSession("eve", "")
+        self.assertIn("another master has taken over", denied.exception.reason)
+
     def test_a_promotion_frees_everything_and_the_old_master_ends_its_sessions(self) -> None:
         self.allocate(has_slave=True)
         self.promote_slave()

@@ -107,6 +107,11 @@ std::shared_ptr<Ice::Object> session_host::watched(std::shared_ptr<Ice::Object> 
 }
 
 void session_host::open(open_request request, opened on_opened, failed on_failed) {
+  // A master that has stepped down would end a client's session at once, and could not tell the client why.
+  if (const auto at = service_.current(); request.kind == session::session_kind::client && at->master_name.empty()) {
+    return on_failed(
+        to_permission_denied("client session creation is only allowed with the master registry: " + at->trouble));
+  }
   session_objects objects{request.adapter, fresh_identity(settings_.instance_name)};
   const auto state = std::make_shared<session_state>(session_state{std::move(request), {}, std::move(objects)});
   const auto self = shared_from_this();
