@@ -6,17 +6,23 @@
 #include <IceGrid/Descriptor.h>
 
 #include "muster/descriptor/plan.hpp"
+#include "muster/observation/map_difference.hpp"
 
 namespace muster::registry {
 namespace {
 
-session::availability availability_of(const descriptor::server_entry& server, const locator::activity& running) {
-  using session::availability;
-  const auto* condition = running.servers.find(server.id);
-  if (!server.problem.empty() || (condition != nullptr && !condition->is_enabled)) return availability::disabled;
-  const auto* node = running.nodes.find(server.node);
+using session::availability;
+
+bool is_disabled(const locator::server_condition* server) { return server != nullptr && !server->is_enabled; }
+
+availability availability_of(const locator::node_condition* node) {
   if (node == nullptr || node->presence == locator::node_presence::silent) return availability::unreachable;
   return node->presence == locator::node_presence::awaited ? availability::awaited : availability::ready;
+}
+
+availability availability_of(const descriptor::server_entry& server, const locator::activity& running) {
+  if (!server.problem.empty() || is_disabled(running.servers.find(server.id))) return availability::disabled;
+  return availability_of(running.nodes.find(server.node));
 }
 
 }  // namespace
@@ -35,6 +41,18 @@ session::offer offer_of(const locator::view& at) {
     servers.push_back({entry.id, is_exclusive, availability_of(entry, at.running), std::move(objects)});
   }
   return servers;
+}
+
+bool have_same_offer(const locator::view& left, const locator::view& right) {
+  if (!left.state.applications().is_same_as(right.state.applications())) return false;
+  bool is_same = true;
+  observation::for_each_difference(left.running.servers, right.running.servers, [&](const auto* was, const auto* is) {
+    if (is_disabled(was) != is_disabled(is)) is_same = false;
+  });
+  observation::for_each_difference(left.running.nodes, right.running.nodes, [&](const auto* was, const auto* is) {
+    if (availability_of(was) != availability_of(is)) is_same = false;
+  });
+  return is_same;
 }
 
 const descriptor::server_entry* find_session_server(const catalog::state& state, const std::string& id) {

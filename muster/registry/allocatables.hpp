@@ -11,6 +11,9 @@ namespace muster::registry {
 /// The allocatable objects of all applications, with the state of their servers.
 [[nodiscard]] session::offer offer_of(const locator::view& at);
 
+/// True only if `offer_of` gives the same for both. It costs O(log n) for each difference between them.
+[[nodiscard]] bool have_same_offer(const locator::view& left, const locator::view& right);
+
 /// The server, if it exists and has `activation="session"`; otherwise null.
 [[nodiscard]] const descriptor::server_entry* find_session_server(const catalog::state& state, const std::string& id);
 

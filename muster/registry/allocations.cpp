@@ -13,11 +13,6 @@ bool is_acting_master(const published& state) {
   return state.role == replication::role::master && !state.master_name.empty();
 }
 
-bool have_same_offer(const locator::view& left, const locator::view& right) {
-  return left.state.applications().is_same_as(right.state.applications()) &&
-         left.running.servers.is_same_as(right.running.servers) && left.running.nodes.is_same_as(right.running.nodes);
-}
-
 }  // namespace
 
 // --- Calls from any thread ---
