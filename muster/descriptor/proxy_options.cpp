@@ -3,6 +3,8 @@
 #include <charconv>
 #include <optional>
 
+#include "muster/descriptor/values.hpp"
+
 namespace muster::descriptor {
 
 namespace {
@@ -38,7 +40,7 @@ class word_reader {
         word += rest_[i];
       }
     }
-    return fail(errc::invalid_argument, "the quote {} is not closed", rest_);
+    return fail(errc::invalid_argument, "the quote {} is not closed", cited(rest_));
   }
 
   std::string_view rest_;
@@ -97,17 +99,20 @@ class word_reader {
 result<proxy_options> parse_proxy_options(std::string_view text) {
   proxy_options options;
   word_reader words{text};
+  const auto refuse = [&](const error& cause) {
+    return fail(errc::invalid_argument, "invalid proxy options {}: {}", cited(text), cause.message);
+  };
   for (;;) {
     const auto word = words.next();
-    if (!word) return fail(errc::invalid_argument, "invalid proxy options `{}': {}", text, word.error().message);
+    if (!word) return refuse(word.error());
     if (!word->has_value()) return options;
     if (set_flag(options, **word)) continue;
     const auto value = words.next();
-    if (!value) return fail(errc::invalid_argument, "invalid proxy options `{}': {}", text, value.error().message);
+    if (!value) return refuse(value.error());
     if (!value->has_value() || !set_value(options, **word, **value)) {
       return fail(errc::invalid_argument,
-                  "invalid proxy options `{}' at `{}': allowed are -t, -o, -O, -d, -D, -s, -f FACET, -e 1.x and -p 1.x",
-                  text, **word);
+                  "invalid proxy options {} at {}: allowed are -t, -o, -O, -d, -D, -s, -f FACET, -e 1.x and -p 1.x",
+                  cited(text), cited(**word));
     }
   }
 }

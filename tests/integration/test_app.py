@@ -107,6 +107,19 @@ class WithoutARegistry(AppTest):
         os.truncate(Path(self.grid.directory, self.write("A")), 100_000_000)
         self.assertIn("'A.xml' is larger than", self.refusal("validate", "A.xml"))
 
+    def test_an_error_does_not_repeat_megabytes_of_proxy_options(self) -> None:
+        head = f'<variable name="a" value="{"x" * 1000}"/><variable name="b" value="{"${a}" * 1000}"/>'
+        for options in ("${b}", "'${b}", "-f '${b}"):
+            said = self.refusal("validate", self.write(
+                "A", head=f'{head}<replica-group id="G" proxy-options="{options}"/>'))
+            self.assertLess(len(said), 1000)
+            self.assertIn("replica group `G': invalid proxy options", said)
+
+    def test_a_byte_order_mark_below_a_pasted_header_is_named(self) -> None:
+        file = Path(self.grid.directory, self.write("A"))
+        file.write_bytes(b"<!-- header -->\n\xef\xbb\xbf" + file.read_bytes())
+        self.assertIn("A.xml:2:1: a byte order mark", self.refusal("validate", file.name))
+
     def test_errors_say_what_is_missing(self) -> None:
         self.assertIn("--default-templates FILE", self.refusal("validate", EVERYTHING))
         self.assertIn("--locator", self.refusal("list"))

@@ -29,6 +29,7 @@ std::string explain_invalid_token(std::string_view before, std::string_view rest
     return "unexpected <; close the quote or tag before it, or write the character as &lt;";
   }
   if (rest.starts_with("\xC2\xA0")) return "a no-break space (U+00A0) is not allowed here; use an ordinary space";
+  if (rest.starts_with("\xEF\xBB\xBF")) return "a byte order mark (U+FEFF) may stand only at the start of the file";
   if (const auto byte = static_cast<unsigned char>(rest.empty() ? ' ' : rest.front()); byte < ' ') {
     return fmt::format("the control character U+{:04X} is not allowed here", byte);
   }
