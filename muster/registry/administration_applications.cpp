@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "muster/descriptor/expand_server.hpp"
 #include "muster/descriptor/update.hpp"
 #include "muster/registry/administration.hpp"
 #include "muster/registry/restart_check.hpp"
@@ -26,11 +27,19 @@ result<const catalog::application*> find_application(const published& at, const 
   return fail(errc::not_found, "no application is named `{}'", name);
 }
 
-admin_result<void> patch(const IceGrid::ApplicationDescriptor& application, const IceGrid::ServerDescriptor& server) {
-  if (application.distrib.icepatch.empty() && server.distrib.icepatch.empty()) return {};
+/// An empty variable can turn a distribution off.
+bool has_distribution(const IceGrid::ApplicationDescriptor& application) {
+  if (application.distrib.icepatch.empty()) return false;
+  descriptor::findings ignored;
+  return !descriptor::expand_distribution({application, ignored}, application.distrib).icepatch.empty();
+}
+
+admin_result<void> patch(const std::string& application, bool application_has_files,
+                         const IceGrid::ServerDescriptor& server) {
+  if (server.distrib.icepatch.empty() && !(application_has_files && server.applicationDistrib)) return {};
   return refuse({errc::unsupported, fmt::format("server `{}' of application `{}' has a distribution, but files are not "
                                                 "distributed (IcePatch2): install them on the node by other means",
-                                                server.id, application.name)},
+                                                server.id, application)},
                 admin_failure::not_patched);
 }
 
@@ -179,8 +188,9 @@ admin_result<void> administration::patch_application(const std::string& name) co
   const auto at = ports_.service.current();
   const auto application = find_application(*at, name);
   if (!application) return refuse_for(name, application.error());
+  const bool has_files = has_distribution((*application)->info->descriptor);
   for (const auto& entry : (*application)->contents->servers) {
-    if (auto patched = patch((*application)->info->descriptor, *entry.server); !patched) return patched;
+    if (auto patched = patch(name, has_files, *entry.server); !patched) return patched;
   }
   return {};
 }
@@ -190,7 +200,7 @@ admin_result<void> administration::patch_server(const std::string& id) const {
   if (!server) return tl::unexpected{server.error()};
   const auto application = application_info(server->application);
   if (!application) return refuse(application.error().cause, admin_failure::server_unknown, id);  // just removed
-  return patch((*application)->descriptor, *server->descriptor);
+  return patch(server->application, has_distribution((*application)->descriptor), *server->descriptor);
 }
 
 }  // namespace muster::registry

@@ -9,6 +9,7 @@ from typing import Any
 
 from support.certificates import Authority
 from support.grid import INSTANCE, MUSTER, PATIENCE_S
+from support.ice_client import IceGrid
 from support.nodes import NodeGrid
 
 SAMPLES = Path(__file__).resolve().parent / "descriptors"
@@ -200,6 +201,19 @@ class WithARegistry(AppTest):
         self.grid.admin().addObjectWithType(self.grid.client().stringToProxy("taken@Adapter"), "::T")
         file = self.write("A", head='<replica-group id="G"><object identity="taken"/></replica-group>')
         self.assertRegex(self.refusal("add", file), "A.xml: .*taken")
+
+    def test_patching_does_not_fail_for_a_distribution_that_no_server_gets(self) -> None:
+        def add(name: str, source: str, takes_part: str) -> None:
+            self.app("add", self.write(
+                name, f'<server id="{name}" exe="run" application-distrib="{takes_part}"/>',
+                head=f'<variable name="source" value="{source}"/><distrib icepatch="${{source}}"/>'))
+        add("TurnedOff", "", "true")
+        add("LeftOut", "IcePatch2/server", "false")
+        add("Distributed", "IcePatch2/server", "true")
+        for patch in (self.grid.admin().patchApplication, self.grid.admin().patchServer):
+            patch("TurnedOff", False)
+            patch("LeftOut", False)
+            self.assertRaises(IceGrid.PatchException, patch, "Distributed", False)
 
     def test_default_templates_come_from_the_registry(self) -> None:
         self.app("add", EVERYTHING)

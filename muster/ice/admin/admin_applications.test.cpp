@@ -181,6 +181,7 @@ TEST_F(admin_applications, have_servers_on_unreachable_nodes) {
 TEST_F(admin_applications, with_files_to_distribute_cannot_be_patched) {
   auto distributed = app_;
   distributed.distrib.icepatch = "IcePatch2/server";
+  distributed.nodes.at("node1").servers.at(0)->applicationDistrib = true;
   admin_->addApplication(distributed);
   EXPECT_TRUE(at_.replica.log.wait_for("application_warning", "application=app", "distrib"));
   EXPECT_THROW(admin_->patchApplication("app", true), IceGrid::PatchException);
