@@ -15,7 +15,7 @@ namespace {
                                                  difference& lists) {
   if (before == after) return lists.untouched;
   if (before.node != after.node) return lists.restarted;
-  // The answer must hold on any machine, so each fact stands for itself.
+  // The answer must hold on any machine and for any session, so each fact stands for itself.
   const node_facts any{.name = after.node,
                        .os = "<node.os>",
                        .hostname = "<node.hostname>",
@@ -23,9 +23,10 @@ namespace {
                        .version = "<node.version>",
                        .machine = "<node.machine>",
                        .data_directory = "<node.data>"};
-  const auto old_plan = plan_of(before, any);
+  const server_owner anybody{.session = "<session.id>", .allocation = 1};
+  const auto old_plan = plan_of(before, any, anybody);
   if (!old_plan) return lists.changed;  // it cannot be running
-  const auto new_plan = plan_of(after, any);
+  const auto new_plan = plan_of(after, any, anybody);
   return !new_plan || needs_restart(*old_plan, *new_plan) ? lists.restarted : lists.changed;
 }
 

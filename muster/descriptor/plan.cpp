@@ -26,8 +26,9 @@ class second_pass {
                {"node.version", facts.version},
                {"node.machine", facts.machine},
                {"node.data", facts.data_directory},
-               {"node.datadir", facts.data_directory},
-               {"session.id", session}} {}
+               {"node.datadir", facts.data_directory}} {
+    if (!session.empty()) facts_.emplace("session.id", session);
+  }
 
   template <typename Class>
   [[nodiscard]] std::shared_ptr<Class> finished(const Class& given) {

@@ -182,6 +182,14 @@ class WithARegistry(AppTest):
                           self.refusal(verb, "--no-restart", self.write("A", server("a"), server("b", exe="new"))))
         self.assertEqual(self.revisions(), {"A": 2})
 
+    def test_a_change_that_only_adds_the_session_id_is_shown_and_needs_a_restart(self) -> None:
+        def write(user: str) -> str:
+            return self.write("A", f'<server id="a" exe="run" activation="session" user="{user}"/>')
+        self.app("add", write(""))
+        shown, = self.results("diff", write("${session.id}"))
+        self.assertEqual(shown["servers"]["restarted"], ["a"])
+        self.assertEqual(shown["changes"], [{"path": ["servers", "a", "user"], "before": "", "after": "${session.id}"}])
+
     def test_no_file_is_sent_if_one_clashes(self) -> None:
         self.app("add", self.write("A", server("taken")))
         files = self.write("B", server("b")), self.write("C", server("taken"))
