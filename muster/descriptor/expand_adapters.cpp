@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <Ice/Initialize.h>
+
 #include "muster/descriptor/proxy_options.hpp"
 #include "muster/descriptor/values.hpp"
 
@@ -21,17 +23,26 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
   return options;
 }
 
+/// The result has no name if the text is malformed.
+[[nodiscard]] Ice::Identity identity_or_none(const std::string& text) {
+  try {
+    return Ice::stringToIdentity(text);
+  } catch (const Ice::Exception&) {
+    return {};
+  }
+}
+
 [[nodiscard]] Ice::Identity expand_identity(const descriptor_scope& scope, const Ice::Identity& given) {
   Ice::Identity id{scope.required(given.name, "identity", variables::use::id),
                    scope.text(given.category, "identity", variables::use::id)};
-  // A variable may hold a whole identity, with its category.
-  const auto slash = id.name.find('/');
-  if (slash == std::string::npos || !given.category.empty() || given.name.find('/') != std::string::npos) return id;
-  if (slash + 1 == id.name.size() || slash != id.name.rfind('/')) {
-    scope.refuse_value("identity", cited(id.name) + " is neither `name' nor `category/name'");
-    return id;
-  }
-  return {id.name.substr(slash + 1), id.name.substr(0, slash)};
+  const auto is_plain = [](std::string_view part) { return part.find_first_of("/\\") == std::string_view::npos; };
+  if (id.name.empty() || id == given || (is_plain(id.name) && is_plain(id.category))) return id;
+  // A variable holds an identity as text, with its category and escapes. A server reads it so from a property.
+  const auto written = scope.text(Ice::identityToString(given), "identity", variables::use::id);
+  auto parsed = identity_or_none(written);
+  if (!parsed.name.empty()) return parsed;
+  scope.refuse_value("identity", cited(written) + " is neither `name' nor `category/name'");
+  return id;
 }
 
 [[nodiscard]] IceGrid::ObjectDescriptorSeq expand_objects(const descriptor_scope& owner,

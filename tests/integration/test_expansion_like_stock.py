@@ -11,6 +11,7 @@ APPLICATION = r"""<icegrid><application name="app">
   <variable name="indirect" value="of ${where}"/>
   <properties id="base"><property name="Base" value="${indirect} $${where} ${node.os}"/></properties>
   <properties id="more"><properties refid="base"/><property name="More" value="1"/></properties>
+  <properties id="${where}"><property name="Literal" value="1"/></properties>
   <replica-group id="group"><load-balancing type="ordered" n-replicas="2"/></replica-group>
   <service-template id="Service">
     <parameter name="name"/>
@@ -36,6 +37,7 @@ APPLICATION = r"""<icegrid><application name="app">
   <node name="node1" load-factor="0.5">
     <variable name="where" value="node"/>
     <variable name="identity" value="category/name"/>
+    <variable name="escaped" value="a\/b\\c\u0041"/>
     <server-instance template="Box" id="box">
       <properties><properties refid="more"/></properties>
       <properties service="One"><property name="Level" value="${id}"/></properties>
@@ -54,6 +56,10 @@ APPLICATION = r"""<icegrid><application name="app">
       <dbenv name="far" home="/db"/>
       <property name="Escapes" value="$${where} $$${where} $$$${where} $${node.os} $$ # \ "/>
       <property name="Ice.Admin.Enabled" value="0"/>
+    </server>
+    <server id="unallocated" exe="x" activation="session">
+      <properties><properties refid="${where}"/><property name="Owner" value="${session.id}"/></properties>
+      <adapter name="A" endpoints="tcp"><object identity="c\/d/${escaped}" property="Identity"/></adapter>
     </server>
   </node>
 </application></icegrid>"""
