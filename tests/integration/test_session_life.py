@@ -4,6 +4,7 @@ The clients are Ice 3.7, with the settings and habits of the generation that the
 """
 
 import itertools
+import socket
 import threading
 import unittest
 from collections.abc import Callable
@@ -68,6 +69,7 @@ class LifeTest(unittest.TestCase):
             following.getAdminCallbackTemplate().ice_ping,
             lambda: busy.addObjectWithType(target(busy.ice_getCommunicator(), f"o{next(numbers)}"), TYPE),
             self.direct("3.6-keep-alive").keepAlive,
+            self.direct("3.8-mistaken").ice_identity(Ice.Identity("nobody")).ice_pingAsync,
             self.direct("3.8-reading").openRegistryStdOut("Master", 0).ice_ping,
             self.direct("3.8-inspecting").getAdmin().getRegistryAdmin("Master").ice_facet("Properties").ice_ping,
             self.direct("3.8-locating").ice_getCommunicator().getDefaultLocator().getRegistry)
@@ -91,6 +93,18 @@ class LifeTest(unittest.TestCase):
             connection.setHeartbeatCallback(lambda _, event=answered: event.set())
             (sign or connection.heartbeat)()
             self.assertTrue(answered.wait(PATIENCE_S))
+
+    def test_a_waiting_request_brings_no_heartbeats_that_would_silence_a_client_with_heartbeats_on_idle(self) -> None:
+        self.start(**{"Muster.Registry.ProbeTimeout": "600000"})
+        mute = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        admin = self.direct("waiting").getAdmin()
+        waiting = admin.addObjectAsync(
+            admin.ice_getCommunicator().stringToProxy(f"o:tcp -h 127.0.0.1 -p {mute.getsockname()[1]}"))
+        admin.ice_ping()
+        heartbeats = []
+        admin.ice_getConnection().setHeartbeatCallback(lambda _: heartbeats.append(1))
+        self.master.wait_log("session_ended")
+        self.assertEqual((waiting.done(), heartbeats), (False, []))
 
     def test_a_session_lives_as_long_as_its_router_has_it(self) -> None:
         self.start()

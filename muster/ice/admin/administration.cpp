@@ -12,6 +12,22 @@
 namespace muster::ice {
 namespace {
 
+// Sees the requests to objects that do not exist. The run time then refuses them as usual.
+class missing_object_watch final : public Ice::ServantLocator {
+ public:
+  explicit missing_object_watch(std::shared_ptr<connection_watch> watch) : watch_{std::move(watch)} {}
+
+  std::shared_ptr<Ice::Object> locate(const Ice::Current& current, std::shared_ptr<void>& /*cookie*/) override {
+    watch_->handle_request(current);
+    return nullptr;
+  }
+  void finished(const Ice::Current&, const std::shared_ptr<Ice::Object>&, const std::shared_ptr<void>&) override {}
+  void deactivate(const std::string& /*category*/) override {}
+
+ private:
+  const std::shared_ptr<connection_watch> watch_;
+};
+
 // Requests to objects that belong to no session are signs of life, too.
 void watch_shared_objects(const open_adapters& open, const session_host& host) {
   const auto watch = [&](const Ice::ObjectAdapterPtr& adapter, const Ice::Identity& id) {
@@ -28,6 +44,7 @@ void watch_shared_objects(const open_adapters& open, const session_host& host) {
     const auto category = admin_category(instance, kind);
     open.client->addDefaultServant(host.watched(open.client->removeDefaultServant(category)), category);
   }
+  open.client->addServantLocator(std::make_shared<missing_object_watch>(host.connections()), "");
 }
 
 }  // namespace

@@ -23,11 +23,14 @@ void connection_watch::add_client(const Ice::ConnectionPtr& connection, session:
   if (!add(connection, id, [&sessions = sessions_, id] { sessions.destroy(id, [](const result<void>&) {}); })) return;
   answer_heartbeats(connection);
   if (timeout_ == duration::zero()) return;
-  // The run time would close an idle connection before the session's time is up.
-  const auto configured = connection->getACM().close;
-  connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff, Ice::nullopt);
+  // The run time would close an idle connection before the session's time is up. By default it would also send
+  // heartbeats by a timer while a request waits, for example for an allocation.
+  const auto configured = connection->getACM();
+  const bool is_default = configured.heartbeat == Ice::ACMHeartbeat::HeartbeatOnDispatch;
+  connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff,
+                     is_default ? Ice::ACMHeartbeat::HeartbeatOff : configured.heartbeat);
   const std::lock_guard lock{mutex_};
-  connections_.at(connection).configured_close = configured;
+  connections_.at(connection).configured_acm = configured;
 }
 
 void connection_watch::add_router(const Ice::ConnectionPtr& connection, session::session_id id,
@@ -52,17 +55,17 @@ bool connection_watch::add(const Ice::ConnectionPtr& connection, session::sessio
 }
 
 void connection_watch::remove(const Ice::ConnectionPtr& connection, session::session_id id) {
-  Ice::optional<Ice::ACMClose> configured;
+  std::optional<Ice::ACM> configured;
   {
     const std::lock_guard lock{mutex_};
     const auto found = connections_.find(connection);
     if (found == connections_.end()) return;
     found->second.on_closed.erase(id);
     if (!found->second.on_closed.empty()) return;
-    configured = found->second.configured_close;
+    configured = found->second.configured_acm;
     connections_.erase(found);
   }
-  if (configured) connection->setACM(Ice::nullopt, configured, Ice::nullopt);
+  if (configured) connection->setACM(Ice::nullopt, configured->close, configured->heartbeat);
 }
 
 void connection_watch::handle_request(const Ice::Current& current) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 
 #include <Ice/Ice.h>
 
@@ -36,7 +37,7 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
  private:
   struct watched {
     std::map<session::session_id, std::function<void()>> on_closed;
-    Ice::optional<Ice::ACMClose> configured_close;  ///< set while it is overridden
+    std::optional<Ice::ACM> configured_acm;  ///< set while it is overridden
     instant next_renewal{};
   };
 
