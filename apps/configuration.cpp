@@ -1,6 +1,7 @@
 #include "apps/configuration.hpp"
 
 #include <filesystem>
+#include <map>
 
 #include "apps/verbs.hpp"
 #include "muster/config/programs/process_properties.hpp"
@@ -15,7 +16,33 @@ namespace {
 
 constexpr std::size_t configuration_bytes_max = std::size_t{16} << 20U;
 
-result<configuration> load_configuration(const property_arguments& arguments) {
+/// Ice reads each file, and so does the check of its lines. A pipe can be read only once, so both get a copy.
+struct copied_pipes {
+  std::vector<os::file_descriptor> copies;
+  std::map<std::string, std::string> name_of_copy;
+
+  /// Changes the value of Ice.Config.
+  result<void> replace_in(std::string& list) {
+    for (const std::string& file : ice::configuration_files({{"Ice.Config", list}})) {
+      const auto at = list.find(file);
+      if (std::error_code ignored; at == std::string::npos || !std::filesystem::is_fifo(file, ignored)) continue;
+      auto copy = os::read_text_file(file, configuration_bytes_max).and_then(os::file_in_memory);
+      if (!copy) return fail(copy.error().code, "Ice.Config: {}", copy.error().message);
+      const std::string path = fmt::format("/proc/self/fd/{}", copy->get());
+      list.replace(at, file.size(), path);
+      name_of_copy[path] = file;
+      copies.push_back(*std::move(copy));
+    }
+    return {};
+  }
+};
+
+result<configuration> load_configuration(property_arguments arguments) {
+  copied_pipes pipes;
+  for (auto& [name, value] : arguments) {
+    if (name != "Ice.Config") continue;
+    if (const auto replaced = pipes.replace_in(value); !replaced) return fail(replaced.error());
+  }
   auto properties = ice::load_properties(arguments);
   if (!properties) return fail(properties.error());
   configuration out{*std::move(properties)};
@@ -25,11 +52,10 @@ result<configuration> load_configuration(const property_arguments& arguments) {
       return fail(errc::invalid_argument, "Ice.Config: '{}' is a directory; allowed are files, separated by commas",
                   file);
     }
-    // A pipe cannot be read a second time.
     if (!std::filesystem::is_regular_file(file, ignored)) continue;
     const auto text = os::read_text_file(file, configuration_bytes_max);
     if (!text) return fail(text.error().code, "Ice.Config: {}", text.error().message);
-    out.sources.add_file(file, *text);
+    out.sources.add_file(pipes.name_of_copy.contains(file) ? pipes.name_of_copy[file] : file, *text);
   }
   for (const auto& [name, value] : arguments) out.sources.add_argument(name);
   out.warnings = out.sources.warnings();

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from support import objects
 from support.certificates import Authority
-from support.commands import muster
-from support.grid import Member, wait_until
+from support.commands import muster, run
+from support.grid import MUSTER, Member, wait_until
 from support.nodes import NodeGrid, is_alive, processes_configured_in
 
 
@@ -62,14 +62,27 @@ class DaemonCases:
             "Ice.SyslogFacility=LOG_LOCAL0": "does not go to syslog",
             "Ice.ServerIdleTime=1": "has no effect",
             "Ice.Trace.Retry=1": "sets it again",
+            "Ice.Override.Secure=true": "not a whole number",
+            "Ice.MessageSizeMax=10M": "not a whole number",
+            "Ice.ThreadPool.Client.Serialize=0": "always uses 1",
+            "IceLocatorDiscovery.Port=1": "is not loaded",
         }
         self.start(*lines, "", " # a comment", " Ice.Trace.Retry = 0")
-        warnings = [line for line in self.errors.read_text().splitlines() if "level=info" not in line]
+        warnings = [line for line in self.errors.read_text().splitlines()
+                    if "level=info" not in line and "warning: numeric property" not in line]
         self.assertEqual(len(warnings), len(lines), warnings)
         for number, cause in enumerate(lines.values(), 1):
             places = [f"{self.file} line {number}{end}" for end in ":)"]
             self.assertIn(cause, "".join(line for line in warnings if any(place in line for place in places)))
         self.assertNotIn("secret", self.errors.read_text())
+
+    def test_a_line_without_effect_in_a_pipe_is_named_too(self) -> None:
+        script = f'exec "$@" --Ice.Config=<(cat $0; echo Ice.Override.Secure 1) --daemon --Ice.StdErr={self.errors}'
+        file = self.member.write_configuration(self.member.configuration())
+        done = run("bash", "-c", script, file, MUSTER, self.verb, "--pidfile", self.pid_file)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.end()
+        self.assertRegex(self.errors.read_text(), r"/dev/fd/\d+ line \d+: .*Ice.Override.Secure.* has no '='")
 
     def test_a_refusal_names_cause_and_place(self) -> None:
         for line, cause in (
@@ -91,6 +104,9 @@ class DaemonCases:
         self.assertIn("is a directory", muster(self.verb, f"--Ice.Config={self.grid.directory}", status=1))
         self.file.write_text("Ice.Trace.Retry=0\n", encoding="utf-16")
         self.assertIn("save it as UTF-8", muster(self.verb, f"--Ice.Config={self.file}", status=1))
+
+    def test_a_file_with_cr_alone_does_not_pass_for_one_comment(self) -> None:
+        self.assertIn("end with CR alone", self.start("# a comment\rIce.Override.Secure=1\r", status=1))
 
     def test_a_daemon_keeps_writing_to_its_output_files_and_may_end_on_hangup(self) -> None:
         output = self.grid.scratch / "output"
@@ -136,6 +152,11 @@ class RegistryTest(DaemonCases, unittest.TestCase):
         self.assertIn("in use", self.errors.read_text())
         wait_until(lambda: not processes_configured_in(self.member.directory), "the second daemon has ended")
         self.assertEqual(self.pid_file.read_text(), pid)
+
+    def test_properties_of_a_part_that_is_off_are_named(self) -> None:
+        self.start("IceGrid.Registry.SessionFilters=1", "IceGrid.Registry.Discovery.Port=1")
+        for cause, line in ((".SessionManager.Endpoints is not set", 1), (".Discovery.Enabled is 0", 2)):
+            self.assertIn(f"{cause} ({self.file} line {line})", self.errors.read_text())
 
     def test_a_stale_pid_file_that_names_another_process_is_replaced(self) -> None:
         self.pid_file.write_text(f"{os.getpid()}\n")

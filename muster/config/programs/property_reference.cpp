@@ -101,6 +101,7 @@ allowed.
 | `Glacier2CryptPermissionsVerifier.…` and its plug-in | read as `CryptPasswords` and `AdminCryptPasswords` |
 | any other name, except `IceGridAdmin.…` and those that begin with the name of a loaded plug-in | a warning |
 | a line without `=`, or one that a later line of its file replaces | a warning |
+| a property of a part that is off, or a word such as `true` where Ice reads a number | a warning |
 
 Messages name the file and line of a property. A later file or the command line replaces a value without a warning.
 

@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "muster/config/number_text.hpp"
+#include "muster/config/programs/common_settings.hpp"
 #include "muster/config/programs/property_table.hpp"
 
 namespace muster::config {
@@ -45,8 +47,9 @@ bool is_quoted(std::string_view value) {
 
 /// Quotes are part of the syntax of some values, such as the identity in a proxy.
 bool has_stray_quotes(std::string_view name, std::string_view value) {
+  if (!is_quoted(value)) return false;
   const property_row* row = find_property(name);
-  if (row == nullptr || !is_quoted(value)) return false;
+  if (row == nullptr) return name == "Ice.Default.Host";
   if (row->kind == value_kind::proxy) return value.find_first_of(":@") != std::string_view::npos;
   return row->kind == value_kind::path || row->kind == value_kind::identity;
 }
@@ -59,6 +62,75 @@ bool has_reader(const property_map& properties, const std::string& name) {
   if (prefix == name) return false;
   return std::ranges::find(readers, prefix) != readers.end() || properties.contains("Ice.Plugin." + prefix) ||
          properties.contains("Ice.Plugin." + prefix + ".cpp");
+}
+
+/// Whether Ice reads the property as a number. It warns of another value only on standard error, without the place.
+bool is_number_of_ice(std::string_view name) {
+  constexpr auto beginnings = std::to_array<std::string_view>({"Ice.ACM",
+                                                               "Ice.Admin.ACM",
+                                                               "Ice.Admin.Enabled",
+                                                               "Ice.Admin.Logger.Keep",
+                                                               "Ice.Admin.MessageSizeMax",
+                                                               "Ice.Admin.ThreadPool.",
+                                                               "Ice.BackgroundLocatorCacheUpdates",
+                                                               "Ice.BatchAutoFlush",
+                                                               "Ice.ClassGraphDepthMax",
+                                                               "Ice.Compression.Level",
+                                                               "Ice.Default.CollocationOptimized",
+                                                               "Ice.Default.InvocationTimeout",
+                                                               "Ice.Default.LocatorCacheTimeout",
+                                                               "Ice.Default.PreferSecure",
+                                                               "Ice.Default.SlicedFormat",
+                                                               "Ice.Default.Timeout",
+                                                               "Ice.IPv",
+                                                               "Ice.InitPlugins",
+                                                               "Ice.MessageSizeMax",
+                                                               "Ice.Override.",
+                                                               "Ice.PreferIPv6Address",
+                                                               "Ice.TCP.",
+                                                               "Ice.ThreadPool.",
+                                                               "Ice.Trace.",
+                                                               "Ice.UDP.",
+                                                               "Ice.Warn.",
+                                                               "IceSSL.Check",
+                                                               "IceSSL.InitOpenSSL",
+                                                               "IceSSL.PasswordRetryMax",
+                                                               "IceSSL.Trace.",
+                                                               "IceSSL.UsePlatformCAs",
+                                                               "IceSSL.Verify"});
+  return find_property(name) == nullptr &&
+         std::ranges::any_of(beginnings, [&](std::string_view beginning) { return name.starts_with(beginning); });
+}
+
+bool is_whole_number(std::string_view value) {
+  const auto number = parse_integer(value);
+  return number && std::in_range<std::int32_t>(*number);
+}
+
+/// Why a known property with a valid value has no effect; empty if it has one.
+std::string why_idle(const property_map& properties, std::string_view name, std::string_view value) {
+  if (name == "Ice.ACM.Server.Close" && value != "3" && properties.contains("IceGrid.Registry.LMDB.Path")) {
+    return "a registry always uses 3";
+  }
+  if (value == "0" &&
+      (name == "Ice.ThreadPool.Client.Serialize" || name == "IceGrid.Registry.Server.ThreadPool.Serialize" ||
+       name == "IceGrid.Registry.Internal.ThreadPool.Serialize")) {
+    return "this program always uses 1";
+  }
+  if (name.starts_with("IceLocatorDiscovery.") && name != "IceLocatorDiscovery.InstanceName" &&
+      discovery_plugin_properties(properties).empty()) {
+    return "the plug-in IceLocatorDiscovery is not loaded";
+  }
+  constexpr std::string_view discovery = "IceGrid.Registry.Discovery.Enabled";
+  if (name.starts_with("IceGrid.Registry.Discovery.") && name != discovery && value_of(properties, discovery) == "0") {
+    return fmt::format("{} is 0", discovery);
+  }
+  for (const char* session : {"IceGrid.Registry.Session", "IceGrid.Registry.AdminSession"}) {
+    const std::string manager = fmt::format("{}Manager.", session);
+    const bool needs_it = name.starts_with(manager) || (name == fmt::format("{}Filters", session) && value != "0");
+    if (needs_it && !properties.contains(manager + "Endpoints")) return manager + "Endpoints is not set";
+  }
+  return {};
 }
 
 }  // namespace
@@ -107,6 +179,11 @@ std::string property_sources::explain(std::string sentence, const property_map& 
 void warn_of_stray_properties(const property_map& properties, std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {
     if (has_stray_quotes(name, value)) warnings.push_back(fmt::format("{}={} is in quotes", name, value));
+    if (is_number_of_ice(name) && !is_whole_number(value)) {
+      warnings.push_back(fmt::format("{}={} has no effect, because it is not a whole number", name, value));
+    } else if (const std::string cause = why_idle(properties, name, value); !cause.empty()) {
+      warnings.push_back(fmt::format("{} has no effect, because {}", name, cause));
+    }
     if (has_reader(properties, name)) continue;
     const auto nearest = nearest_property(name);
     warnings.push_back(fmt::format("{} has no effect, unless a plug-in reads it{}", name,

@@ -30,7 +30,8 @@ class property_sources {
   std::vector<std::string> warnings_;
 };
 
-/// Warns of names that belong to no part of a daemon, and of names and paths in quotes.
+/// Warns of names that belong to no part of a daemon or to one that is off, of values that are not used, and of names
+/// and paths in quotes.
 void warn_of_stray_properties(const property_map& properties, std::vector<std::string>& warnings);
 
 }  // namespace muster::config

@@ -1,6 +1,8 @@
 #include "muster/os/daemon/text_file.hpp"
 
-#include "muster/os/base/file.hpp"
+#include <sys/mman.h>
+
+#include <cerrno>
 
 namespace muster::os {
 
@@ -11,9 +13,21 @@ result<std::string> read_text_file(const std::filesystem::path& file, std::size_
   if (text.find('\0') != std::string::npos) {
     return fail(errc::invalid_argument, "'{}' has zero bytes, as text in UTF-16 does: save it as UTF-8", file.string());
   }
+  if (text.find('\n') == std::string::npos && text.find('\r') < text.find_last_not_of(" \t\r") + 1) {
+    return fail(errc::invalid_argument, "the lines of '{}' end with CR alone: save it with LF or CR LF", file.string());
+  }
   constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
   if (text.starts_with(byte_order_mark)) text.erase(0, byte_order_mark.size());
   return text;
+}
+
+result<file_descriptor> file_in_memory(std::string_view text) {
+  file_descriptor file{::memfd_create("text", MFD_CLOEXEC)};
+  if (!file) return storage_failure(errno, "cannot make a file in memory");
+  const auto written =
+      write_all(file.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, "memory");
+  if (!written) return fail(written.error());
+  return file;
 }
 
 }  // namespace muster::os
