@@ -142,6 +142,25 @@ class EventLogTest(NodeTest):
         self.assertGreater(len(kept), 700)
         self.assertEqual(kept, names[-len(kept):])
 
+    def test_follow_does_not_fall_silent_after_the_log_was_truncated_or_deleted(self) -> None:
+        master = self.grid.add("Master").start()
+        file = Path(master.database, "events-3.log")
+        file.touch()
+        with Program(MUSTER, "events", master.database, "--follow", "--json") as follower:
+            def record(name: str) -> None:
+                self.add_object(name)
+                wait_until(lambda: json.loads(follower.lines[-1])["subject"] == name, f"the follower shows {name}")
+
+            record("long" * 20)
+            file.write_text("")
+            record("truncated")
+            for name in ("deleted", "again"):
+                master.stop()
+                next(Path(master.database).glob("events-*")).unlink()
+                master.start()
+                record(name)
+            self.assertEqual((len(follower.lines), follower.errors), (4, []))
+
     def test_since_selects_by_time_and_a_torn_line_spoils_no_other(self) -> None:
         master = self.grid.add("Master").start()
         Path(master.database, "events-1.log").write_text(

@@ -98,6 +98,11 @@ result<std::optional<std::string>> event_file_reader::next_line() {
     }
     const auto numbers = event_file_numbers(directory_);
     if (!numbers) return fail(numbers.error());
+    const auto again = std::ranges::find_if(*numbers, [this](std::uint64_t each) { return has_begun_again(each); });
+    if (again != numbers->end()) {
+      number_ = *again - 1;
+      file_ = {};
+    }
     const auto later = numbers->upper_bound(number_);
     if (later == numbers->end()) return std::nullopt;
     // The writer may have added lines just before it started the later file.
@@ -111,8 +116,26 @@ result<std::optional<std::string>> event_file_reader::next_line() {
     if (number_ != 0) missed_files_ += *later - number_ - (opened ? 1U : 0U);
     number_ = *later;
     file_ = std::move(opened);
+    struct stat status {};
+    inode_ = ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
+    std::error_code ignored;
+    written_ = std::filesystem::last_write_time(path, ignored);
     unfinished_.clear();
   }
+}
+
+// An operator may have truncated the open file, or deleted all files before a restart of the replica.
+bool event_file_reader::has_begun_again(std::uint64_t number) {
+  if (!file_.is_open() || number == 0 || number > number_) return false;
+  std::error_code ignored;
+  if (number < number_) {
+    return !std::filesystem::exists(directory_ / event_file_name(number_), ignored) &&
+           std::filesystem::last_write_time(directory_ / event_file_name(number), ignored) > written_;
+  }
+  struct stat status {};
+  if (::stat((directory_ / event_file_name(number)).c_str(), &status) != 0) return false;
+  file_.clear();
+  return status.st_ino != inode_ || status.st_size < file_.tellg();
 }
 
 std::optional<std::string> event_file_reader::read_line() {

@@ -46,17 +46,22 @@ class event_file_reader {
  public:
   explicit event_file_reader(std::filesystem::path directory) : directory_{std::move(directory)} {}
 
-  /// The next complete line. Nothing at the present end; a later call continues there.
+  /// The next complete line. Nothing at the present end; a later call continues there, or at the new beginning if the
+  /// file or the directory was emptied.
   [[nodiscard]] result<std::optional<std::string>> next_line();
   /// How many files were deleted before this reader came to them, since the last call.
   [[nodiscard]] std::uint64_t take_missed_files() noexcept { return std::exchange(missed_files_, 0); }
 
  private:
   [[nodiscard]] std::optional<std::string> read_line();
+  [[nodiscard]] bool has_begun_again(std::uint64_t number);
 
   std::filesystem::path directory_;
   std::uint64_t number_{0};
   std::ifstream file_;
+  // The state of the file when it was opened.
+  std::uint64_t inode_{0};
+  std::filesystem::file_time_type written_{};
   std::string unfinished_;
   std::uint64_t missed_files_{0};
 };
