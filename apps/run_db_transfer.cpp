@@ -6,6 +6,7 @@
 #include "apps/database_content.hpp"
 #include "apps/verbs.hpp"
 #include "muster/catalog/row_cursor.hpp"
+#include "muster/config/endpoint_text.hpp"
 #include "muster/config/programs/stock_properties.hpp"
 #include "muster/ice/admin/stock_data.hpp"
 #include "muster/ice/base/client_communicator.hpp"
@@ -70,6 +71,11 @@ result<void> export_data(const config::export_database& command) {
 result<transfer::registry_data> read_source(const config::import_database& command,
                                             const Ice::CommunicatorPtr& communicator) {
   if (command.is_from_registry) {
+    if (const auto locator = config::parse_proxy(command.source); !locator) {
+      return fail(errc::invalid_argument,
+                  "--from-icegrid '{}': {}; allowed is the registry's locator, <instance>/Locator:tcp -h HOST -p PORT",
+                  command.source, locator.error().message);
+    }
     config::app_command_line line;
     line.properties = command.properties;
     line.properties.emplace_back("Ice.Default.Locator", command.source);

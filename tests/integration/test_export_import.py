@@ -183,6 +183,11 @@ class TextTest(TransferTest):
             self.assertEqual(done.returncode, 1)
             self.assertIn("is damaged", done.stderr)
 
+    def test_a_locator_that_is_no_proxy_is_refused_with_its_form(self) -> None:
+        for locator, cause in (("127.0.0.1:1", "<instance>/Locator"), ("tcp -h 127.0.0.1 -p 1", "<instance>/Locator"),
+                               ("G/Locator:tcp -h ::1 -p 1", 'in quotes: -h "::1"')):
+            self.assertIn(cause, muster("db", "import", "--from-icegrid", locator, self.master.database, status=1))
+
     def test_a_null_does_not_pass_for_zero_or_an_empty_value(self) -> None:
         for value, cause in ((": 3", ".revision: allowed is a whole"), (': "2"', ".nReplicas: allowed is a string")):
             self.assertIn(cause, self.import_text(EXAMPLE.replace(value, ": null"), status=1))
