@@ -250,6 +250,7 @@ void server::become_inactive() {
   adapters_.clear();
   deliveries_.clear();
   shutdown_ticket_ = 0;
+  has_rival_until_ = {};
   deadline_ = terminate_at_ = instant_never;
   enter(state::inactive);
   for (const auto& asking : std::exchange(stop_waiters_, {})) shared_.answer(asking, {});

@@ -139,6 +139,7 @@ class server {
   std::map<std::string, catalog::encoded_proxy> adapters_;
   std::set<std::string> seen_adapters_;  ///< all that the last process has registered
   instant expects_late_until_{};         ///< its other registrations may still be on their way
+  instant has_rival_until_{};            ///< a second process was refused, and withdraws all adapters as it ends
   std::set<std::uint64_t> deliveries_;   ///< the tickets of unanswered `set_properties`
   std::uint64_t shutdown_ticket_{0};
   duration deactivation_timeout_{};

@@ -5,6 +5,12 @@
 #include "muster/grid_node/server.hpp"
 
 namespace muster::grid_node {
+namespace {
+
+/// The time for a process to end after its registration was refused.
+constexpr duration rival_exit_max = std::chrono::seconds{10};
+
+}  // namespace
 
 void server::handle(const node_protocol::activate_adapter& command, const caller& asking) {
   if (find_adapter(command.adapter) == nullptr) {
@@ -108,6 +114,8 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
   if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter);
 
   if (command.proxy.is_null()) {
+    // A withdrawal does not say who sends it. If it is the server's own, the end of the process removes the endpoints.
+    if (shared_.now < has_rival_until_) return {};
     // The server ends by itself, for example after Ice.ServerIdleTime.
     if (adapters_.erase(adapter->id) != 0 && adapter->has_server_lifetime && pid_ != 0) {
       fail_start({errc::unavailable, fmt::format("the server deactivated adapter '{}' as it started", adapter->id)});
@@ -134,6 +142,7 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
   auto& registered = adapters_[adapter->id];
   if (state_ == state::active && !registered.is_null() && registered != command.proxy &&
       !shared_.settings.allows_endpoints_override) {
+    has_rival_until_ = shared_.now + rival_exit_max;
     return fail(errc::already_exists, "process {} has already registered adapter '{}'", pid_, adapter->id);
   }
   registered = command.proxy;

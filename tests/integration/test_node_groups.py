@@ -1,11 +1,12 @@
 """Replica groups, queries and registrations of deployed adapters."""
 
 import os
+import subprocess
 import unittest
 
 import Ice
 from support.descriptors import GATE, adapter, application, group, member, server, well_known
-from support.grid import wait_until
+from support.grid import PATIENCE_S, wait_until
 from support.ice_client import IceGrid
 from support.node_test import NodeTest, State
 from support.ports import free_port
@@ -126,6 +127,18 @@ class RegistrationTest(NodeTest):
         self.start_grid()
         self.assertRaises(Ice.AdapterAlreadyActiveException, self.register_elsewhere)
         self.assertEqual(self.ask("a.Hello"), "a")
+
+    def test_a_second_copy_that_is_run_by_hand_does_not_get_the_active_server_killed(self) -> None:
+        self.start_grid()
+        self.deploy(server("a", adapters=[adapter(), adapter("Other")]))
+        self.admin.startServer("a")
+        pid = self.admin.getServerPid("a")
+        configuration = self.node.server_directory("a") / "config/config"
+        second = subprocess.run([self.grid.programs / "test_server", f"--Ice.Config={configuration}"],
+                                capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        self.assertIn("ObjectAdapterIdInUseException", second.stderr)
+        self.assertEqual(self.admin.getServerState("a"), IceGrid.ServerState.Active)
+        self.assertEqual((self.ask("a.Hello"), self.ask("a.Other"), self.admin.getServerPid("a")), ("a", "a", pid))
 
     def test_a_node_may_allow_other_endpoints(self) -> None:
         self.start_grid(IceGrid__Node__AllowEndpointsOverride=1)
