@@ -127,6 +127,7 @@ class StartTest(NodeTest):
             (server("not-executable", exe="/etc/passwd"), "/etc/passwd.*Permission denied"),
             (server("no-directory", pwd="/no/such/directory"), "/no/such/directory.*No such file"),
             (server("exits", {"Test.ExitCode": "3"}), "exit code 3"),
+            (server("with,comma"), "exit code 1.*avoid commas"),
         ]
         self.deploy(*(each for each, _ in cases))
         for each, reason in cases:

@@ -148,8 +148,11 @@ class server_host::parts {
 
   result<void> watch_or_kill(const std::string& server, const spawned_process& child) {
     std::string hint;
+    const std::string configuration = files_.configuration_path(server);
     if (!child.can_read_configuration) {
-      hint = fmt::format(" (its user cannot read '{}')", files_.configuration_path(server));
+      hint = fmt::format(" (its user cannot read '{}')", configuration);
+    } else if (configuration.find_first_of(",\"'") != std::string::npos) {
+      hint = fmt::format(" (Ice reads --Ice.Config as a list, so avoid commas and quotes in '{}')", configuration);
     }
     auto running = process::open(child.pid);
     auto outcome = running ? processes_.add(server, *std::move(running), std::move(hint)) : fail(running.error());
