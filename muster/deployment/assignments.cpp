@@ -17,6 +17,7 @@ constexpr std::size_t unconfirmed_max = 1024;
 void assignments::subscribe(const std::string& node) {
   unsubscribe(node);
   subscribers_.try_emplace(node);
+  never_sent_.erase(node);
   draft next;
   next.message.is_complete = true;
   for (const auto& server : shared_.replica.contents.servers()) {
@@ -36,13 +37,22 @@ void assignments::note_removals(const by_name<std::vector<server_change>>& chang
     std::erase_if(pending, [&](const auto& removal) { return is_deployed(removal.content, state); });
   }
   for (const auto& [node, of_node] : changes) {
+    const bool is_away = !subscribers_.contains(node);
     // Beyond the limits, the data stays on the node.
-    if (removals_.size() >= shared_.settings.nodes_max && !subscribers_.contains(node)) continue;
+    const bool has_room = !is_away || removals_.size() < shared_.settings.nodes_max;
     auto& pending = removals_[node];
-    for (const auto& change : of_node) {
-      if (change.before == nullptr || pending.size() >= shared_.settings.servers_max) continue;
-      for (auto& removal : removals_of(*change.before, state)) pending.push_back({std::move(removal)});
+    auto& unsent = never_sent_[node];
+    for (const auto& [before, after] : of_node) {
+      if (before == nullptr) {
+        if (is_away) unsent.insert(after->id);
+      } else if (unsent.contains(before->id)) {
+        if (after == nullptr) unsent.erase(before->id);
+      } else if (has_room && pending.size() < shared_.settings.servers_max) {
+        for (auto& removal : removals_of(*before, state)) pending.push_back({std::move(removal)});
+      }
     }
+    if (pending.empty()) removals_.erase(node);
+    if (unsent.empty()) never_sent_.erase(node);
   }
   std::erase_if(removals_, [](const auto& of_node) { return of_node.second.empty(); });
 }

@@ -72,6 +72,8 @@ class assignments {
   by_name<std::deque<unconfirmed>> subscribers_;
   by_name<name_set> withheld_;                      ///< by node; no set is empty
   by_name<std::vector<pending_removal>> removals_;  ///< by node
+  /// By node: the servers that were added while it was away. Data of these names is from another registry.
+  by_name<name_set> never_sent_;
   std::uint64_t last_number_{0};
 };
 

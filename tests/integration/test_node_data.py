@@ -106,6 +106,17 @@ class DataTest(NodeTest):
         self.node.start()
         self.check_nothing_is_deleted()
 
+    def test_a_trial_deployment_on_a_new_registry_does_not_delete_data_of_a_node_that_comes_later(self) -> None:
+        self.node.stop()
+        self.master.kill()
+        shutil.rmtree(self.master.database)
+        self.master.start()
+        self.deploy(SERVER, BOX)
+        self.sync(SERVER, icebox("box", [service("One")]))
+        self.admin.removeApplication("app")
+        self.node.start()
+        self.check_nothing_is_deleted()
+
     def test_an_outdated_slave_deletes_nothing(self) -> None:
         self.node.stop()
         self.master.kill()
