@@ -18,6 +18,13 @@ const std::string* awaited_server(const node_protocol::command& command) {
   return nullptr;
 }
 
+// A server that registers shows that its node runs. After a pause of this replica or of the network, the server may
+// arrive before its node, and a refusal would end it. So it waits as it would for a silent node.
+bool announces_node(const node_protocol::command& command) {
+  if (const auto* adapter = std::get_if<node_protocol::register_adapter>(&command)) return !adapter->proxy.is_null();
+  return std::holds_alternative<node_protocol::register_process>(command);
+}
+
 error failure_of_sent(const std::string& node, std::optional<node_presence> presence) {
   const char* reason = "has lost its session before it answered";
   if (presence == node_presence::silent) reason = "does not answer";
@@ -40,10 +47,10 @@ void node_requests::start(requester owner, const std::string& node, node_protoco
            {errc::limit_exceeded, fmt::format("{} requests wait for node '{}' already", settings.requests_max, node)});
     return;
   }
-  const bool is_silent = pictures_.presence_of(node) == node_presence::silent;
+  const bool is_awaited = pictures_.presence_of(node) == node_presence::awaited;
   pending entry{.owner = std::move(owner),
                 .request = {++last_id_, std::move(command)},
-                .deadline = shared_.now + (is_silent ? settings.silence_timeout : settings.arrival_timeout)};
+                .deadline = shared_.now + (is_awaited ? settings.arrival_timeout : settings.silence_timeout)};
   if (advance(node, entry)) pending_[node].emplace(last_id_, std::move(entry));
 }
 
@@ -89,7 +96,7 @@ bool node_requests::advance(const std::string& node, pending& entry) {
     entry.deadline = shared_.now + time_for(entry.request.content);
     sessions_.send(node, entry.request);
   }
-  const bool may_succeed = entry.is_sent ? is_responsive : presence.has_value();
+  const bool may_succeed = entry.is_sent ? is_responsive : presence || announces_node(entry.request.content);
   if (may_succeed && shared_.now < entry.deadline) return true;
   finish(std::move(entry.owner), failure_origin::unreachable,
          entry.is_sent ? failure_of_sent(node, presence) : failure_of_unsent(node, presence));

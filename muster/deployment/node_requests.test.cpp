@@ -78,6 +78,19 @@ TEST_F(node_request, waits_for_the_first_report_after_the_replica_has_started) {
   EXPECT_FALSE(seen.is_awaited("away"));
 }
 
+TEST_F(node_request, does_not_refuse_a_server_that_registers_just_before_its_node_connects) {
+  const auto proxy = locator::testing::dummy({1});
+  const auto early = {ask(wire::register_process{"a", proxy}), ask(wire::register_adapter{"a", "a", proxy})};
+  const auto to_absent_node = ask(wire::register_process{"b", proxy}, "away");
+  EXPECT_TRUE(has_failed(ask(wire::register_adapter{"a", "a", {}}), failure_origin::unreachable));
+  pass(1500ms);
+  const auto node = connect("n");
+  for (const auto& request : take<wire::request>(node)) say(node, wire::reply{request.id});
+  for (const auto caller : early) EXPECT_TRUE(answers.at(caller));
+  pass(1s);
+  EXPECT_TRUE(has_failed(to_absent_node, failure_origin::unreachable));
+}
+
 TEST_F(node_request, blames_the_replica_when_it_is_full_or_stops) {
   restart({.requests_max = 1});
   connect("n");
