@@ -1,8 +1,7 @@
 // carts: an actor for each shopping cart, spread over the nodes. A cart stores its items in SQLite, so it survives its
 // node. All nodes use one file, so they must run on one machine.
 //
-//   example-carts carts.db --name anna                        two or three of them; type "CART ITEM", such as "4711
-//   tea"
+//   example-carts carts.db --name anna           two or three of them; type "CART ITEM", such as "4711 tea"
 #include <sqlite3.h>
 
 #include <chrono>
@@ -19,7 +18,7 @@
 namespace example {
 namespace {
 
-// One connection for all carts of a node. SQLite lets its threads take turns.
+// One connection for all carts of a node.
 class database {
  public:
   explicit database(const std::string& file) {
@@ -34,6 +33,10 @@ class database {
 
   // Returns the first column of each row.
   std::vector<std::string> query(const char* sql, std::initializer_list<std::string> values) {
+    // While another thread reads on this connection, SQLite would fail a write instead of waiting for other nodes.
+    const std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> turn{sqlite3_db_mutex(connection_.get()),
+                                                                        sqlite3_mutex_leave};
+    sqlite3_mutex_enter(turn.get());
     sqlite3_stmt* statement = nullptr;
     check(sqlite3_prepare_v2(connection_.get(), sql, -1, &statement, nullptr));
     int index = 0;

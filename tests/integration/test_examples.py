@@ -1,6 +1,8 @@
 """The examples, run as several processes on loopback."""
 
+import contextlib
 import os
+import sqlite3
 import tempfile
 import unittest
 
@@ -132,6 +134,19 @@ class CartsTest(ExampleTest):
         bert.say(f"{key} milk")
         bert.wait_line(rf"^cart {key}: tea, milk \(on bert\)$")
         self.end(bert)
+
+    def test_no_cart_finds_the_database_locked_while_others_load_their_items(self) -> None:
+        file = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "carts.db")
+        anna = self.start("carts", file, name="anna")
+        nodes = [anna, *(self.start("carts", file, name=name, seed=anna.address) for name in ("bert", "carl", "dora"))]
+        keys = range(200)
+        with contextlib.closing(sqlite3.connect(file)) as database, database:
+            database.executemany("INSERT INTO items VALUES (?, ?, 'x')", ((key, n) for key in keys for n in range(500)))
+        for key in keys:
+            nodes[key % len(nodes)].say(f"{key} tea")
+        for key in keys:
+            self.assertIn(", tea (on ", nodes[key % len(nodes)].wait_line(f"^cart {key}: .*")[0])
+        self.end(*nodes)
 
 
 class OperatorTest(ExampleTest):
