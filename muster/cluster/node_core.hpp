@@ -128,10 +128,11 @@ class node_core {
   /// In a small cluster a node is connected to every peer.
   [[nodiscard]] bool is_small_cluster() const noexcept { return peers_.size() <= options_.gossip.push_peers_max; }
   [[nodiscard]] bool serves() const noexcept { return serves_; }
-  /// See `tenant_news::seed_majority`.
-  [[nodiscard]] std::size_t seed_majority() const noexcept {
-    return options_.membership.keep_majority ? options_.seeds.size() / 2 + 1 : 1;
+  /// See `tenant_news::seed_count`.
+  [[nodiscard]] std::size_t seed_count() const noexcept {
+    return options_.membership.keep_majority ? options_.seeds.size() : 0;
   }
+  [[nodiscard]] duration majority_delay() const noexcept { return options_.membership.majority_delay; }
   /// When this node stops serving if it gets no more input; `now` if it does not serve.
   [[nodiscard]] instant serves_until(instant now) const { return serves_ ? participant_->serves_until(now) : now; }
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;

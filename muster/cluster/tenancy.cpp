@@ -60,8 +60,12 @@ bool tenancy::update_lease() {
 
 void tenancy::send_news() const {
   // A node that does not serve hides all members, though it has silenced none.
-  const tenant_news news{core_.members(), core_.serves() ? core_.hidden() : std::set<actor_node>{}, lease_,
-                         leave_guard_.lock(), core_.seed_majority()};
+  const tenant_news news{.members = core_.members(),
+                         .silenced = core_.serves() ? core_.hidden() : std::set<actor_node>{},
+                         .lease = lease_,
+                         .leave_guard = leave_guard_.lock(),
+                         .seed_count = core_.seed_count(),
+                         .majority_delay = core_.majority_delay()};
   for (const auto& tenant : tenants_) tenant.tell(news);
 }
 

@@ -22,8 +22,10 @@ struct tenant_news {
   std::shared_ptr<const actor_kernel::lease> lease;
   /// Set while the node wants to leave. It goes on when all tenants have dropped their copies.
   std::shared_ptr<void> leave_guard;
-  /// With `keep_majority`, more than half the number of seeds; otherwise 1.
-  std::size_t seed_majority{1};
+  /// With `keep_majority`, the number of seeds; otherwise 0.
+  std::size_t seed_count{0};
+  /// A member that has lost the majority stops serving within this time.
+  duration majority_delay{0};
 };
 
 /// A message to the tenant's own path on that node found no actor. Messages between tenants never become dead letters.

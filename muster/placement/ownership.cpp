@@ -75,13 +75,18 @@ bool ownership::reaches_all() const {
   return std::ranges::all_of(peers_, [](const auto& entry) { return entry.second.is_reachable; });
 }
 
+bool ownership::has_enough_members() const noexcept {
+  const std::size_t count = peers_.size() + 1;
+  return was_admitted_ || (count >= members_min_ && (count >= founders_min_ || has_other_hosts()));
+}
+
 void ownership::try_admit() {
-  if (is_admitted_ || !has_lease_ || peers_.size() + 1 < members_min_ || !is_confirmed_by_all(version_)) return;
+  if (is_admitted_ || !has_lease_ || !has_enough_members() || !is_confirmed_by_all(version_)) return;
   // A newcomer may not know all members yet, and one that it misses may own a slot.
   is_admitted_ = std::ranges::all_of(peers_, [&](const auto& entry) {
     return entry.second.is_absent || entry.second.announced.members_hash == members_hash_;
   });
-  if (is_admitted_) members_min_ = 0;
+  was_admitted_ = was_admitted_ || is_admitted_;
 }
 
 void ownership::update_share() {
@@ -139,8 +144,8 @@ std::vector<std::string> ownership::awaited() const {
 }
 
 ownership::effects ownership::poll_effects() {
-  try_admit();
   update_share();
+  try_admit();
   advance_slots();
   announce();
 

@@ -27,6 +27,8 @@ class ownership {
 
   /// The node hosts nothing until it has reached so many members, itself included.
   void set_members_min(std::size_t count) noexcept { members_min_ = count; }
+  /// The same, but only while no peer is a host.
+  void set_founders_min(std::size_t count) noexcept { founders_min_ = count; }
   void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced);
   /// The former lease has ended, and with it all rights to slots.
   void handle_lease(bool has_new_one);
@@ -71,6 +73,7 @@ class ownership {
   [[nodiscard]] bool is_confirmed_by_reachable(std::uint64_t version) const;
   [[nodiscard]] bool is_confirmed_by_all(std::uint64_t version) const;
   [[nodiscard]] bool reaches_all() const;
+  [[nodiscard]] bool has_enough_members() const noexcept;
   [[nodiscard]] bool is_host() const noexcept { return is_willing_ && is_admitted_; }
   void try_admit();
   void update_share();
@@ -78,7 +81,9 @@ class ownership {
   void announce();
 
   const layout kind_;
-  std::size_t members_min_{0};  // 0 once it was reached
+  std::size_t members_min_{0};
+  std::size_t founders_min_{0};
+  bool was_admitted_{false};  // under any lease; from then on the two minimums do not apply
   actor_node self_;
   std::map<actor_node, peer> peers_;  // the other members, except silenced ones
   std::uint64_t members_hash_{0};

@@ -33,13 +33,7 @@ void region_actor::receive(context& self, region_message input) {
 }
 
 void region_actor::handle(context& self, cluster::tenant_news& news) {
-  if (!std::exchange(has_news_, true)) {
-    const std::size_t needed = setup_.options.members_min.value_or(news.seed_majority);
-    core_.set_members_min(needed);
-    if (news.members->members.size() < needed) {
-      self.write(event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed));
-    }
-  }
+  wait_for_members(self, news);
   core_.handle_members(*news.members, news.silenced);
   if (news.lease != lease_) {
     lease_ = std::move(news.lease);
@@ -53,6 +47,23 @@ void region_actor::handle(context& self, cluster::tenant_news& news) {
     handover_timer_ = self.after(setup_.options.handover_timeout, region_timer::handover);
   }
   if (news.members->phase == cluster::phase::ended) is_leaving_ = false;  // the system may join again
+}
+
+void region_actor::wait_for_members(context& self, const cluster::tenant_news& news) {
+  const std::size_t needed = setup_.options.members_min.value_or(news.seed_count / 2 + 1);
+  const auto reachable = std::ranges::count_if(news.members->members, &cluster::member::is_reachable);
+  const bool has_enough = std::cmp_greater_equal(reachable, needed);
+  core_.set_members_min(needed);
+  if (!std::exchange(has_news_, true) && !has_enough) {
+    self.write(event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed));
+  }
+  // New processes know nothing of a node that is cut off, and that still serves with the votes of their predecessors.
+  // So they start a cluster without all seeds only when those votes have expired.
+  if (has_enough && founding_timer_) return;
+  core_.set_founders_min(news.seed_count);
+  if (founding_timer_) self.cancel(*founding_timer_);
+  founding_timer_.reset();
+  if (has_enough) founding_timer_ = self.after(news.majority_delay, region_timer::founding);
 }
 
 void region_actor::handle(context& self, host_request& request) {
@@ -78,6 +89,7 @@ void region_actor::handle(context& self, region_timer timer) {
     case region_timer::retry: core_.handle_retry(); return warn_if_stalled(self);
     case region_timer::sweep: dispatcher_->stop_idle(); return;
     case region_timer::restart: has_just_started_singleton_ = false; return;
+    case region_timer::founding: core_.set_founders_min(0); return;
     case region_timer::handover:
       if (std::exchange(leave_guard_, nullptr) == nullptr) return;
       self.write(event{severity::warning, "handover_timed_out"}

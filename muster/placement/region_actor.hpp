@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <variant>
 
 #include "muster/cluster/tenant.hpp"
@@ -9,7 +10,7 @@
 
 namespace muster::placement {
 
-enum class region_timer : std::uint8_t { retry, sweep, restart, handover };
+enum class region_timer : std::uint8_t { retry, sweep, restart, handover, founding };
 
 using region_message =
     std::variant<cluster::tenant_news, cluster::tenant_absent, status, host_request, actor_ended, region_timer>;
@@ -33,6 +34,7 @@ class region_actor final : public actor<region_message> {
   void handle(context& self, const actor_ended& notice);
   void handle(context& self, region_timer timer);
 
+  void wait_for_members(context& self, const cluster::tenant_news& news);
   /// Returns true if the core has new input.
   bool apply(context& self, ownership::effects effects);
   void warn_if_stalled(context& self);
@@ -51,6 +53,7 @@ class region_actor final : public actor<region_message> {
   bool is_leaving_{false};
   std::shared_ptr<void> leave_guard_;
   timer_id handover_timer_;
+  std::optional<timer_id> founding_timer_;  // set while `members_min` members are reachable
 };
 
 }  // namespace muster::placement

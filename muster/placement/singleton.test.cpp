@@ -81,6 +81,35 @@ TEST_F(a_singleton, does_not_start_twice_when_new_processes_are_cut_off_from_the
   EXPECT_EQ(nodes_.at("E").log.values("waiting_for_members", "members_min").at(0), "3");
 }
 
+TEST_F(a_singleton, does_not_run_twice_when_the_majority_restarts_behind_a_partition) {
+  nodes_.settings.membership.keep_majority = true;
+  seeds_ = {"A", "B", "C"};
+  start_hosts({"A", "B", "C"});
+  nodes_.split({"A"});
+  for (const char* name : {"B", "C"}) nodes_.kill(name, true);
+  for (const char* name : {"B", "C"}) {
+    start_sender(name);
+    host(name);
+  }
+  nodes_.run(seconds{5});
+  EXPECT_EQ(singleton_.starts, 2U);
+  EXPECT_EQ(singleton_.most_at_once, 1U);
+}
+
+TEST_F(a_singleton, waits_for_no_missing_seed_on_a_node_that_meets_a_host) {
+  nodes_.settings.membership.keep_majority = true;
+  seeds_ = {"A", "B", "C", "D", "E"};
+  start_hosts({"A", "B", "C"});
+  start_sender("D");
+  host("D");
+  for (const char* name : {"A", "B", "C"}) {
+    nodes_.run(milliseconds{500});
+    nodes_.leave(name);
+  }
+  nodes_.run(milliseconds{500});
+  EXPECT_EQ(singleton_.running_on, names{"D"});
+}
+
 TEST_F(a_singleton, names_the_member_whose_broken_link_delays_its_start) {
   start_hosts({"A", "B", "C", "D"});
   nodes_.network.cut("at-B", "at-D");
