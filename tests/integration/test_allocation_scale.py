@@ -4,11 +4,9 @@ import resource
 import subprocess
 import sys
 import unittest
-from pathlib import Path
 
 import Ice
 from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, lender
-from support.descriptors import application, server
 from support.grid import suspend
 from support.ice_client import IceGrid
 from support.node_test import IS_SANITIZED
@@ -66,25 +64,6 @@ class ScaleTest(AllocationTest):
         waiters = [self.waiting(others[1], held) for held in (DESK, LAMP)]
         vanishing.kill()
         self.assertEqual([granted(call) for call in waiters], [DESK, LAMP])
-
-    def test_an_allocation_does_not_make_each_start_of_a_server_cost_a_pass_over_the_grid(self) -> None:
-        self.grid.add_node("node1").start()
-        lenders = [lender(name, Ice.Identity(name)) for name in map(str, range(3000))]
-        self.admin.addApplication(application(node1=[server("a")], away=lenders))
-
-        def processor_ticks() -> int:
-            return sum(map(int, Path(f"/proc/{self.master.process.pid}/stat").read_text().split()[13:15]))
-
-        def cost_of_restarts() -> int:
-            before = processor_ticks()
-            for _ in range(50):
-                self.admin.startServer("a")
-                self.admin.stopServer("a")
-            return processor_ticks() - before
-
-        unallocated = cost_of_restarts()
-        self.sessions("ann")[0].allocateObjectByType(TYPE)
-        self.assertLess(cost_of_restarts(), 2 * unallocated + 10)
 
     def test_memory_stays_flat_when_allocating_sessions_come_and_go(self) -> None:
         self.deploy(lender("a", SEAT, allocatable=True))

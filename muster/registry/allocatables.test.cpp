@@ -1,0 +1,41 @@
+#include "muster/registry/allocatables.hpp"
+
+#include <gtest/gtest.h>
+
+namespace muster::registry {
+namespace {
+
+using locator::node_condition;
+using locator::node_presence;
+using locator::prospect;
+using locator::server_condition;
+
+locator::view with_server(locator::view at, bool is_enabled, prospect start) {
+  at.running.servers.set(catalog::ref<server_condition>{new server_condition{"a", is_enabled, start, 1.0F}});
+  return at;
+}
+
+locator::view with_node(locator::view at, node_presence presence, float load) {
+  at.running.nodes.set(catalog::ref<node_condition>{new node_condition{"node1", presence, {load, load, load}}});
+  return at;
+}
+
+locator::view ready_server() {
+  return with_server(with_node({}, node_presence::responsive, 0.5F), true, prospect::startable);
+}
+
+TEST(offer_of_objects, is_not_rebuilt_at_each_start_of_a_server_or_change_of_load) {
+  const auto before = ready_server();
+  EXPECT_TRUE(have_same_offer(before, with_server(before, true, prospect::starting)));
+  EXPECT_TRUE(have_same_offer(before, with_node(before, node_presence::responsive, 2.0F)));
+}
+
+TEST(offer_of_objects, is_rebuilt_when_a_server_is_disabled_or_its_node_is_lost) {
+  const auto before = ready_server();
+  EXPECT_FALSE(have_same_offer(before, with_server(before, false, prospect::none)));
+  EXPECT_FALSE(have_same_offer(before, with_node(before, node_presence::silent, 0.5F)));
+  EXPECT_FALSE(have_same_offer(before, {}));
+}
+
+}  // namespace
+}  // namespace muster::registry
