@@ -367,6 +367,17 @@ TEST(leader, bounds_what_waits) {
   EXPECT_EQ(g.answer("M", tickets[3])->error().code, errc::limit_exceeded);
 }
 
+TEST(leader, does_not_advise_to_retry_a_change_that_can_never_fit) {
+  cluster g;
+  auto options = cluster::defaults("M", role::master);
+  options.proposal_bytes_max = 8;
+  g.start(options);
+  g.run(seconds{1});
+  const auto tickets = g.propose_together("M", {"a=1234567"});
+  ASSERT_NE(g.answer("M", tickets[0]), nullptr);
+  EXPECT_EQ(g.answer("M", tickets[0])->error().message, "this change has 9 bytes; at most 8 are allowed");
+}
+
 TEST(leader, tells_slaves_soon_what_is_acknowledged_and_all_persist_it_when_idle) {
   grid g{{"A"}};
   g.propose("M", "a=1");

@@ -7,6 +7,11 @@
 namespace muster::replication {
 
 void proposals::add(ticket id, bytes change) {
+  if (change.size() > shared_.options.proposal_bytes_max) {
+    shared_.complete(id, fail(errc::limit_exceeded, "this change has {} bytes; at most {} are allowed", change.size(),
+                              shared_.options.proposal_bytes_max));
+    return;
+  }
   if (size() >= shared_.options.proposals_max) {
     shared_.complete(id, fail(errc::limit_exceeded, "{} changes are waiting, which is the limit: try again later",
                               shared_.options.proposals_max));
