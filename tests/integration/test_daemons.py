@@ -91,6 +91,7 @@ class DaemonCases:
                 (f"{self.endpoints}=tcp -h ::1 -p 0", 'in quotes: -h "::1"'),
                 (f"{self.endpoints}=tcp -h 0:0::1", 'in quotes: -h "0:0::1"'),
                 ("Ice.Plugin.Mine=Missing:create", "remove the property, or install"),
+                ("Ice.Plugin.Mine=a:b", "remove the property, or install"),
                 ("Ice.LogFile.SizeMax=10MB", "number of bytes"),
                 ("Ice.SyslogFacility=local0", "LOG_LOCAL0"),
                 (f"Ice.StdOut={self.errors}/no/file", "existing directory"),

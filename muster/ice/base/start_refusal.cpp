@@ -57,15 +57,16 @@ std::vector<std::string> set_among(const config::property_map& properties,
 }
 
 // The run time's properties whose name or value appears in its message. A short value may appear there by chance, so it
-// does not count.
+// counts only in quotes.
 std::vector<std::string> mentioned_in(const config::property_map& properties, std::string_view text) {
   constexpr std::size_t value_length_min = 4;
   std::vector<std::string> out;
   for (const auto& property : properties) {
     const auto& [name, value] = property;
     if (value.empty() || (!name.starts_with("Ice.") && !name.starts_with("IceSSL."))) continue;
-    const bool is_quoted = value.size() >= value_length_min && text.find(value) != std::string_view::npos;
-    if (is_quoted || text.find(name) != std::string_view::npos) out.push_back(described(property));
+    const std::string sought = value.size() >= value_length_min ? value : fmt::format("`{}'", value);
+    if (text.find(sought) != std::string_view::npos || text.find(name) != std::string_view::npos)
+      out.push_back(described(property));
   }
   return out;
 }
