@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "muster/descriptor/marshal.hpp"
 #include "muster/ice/admin/admin_client.hpp"
 #include "muster/os/base/file.hpp"
 
@@ -35,16 +36,31 @@ result<IceGrid::ApplicationDescriptor> read_default_templates(const std::string&
 }
 
 result<std::vector<std::string>> deploy_application_file(const Ice::CommunicatorPtr& communicator,
-                                                         const std::string& path, std::span<const std::string> words) {
+                                                         const std::string& path, std::span<const std::string> words,
+                                                         const std::filesystem::path& record) {
   const auto client = ice::admin_client::log_in(communicator, ice::admin_client::purpose::changing);
   if (!client) return fail(client.error());
   auto chosen = descriptor::xml::options_from(words);
   chosen.default_templates = [&] { return client->default_templates(); };
   auto loaded = read_application_file(path, chosen);
   if (!loaded) return fail(loaded.error());
+
+  const bytes encoded = descriptor::encode(loaded->descriptor);
+  if (os::read_file(record, encoded.size()) == encoded) {
+    const auto present = client->application(loaded->descriptor.name);
+    if (!present && present.error().code != errc::not_found) return fail(present.error());
+    if (present && descriptor::encode(present->descriptor) != encoded) {
+      loaded->warnings.push_back(fmt::format(
+          "{}: not deployed again, because application '{}' has changed since and this file has not; to replace the "
+          "application, run muster app sync",
+          path, loaded->descriptor.name));
+    }
+    if (present) return std::move(loaded->warnings);
+  }
   auto stored = client->sync(loaded->descriptor, ice::admin_client::restarts::allowed);
   if (!stored && stored.error().code == errc::not_found) stored = client->add(loaded->descriptor);
   if (!stored) return fail(stored.error().code, "{}: {}", path, stored.error().message);
+  if (const auto saved = os::save_file(record, encoded); !saved) loaded->warnings.push_back(saved.error().message);
   return std::move(loaded->warnings);
 }
 

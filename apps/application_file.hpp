@@ -1,5 +1,6 @@
 #pragma once
 
+#include <filesystem>
 #include <span>
 #include <string>
 #include <vector>
@@ -21,8 +22,12 @@ namespace muster::apps {
 /// Adds the application of a file to the registry, or replaces the application with its name. `words` are targets and
 /// `name=value`. Logs in to the master as `ice::admin_client` does, and blocks. Returns the warnings about the file.
 /// `unavailable` means that the master was not reached, so a later try may succeed.
+///
+/// The file `record` remembers the deployed descriptor. The same descriptor does not replace the application a second
+/// time, because that would remove the servers that were added since, with their data.
 [[nodiscard]] result<std::vector<std::string>> deploy_application_file(const Ice::CommunicatorPtr& communicator,
                                                                        const std::string& path,
-                                                                       std::span<const std::string> words);
+                                                                       std::span<const std::string> words,
+                                                                       const std::filesystem::path& record);
 
 }  // namespace muster::apps

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
 #include <utility>
 
 #include "apps/application_file.hpp"
@@ -104,7 +105,8 @@ result<void> node_process::deploy() {
   if (!deploy_) return {};
   auto words = deploy_->targets;
   for (const auto& [name, value] : deploy_->variables) words.push_back(fmt::format("{}={}", name, value));
-  const auto attempt = [&] { return deploy_application_file(communicator_, deploy_->file, words); };
+  const auto record = std::filesystem::path{settings_.data_directory} / "muster" / "deployed";
+  const auto attempt = [&] { return deploy_application_file(communicator_, deploy_->file, words, record); };
   auto warnings = attempt();
   for (bool is_first = true; !warnings && warnings.error().code == errc::unavailable; is_first = false) {
     if (is_first) log_.write(event{severity::warning, "deploy_waits"}.with("message", warnings.error().message));

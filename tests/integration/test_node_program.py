@@ -121,6 +121,27 @@ class CollocatedTest(NodeTest):
                 self.assertEqual(self.node.stop(), 0)
             self.assertFalse(is_alive(pid))
 
+    def test_a_restart_with_deploy_does_not_delete_a_server_that_was_added_since(self) -> None:
+        self.start("--deploy", str(self.file))
+        self.node.stop()
+        self.start("--deploy", str(self.file))
+        self.assertNotIn("descriptor_warning", self.node.log())
+        self.admin.instantiateServer("app", "node1", IceGrid.ServerInstanceDescriptor("Hello", {"id": "b"}))
+        precious = self.node.data / "servers/b/data/precious"
+        precious.touch()
+        self.node.stop()
+        self.start("--deploy", str(self.file))
+        self.assertIn("not deployed again", self.node.log())
+        self.assertEqual(self.ask("b.Hello"), "b")
+        self.assertTrue(precious.exists())
+
+    def test_deploy_adds_an_unchanged_application_that_the_registry_lacks(self) -> None:
+        self.start("--deploy", str(self.file))
+        self.admin.removeApplication("app")
+        self.node.stop()
+        self.start("--deploy", str(self.file))
+        self.assertEqual(self.ask("a.Hello"), "a")
+
     def test_a_bad_file_for_deploy_is_named_with_its_line(self) -> None:
         self.file.write_text("<icegrid>\n<application>")
         self.node.start("--deploy", str(self.file), wait=False)
