@@ -135,6 +135,8 @@ class node_core {
   [[nodiscard]] duration majority_delay() const noexcept { return options_.membership.majority_delay; }
   /// When this node stops serving if it gets no more input; `now` if it does not serve.
   [[nodiscard]] instant serves_until(instant now) const { return serves_ ? participant_->serves_until(now) : now; }
+  /// Until when this node and the members that vote for it are more than half the number of its seeds.
+  [[nodiscard]] instant has_quorum_until() const { return participant_->supported_until(seed_count() / 2); }
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
   [[nodiscard]] node_counters counted() const;
   [[nodiscard]] membership::status membership_status() const { return participant_->status(); }

@@ -46,7 +46,10 @@ void tenancy::end() {
 bool tenancy::update_lease() {
   const auto before = lease_;
   const instant now = clock_.now();
-  const instant expiry = !has_ended_ && core_.phase() == phase::joined ? core_.serves_until(now) : now;
+  const bool is_member = !has_ended_ && core_.phase() == phase::joined;
+  // A cluster can shrink to one node and still serve. The others could then restart as a second cluster.
+  if (is_member) quorum_until_ = std::max(quorum_until_, core_.has_quorum_until());
+  const instant expiry = is_member ? std::min(core_.serves_until(now), quorum_until_) : now;
   if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_holder_ != core_.self().incarnation)) {
     std::exchange(lease_, nullptr)->set_expiry(instant::min());
   }

@@ -43,6 +43,7 @@ class tenancy {
   std::vector<actor_ref<tenant_news>> tenants_;
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_holder_;
+  instant quorum_until_{instant::min()};  // never shrinks, so tenants can stop in order when a voter leaves
   std::weak_ptr<void> leave_guard_;
   bool is_handing_over_{false};
   bool has_ended_{false};

@@ -22,7 +22,7 @@ struct tenant_news {
   std::shared_ptr<const actor_kernel::lease> lease;
   /// Set while the node wants to leave. It goes on when all tenants have dropped their copies.
   std::shared_ptr<void> leave_guard;
-  /// With `keep_majority`, the number of seeds; otherwise 0.
+  /// With `keep_majority`, the number of seeds; otherwise 0. A lease needs votes of more than half as many members.
   std::size_t seed_count{0};
   /// A member that has lost the majority stops serving within this time.
   duration majority_delay{0};

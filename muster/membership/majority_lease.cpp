@@ -1,6 +1,7 @@
 #include "muster/membership/majority_lease.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace muster::membership {
@@ -244,6 +245,16 @@ instant majority_lease::serves_until(instant now) const {
   instant at = now;
   while (at != instant_never && has_majority(at - lease_) && votes_.allows_serving(at)) at = next_expiry(at);
   return at;
+}
+
+instant majority_lease::supported_until(std::size_t count) const {
+  std::vector<instant> times;
+  for (const auto& [index, entry] : voters_) {
+    if (entry.has_answered) times.push_back(entry.supported_at);
+  }
+  if (times.size() < count) return instant::min();
+  std::ranges::sort(times, std::greater{});
+  return times[count - 1] + lease_;
 }
 
 instant majority_lease::next_expiry(instant now) const {

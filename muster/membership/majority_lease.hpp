@@ -68,6 +68,8 @@ class majority_lease {
   [[nodiscard]] changes update(instant now);
   /// When this participant stops serving if it gets no more messages; `now` if it does not serve.
   [[nodiscard]] instant serves_until(instant now) const;
+  /// Until when the support of at least `count` other members is valid. `count` must be above zero.
+  [[nodiscard]] instant supported_until(std::size_t count) const;
   /// When `due` or `update` may have something new; later than the `now` of the last `update`.
   [[nodiscard]] instant next_deadline() const noexcept { return next_; }
 

@@ -38,6 +38,8 @@ instant participant::next_deadline() const { return protocol_->next_deadline(); 
 
 instant participant::serves_until(instant now) const { return protocol_->serves_until(now); }
 
+instant participant::supported_until(std::size_t count) const { return protocol_->supported_until(count); }
+
 const member_ptr& participant::self() const noexcept { return protocol_->self(); }
 
 std::shared_ptr<const member_list> participant::members() const { return protocol_->members(); }

@@ -62,6 +62,8 @@ class participant {
   [[nodiscard]] instant next_deadline() const;
   /// When this participant stops serving if it gets no more input. Without `keep_majority`: `instant_never`.
   [[nodiscard]] instant serves_until(instant now) const;
+  /// Until when it has valid votes of at least `count` other members. Without `keep_majority`: `instant_never`.
+  [[nodiscard]] instant supported_until(std::size_t count) const;
 
   [[nodiscard]] const member_ptr& self() const noexcept;
   /// The current snapshot, built by the first call after a change.

@@ -42,6 +42,9 @@ class participant::protocol {
   [[nodiscard]] ready poll_ready(instant now);
   [[nodiscard]] instant next_deadline() const;
   [[nodiscard]] instant serves_until(instant now) const { return lease_ ? lease_->serves_until(now) : instant_never; }
+  [[nodiscard]] instant supported_until(std::size_t count) const {
+    return lease_ && count != 0 ? lease_->supported_until(count) : instant_never;
+  }
 
   [[nodiscard]] const member_ptr& self() const noexcept { return self_; }
   [[nodiscard]] const member_table& table() const noexcept { return table_; }

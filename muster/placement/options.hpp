@@ -13,8 +13,8 @@ namespace muster {
 /// The options of a `cluster::singleton` or of `entities` on one node. Counts and times must be above zero.
 struct placement_options {
   /// After its start, this node runs no actor until it has met so many members, itself included. A new process cannot
-  /// know that it is cut off from a running cluster. So with `keep_majority` the default is more than half the number
-  /// of its seeds; otherwise it is 1.
+  /// know that it is cut off from a running cluster. With `keep_majority` it also needs more than half the number of
+  /// its seeds, and at all times. The default is 1.
   std::optional<std::size_t> members_min{};
 
   /// The most messages that wait on this node for their actor to move or start. One entity gets half at most.

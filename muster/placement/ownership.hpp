@@ -29,6 +29,8 @@ class ownership {
   void set_members_min(std::size_t count) noexcept { members_min_ = count; }
   /// The same, but only while no peer is a host.
   void set_founders_min(std::size_t count) noexcept { founders_min_ = count; }
+  /// The two minimums apply again, as after the start.
+  void forget_admission() noexcept { was_admitted_ = is_admitted_ = false; }
   void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced);
   /// The former lease has ended, and with it all rights to slots.
   void handle_lease(bool has_new_one);

@@ -50,20 +50,26 @@ void region_actor::handle(context& self, cluster::tenant_news& news) {
 }
 
 void region_actor::wait_for_members(context& self, const cluster::tenant_news& news) {
-  const std::size_t needed = setup_.options.members_min.value_or(news.seed_count / 2 + 1);
+  const std::size_t quorum = news.seed_count / 2 + 1;
+  const std::size_t needed = std::max(setup_.options.members_min.value_or(1), quorum);
   const auto reachable = std::ranges::count_if(news.members->members, &cluster::member::is_reachable);
   const bool has_enough = std::cmp_greater_equal(reachable, needed);
   core_.set_members_min(needed);
-  if (!std::exchange(has_news_, true) && !has_enough) {
+  const bool had_quorum = std::exchange(has_quorum_, std::cmp_greater_equal(reachable, quorum));
+  const bool is_first = !std::exchange(has_news_, true);
+  if (is_first ? !has_enough : had_quorum && !has_quorum_ && !is_leaving_) {
     self.write(event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed));
   }
   // New processes know nothing of a node that is cut off, and that still serves with the votes of their predecessors.
-  // So they start a cluster without all seeds only when those votes have expired.
-  if (has_enough && founding_timer_) return;
+  // So they start a cluster without all seeds only when those votes have expired. A node that has lost its lease may
+  // have missed such a start, and waits likewise.
+  const bool keeps_lease = news.lease != nullptr && news.lease == lease_;
+  if (quorum > 1 && !keeps_lease) core_.forget_admission();
+  if (has_enough && keeps_lease && founding_timer_) return;
   core_.set_founders_min(news.seed_count);
   if (founding_timer_) self.cancel(*founding_timer_);
   founding_timer_.reset();
-  if (has_enough) founding_timer_ = self.after(news.majority_delay, region_timer::founding);
+  if (has_enough && news.lease) founding_timer_ = self.after(news.majority_delay, region_timer::founding);
 }
 
 void region_actor::handle(context& self, host_request& request) {
@@ -103,7 +109,8 @@ void region_actor::handle(context& self, region_timer timer) {
 // --- effects ---
 
 void region_actor::on_drained(context& self) {
-  core_.set_willing(has_factory_ && !is_leaving_);
+  // Without a quorum the lease will expire. Until then the actors can still stop in order.
+  core_.set_willing(has_factory_ && !is_leaving_ && has_quorum_);
   while (apply(self, core_.poll_effects())) {
   }
   if (leave_guard_ && has_handed_over()) leave_guard_.reset();

@@ -48,12 +48,13 @@ class region_actor final : public actor<region_message> {
   std::function<void(const any_ref&)> on_singleton_start_;
   duration stalled_for_{0};
   bool has_news_{false};
+  bool has_quorum_{true};  // more than half the number of seeds are reachable
   bool has_factory_{false};
   bool has_just_started_singleton_{false};
   bool is_leaving_{false};
   std::shared_ptr<void> leave_guard_;
   timer_id handover_timer_;
-  std::optional<timer_id> founding_timer_;  // set while `members_min` members are reachable
+  std::optional<timer_id> founding_timer_;  // set while the node has a lease and enough members
 };
 
 }  // namespace muster::placement

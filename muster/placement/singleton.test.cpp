@@ -96,18 +96,42 @@ TEST_F(a_singleton, does_not_run_twice_when_the_majority_restarts_behind_a_parti
   EXPECT_EQ(singleton_.most_at_once, 1U);
 }
 
+TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a_partition) {
+  nodes_.settings.membership.keep_majority = true;
+  seeds_ = {"A", "B", "C"};
+  start_hosts({"A", "B", "C"});
+  for (const char* name : {"B", "C"}) {
+    nodes_.leave(name);
+    nodes_.run(seconds{1});
+    nodes_.kill(name);
+  }
+  EXPECT_EQ(singleton_.orderly_stops, 1U) << "the last node can still store its state";
+  nodes_.split({"B", "C"});
+  start_hosts({"B", "C"});
+  EXPECT_EQ(singleton_.running_on, names{"B"});
+  EXPECT_EQ(singleton_.most_at_once, 1U);
+
+  // C restarts on A's side, while its predecessor's vote for B is still valid.
+  nodes_.kill("C", true);
+  nodes_.network.heal_all();
+  nodes_.split({"A", "C"});
+  start_sender("C");
+  host("C");
+  nodes_.run(seconds{10});
+  EXPECT_EQ(singleton_.running_on, names{"A"});
+  EXPECT_EQ(singleton_.most_at_once, 1U);
+}
+
 TEST_F(a_singleton, waits_for_no_missing_seed_on_a_node_that_meets_a_host) {
   nodes_.settings.membership.keep_majority = true;
   seeds_ = {"A", "B", "C", "D", "E"};
   start_hosts({"A", "B", "C"});
   start_sender("D");
   host("D");
-  for (const char* name : {"A", "B", "C"}) {
-    nodes_.run(milliseconds{500});
-    nodes_.leave(name);
-  }
   nodes_.run(milliseconds{500});
-  EXPECT_EQ(singleton_.running_on, names{"D"});
+  for (int key = 0; key < 40; ++key) carts_.at("A").ref(std::to_string(key)).tell({});
+  nodes_.run(milliseconds{500});
+  EXPECT_GT(carts_.at("D").local_count(), 0U);
 }
 
 TEST_F(a_singleton, names_the_member_whose_broken_link_delays_its_start) {
