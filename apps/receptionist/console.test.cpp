@@ -189,13 +189,14 @@ class at_a_console : public ::testing::Test {
     return out;
   }
 
+  // Actors write these until the cluster's destructor has stopped them.
+  std::optional<console_end> end_;
+  std::size_t orders_{0};
   test_cluster c_;
   const std::shared_ptr<kept_sink> out_{std::make_shared<kept_sink>()};
   actor_ref<console_message> console_;
   std::optional<receptionist::handle> services_;
-  std::optional<console_end> end_;
   std::size_t lines_{0};
-  std::size_t orders_{0};
 };
 
 /// `path:type`
