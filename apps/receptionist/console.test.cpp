@@ -267,7 +267,7 @@ TEST_F(at_a_console, an_actor_that_stops_is_deregistered_unless_it_is_to_be_kept
   EXPECT_THAT(refs_of(last("listing")), ElementsAre());
 }
 
-TEST_F(at_a_console, a_name_that_has_stopped_is_another_actor_when_it_is_registered_again) {
+TEST_F(at_a_console, registering_the_name_of_a_stopped_actor_spawns_a_new_actor) {
   type("register k one");
   const auto before = text_of(last("registered").at("ref").as_object(), "incarnation");
   type_at_once({"stop one", "register k one"});

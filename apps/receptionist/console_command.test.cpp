@@ -54,7 +54,7 @@ TEST(console_command, subscribes_the_console_or_an_actor_by_name) {
   EXPECT_EQ(refusal_of("subscribe k laser ink"), "subscribe: too many arguments; usage: subscribe KEY [NAME]");
 }
 
-TEST(console_command, shows_all_keys_or_those_that_begin_alike) {
+TEST(console_command, shows_all_keys_or_those_with_a_prefix) {
   EXPECT_EQ(parse<show_keys>("keys").prefix, "");
   EXPECT_EQ(parse<show_keys>("keys prin").prefix, "prin");
 }

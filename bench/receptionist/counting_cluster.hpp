@@ -39,7 +39,7 @@ struct counting_cluster {
     return nodes[index].system().spawn<work>(name, [this](work) { ++received; });
   }
 
-  /// The nanoseconds for each message, until all are handled. Bursts keep the queues within their bounds.
+  /// Returns the mean nanoseconds per handled message. Bursts keep the queues within their bounds.
   template <typename Target>
   double time_messages(const Target& destination, std::size_t bursts) {
     constexpr std::size_t burst_size = 5000;
@@ -53,7 +53,7 @@ struct counting_cluster {
     return elapsed.count() / static_cast<double>(bursts * burst_size);
   }
 
-  /// Adds the row, with the times of messages to `destination` and of those to a plain ref.
+  /// Adds a row that compares the time of a message to `destination` with that of a message to `direct`.
   template <typename Target>
   void compare(receptionist_context& env, row line, const Target& destination, const actor_ref<work>& direct) {
     line.targets = {at_most(1.2, target::kind::of_constant)};

@@ -186,7 +186,7 @@ TEST(actor, with_much_to_do_leaves_a_turn_to_others_after_each_batch) {
   EXPECT_EQ(order.size(), 6U);
 }
 
-TEST(actor, has_children_below_its_path_who_stop_before_it) {
+TEST(actor, has_children_below_its_path_that_stop_before_it) {
   test_system t;
   std::vector<std::string> stopped;
   struct noting : actor<int> {

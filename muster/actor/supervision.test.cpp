@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// What the instances of one actor did, for the test to look at.
+/// Records the actions of all instances of one actor.
 struct instance_history {
   int made{0};
   int destroyed{0};

@@ -8,7 +8,7 @@ namespace muster::deployment {
 void activations::activate(const std::string& adapter) {
   const auto& activity = pictures_.current().activity;
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
-  // The caller has decided on an older picture.
+  // The caller may have seen an older `picture`, so check again.
   if (deployed != nullptr && activity.prospect_of(deployed->entry) == locator::prospect::startable) {
     begin(deployed->entry);
   }

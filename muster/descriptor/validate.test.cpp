@@ -166,7 +166,7 @@ TEST(validate, matches_an_instance_with_its_template) {
   EXPECT_NE(refusal([](auto& app) { app.serverTemplates["Template"] = app.serviceTemplates["Service"]; }), "");
 }
 
-TEST(validate, takes_an_object_that_one_adapter_serves_both_to_all_and_to_whom_it_is_allocated) {
+TEST(validate, accepts_an_object_that_is_both_well_known_and_allocatable_in_one_adapter) {
   EXPECT_EQ(refusal([](auto& app) {
               auto& adapter = app.nodes["node1"].servers[0]->adapters[0];
               adapter.objects = {sample::object("seat")};

@@ -155,7 +155,7 @@ TEST_F(incarnations, two_nodes_that_forgot_each_other_both_learn_it_though_messa
   EXPECT_LE(net_.at("A").messages_sent - sent, 12U) << "a refusal is not answered by a refusal";
 }
 
-TEST_F(incarnations, a_node_that_comes_back_does_not_make_those_that_it_had_forgotten_come_back_as_well) {
+TEST_F(incarnations, a_returning_node_does_not_revive_nodes_that_it_had_forgotten) {
   net_.start_all(3);
   net_.add("B", "of-b");
   net_.add("C", "of-c");

@@ -19,7 +19,7 @@ namespace muster::locator {
 struct selection {
   /// The active members of the answer, at most n-replicas of them.
   boost::container::small_vector<catalog::proxy_view, 8> proxies;
-  /// With proxies: the startable members whose turn it was. Without: all members that may become active.
+  /// The inactive members that the policy chose and that can start. If `proxies` is empty, all that may become active.
   demand missing;
 };
 

@@ -70,7 +70,7 @@ TEST(query, by_type_picks_each_object_with_the_same_probability) {
   for (const auto& [id, times] : count) EXPECT_NEAR(times, 1000, 200) << id;
 }
 
-TEST(query, by_type_includes_the_registrys_own_objects_but_not_those_that_are_not_listed) {
+TEST(query, by_type_includes_the_registrys_own_listed_objects) {
   view_builder from;
   from.own(own_objects());
   prng random{1};
@@ -148,7 +148,7 @@ TEST(query, all_of_a_type_come_in_the_order_of_ice_3_7) {
             (std::vector<std::string>{"long name", "zz", "cat/y", "B", "a", "cat/a", "b", "ab", "aaa"}));
 }
 
-TEST(query, all_of_a_type_with_very_many_objects_are_all_of_them_still) {
+TEST(query, all_of_a_type_is_complete_above_the_limit_for_sorting) {
   view_builder from;
   from.own(own_objects());
   for (std::size_t i = 0; i <= ordered_objects_max; ++i)
@@ -159,7 +159,7 @@ TEST(query, all_of_a_type_with_very_many_objects_are_all_of_them_still) {
   EXPECT_EQ(std::adjacent_find(all.begin(), all.end()), all.end());
 }
 
-TEST(query, all_replicas_of_an_object_are_its_members_adapters_with_the_rest_of_the_proxy_kept) {
+TEST(query, all_replicas_differ_from_the_given_proxy_only_in_the_adapter_id) {
   view_builder from;
   from.adapter("dy10", "G", dummy({1})).adapter("dy2", "G", dummy({})).adapter("alone", "", dummy({3}));
   descriptor::proxy_options options;
@@ -172,7 +172,7 @@ TEST(query, all_replicas_of_an_object_are_its_members_adapters_with_the_rest_of_
   EXPECT_EQ(replicas[1], copy(catalog::encoded_proxy::indirect({"obj", "c"}, "dy10", options).content()));
 }
 
-TEST(query, all_replicas_of_a_well_known_object_are_those_of_the_proxy_that_is_registered) {
+TEST(query, all_replicas_of_a_well_known_object_come_from_its_registered_proxy) {
   view_builder from;
   from.adapter("dy", "G", dummy({1}))
       .object(catalog::encoded_proxy::indirect({"obj", ""}, "G"), "::T")
@@ -202,7 +202,7 @@ TEST(query, all_replicas_are_none_for_any_other_proxy) {
   EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy::indirect({"Query", "T"}, "").view()).empty());
 }
 
-TEST(listing, of_objects_tells_proxy_type_and_application) {
+TEST(listing, of_an_object_has_its_proxy_type_and_application) {
   view_builder from;
   from.own(own_objects())
       .object(direct({"a", ""}, {1}), "::T")

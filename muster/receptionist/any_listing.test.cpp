@@ -134,7 +134,7 @@ TEST_F(an_any_listing, answers_a_find_by_key_alone) {
   EXPECT_EQ(receptionist_.counters().messages_without_use, 1U);
 }
 
-TEST_F(an_any_listing, is_for_those_who_ask_for_it_and_a_typed_key_asks_for_its_type) {
+TEST_F(an_any_listing, answers_an_any_key_while_a_typed_key_gets_a_typed_listing) {
   receptionist_.tell(register_{odd_key, spawn<odd_message>("odd")});
   receptionist_.tell(find{api_key, operator_.ref()});
   t_.run();

@@ -80,7 +80,7 @@ TEST_F(published_rosters, are_freed_when_no_reader_holds_them) {
   EXPECT_EQ(origin_->use_count(), 1U) << "no row is left anywhere";
 }
 
-TEST_F(published_rosters, show_to_any_thread_who_is_unreachable_now) {
+TEST_F(published_rosters, show_the_current_reachability_to_any_thread) {
   published all;
   const any_key key{"a"};
   const origin_ptr other{new origin_record{gossip::make_origin("m", 1), false, nullptr}};

@@ -131,7 +131,7 @@ TEST_F(registering, is_visible_to_the_next_find_without_any_turn_in_between) {
   EXPECT_TRUE(asker.messages()[1].refs.empty());
 }
 
-TEST_F(registering, what_is_known_already_makes_no_listing_and_is_acknowledged) {
+TEST_F(registering, twice_is_acknowledged_and_sends_no_new_listing) {
   probe<listing<api_message>> subscriber{t_.system};
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber.ref()});
@@ -289,7 +289,7 @@ TEST_F(registering, while_alive_and_then_deregistered_leaves_no_watch_and_a_late
   EXPECT_EQ(turns_at_end_of(t_, deregistered_one.ref()), turns_at_end_of(t_, stranger.ref()));
 }
 
-TEST_F(registering, of_one_that_registers_again_while_alive_becomes_so) {
+TEST_F(registering, again_with_while_alive_ties_the_registration_to_the_actor) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(register_{api_key, api_.ref()}.while_alive());
   t_.run();
@@ -312,7 +312,7 @@ TEST_F(registering, a_respawned_name_registers_anew) {
   EXPECT_NE(listing.refs[0], api_.ref());
 }
 
-TEST(registering_by_option, watches_all_who_register) {
+TEST(registering_by_option, watches_every_registered_actor) {
   test_system t;
   const auto receptionist = start(t.system, nullptr, options{}.watch_registered(true));
   probe<api_message> api{t.system};

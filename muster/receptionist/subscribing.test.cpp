@@ -163,7 +163,7 @@ TEST_F(subscribing, goes_by_the_id_of_a_key_whatever_its_type) {
   EXPECT_EQ(heard().size(), 1U);
 }
 
-TEST_F(subscribing, rejected_without_a_place_for_it_is_an_error_in_the_log_and_a_dead_letter) {
+TEST_F(subscribing, logs_an_error_and_a_dead_letter_if_the_subscriber_cannot_take_the_rejection) {
   const auto others = fill(api_key, 3);
   probe<dead_letter> letters{t_.system};
   t_.system.dead_letters().subscribe(letters.ref());
@@ -189,7 +189,7 @@ TEST_F(subscribing, ends_with_the_subscriber_whose_places_are_free_at_once) {
   EXPECT_EQ(receptionist_.counters().subscriptions_rejected, 0U);
 }
 
-TEST_F(subscribing, of_one_that_has_stopped_already_takes_no_place) {
+TEST_F(subscribing, of_a_stopped_actor_does_not_count_towards_the_limit) {
   t_.system.stop(subscriber_.ref());
   t_.run();
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
@@ -337,7 +337,7 @@ TEST(a_listing, that_is_found_or_looked_up_is_shared_and_never_changes) {
   EXPECT_NE(before.refs, receptionist.lookup(api_key).refs);
 }
 
-TEST(a_listing, keeps_those_who_stay_in_their_order) {
+TEST(a_listing, keeps_the_order_of_the_remaining_actors) {
   test_system t;
   const auto receptionist = start(t.system, nullptr);
   std::vector<actor_ref<api_message>> all;

@@ -70,7 +70,7 @@ TEST(registration, the_id_of_a_replica_group_is_no_adapter_and_the_reverse) {
   EXPECT_EQ(in_itself.error().failure, registration_failure::replica_group_invalid);
 }
 
-TEST(registration, what_a_full_disk_refused_was_not_done_and_what_an_io_error_broke_may_have_been) {
+TEST(registration, fails_for_certain_on_a_full_disk_and_has_an_unknown_outcome_after_an_io_error) {
   using muster::errc;
   EXPECT_EQ(to_refusal({errc::storage_full, "full"}, of("a")).failure, registration_failure::unavailable);
   EXPECT_EQ(to_refusal({errc::io_error, "broken"}, of("a")).failure, registration_failure::outcome_unknown);

@@ -36,8 +36,9 @@ struct slave_session {
   uuid incarnation;
 
   session_stage stage{session_stage::waiting};
-  serial matched;       ///< the last change that is durable on the slave
-  instant join_from{};  ///< the slave failed to keep up; until then callers wait for it only once it has every change
+  serial matched;  ///< the last change that is durable on the slave
+  /// Set when the slave fails to keep up. Before this time, callers wait for it only if it has every change.
+  instant join_from{};
 
   /// At most one message with changes is in flight. This is its last change, if there is one.
   std::optional<serial> sent_through;

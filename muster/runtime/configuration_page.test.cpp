@@ -21,7 +21,7 @@ namespace {
 
 const joining_process reader{.system = "shop", .node = "a", .host = "web", .unique_suffix = "1"};
 
-/// What a row of the table of settings says.
+/// A row of the table of settings.
 struct row {
   std::string fallback;  ///< without backticks; empty if the default is described in words
   std::string allowed;

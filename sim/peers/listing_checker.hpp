@@ -32,7 +32,7 @@ class listing_checker {
   listing_checker(const scenario& settings, gossip::node_id own, std::function<void(std::string)> on_violation)
       : settings_{settings}, own_{std::move(own), gossip::incarnation{0}}, on_violation_{std::move(on_violation)} {}
 
-  /// Queues the expected sum of the remote rows after a later `on_news`.
+  /// Queues the sum of hashes that the remote rows must have after a later `on_news`.
   void expect(std::uint64_t sum) { expected_.push_back(sum); }
 
   void on_own(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
@@ -82,7 +82,7 @@ class listing_checker {
   std::uint64_t told_count_{0};
 };
 
-/// A row's share of the sum over all that is listed.
+/// A row's hash. The checker compares the sums of these over all remote rows.
 [[nodiscard]] std::uint64_t share_of_row(std::string_view key, const listing_checker::row_id& id);
 
 }  // namespace muster::sim::peers

@@ -63,7 +63,7 @@ TEST(disk, a_full_disk_refuses_a_step_and_keeps_what_it_has) {
   EXPECT_EQ(storage.durable().meta, bytes{7});
 }
 
-TEST(disk, a_replacement_is_nothing_until_it_is_swapped_in) {
+TEST(disk, a_replacement_has_no_effect_until_it_is_swapped_in) {
   disk storage;
   prng random{1};
   ASSERT_TRUE(storage.commit(step_of(1, 7)));

@@ -92,7 +92,7 @@ class RunTest(DevTest):
         with communicator(f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {port}") as client:
             return locator_of(client).findObjectById(Ice.Identity(name=name))
 
-    def test_two_replicas_answer_and_end_at_ctrl_c_and_the_next_run_has_their_data(self):
+    def test_two_replicas_answer_until_ctrl_c_and_keep_their_data_for_the_next_run(self):
         first = free_ports(2)
         locator = f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first}:tcp -h 127.0.0.1 -p {first + 1}"
         options = ("--data", self.data, "--port", str(first))

@@ -11,7 +11,7 @@ from support.certificates import Authority
 from support.grid import MUSTER, free_port, wait_until
 from support.receptionists import QUICK, Cluster, members_of, shown, wait_equal, wait_met
 
-# What takes tens of milliseconds on an idle machine. Sanitizers and a busy machine slow everything down.
+# The limit for steps of tens of milliseconds. Sanitizers and a busy machine slow everything down.
 AT_ONCE_S = 10 if os.environ.get("MUSTER_SANITIZED") else 1
 # For a kill -9 it is milliseconds. Probes with the timings that a node has by itself cannot find it within less than a
 # second (a timeout, that of others that are asked, a suspicion), so whatever is below comes of the closed connections.

@@ -7,7 +7,7 @@ import unittest
 from support.conversations import KEY, Talker, wait_all_arrived
 from support.receptionists import QUICK, Cluster, wait_equal, wait_met
 
-# What takes milliseconds on an idle machine. Sanitizers and a busy machine slow everything down.
+# Arrival takes milliseconds on an idle machine. Sanitizers and a busy machine slow everything down.
 ARRIVES_WITHIN_S = 60 if os.environ.get("MUSTER_SANITIZED") else 10
 JOINS = 5
 VISITS = 10
@@ -61,7 +61,7 @@ class TenNodesTest(unittest.TestCase):
         for one in self.talkers:
             self.assertEqual(one.node.events("dead_letter"), [])
 
-    def test_what_a_node_says_last_arrives_though_it_has_registered_nothing(self):
+    def test_the_last_message_of_a_node_without_registrations_arrives(self):
         nodes = self.cluster.start(*"ABCDE")
         for node in nodes:
             node.register(KEY, f"of-{node.name}")

@@ -47,7 +47,7 @@ class StockPeerTest(unittest.TestCase):
                       IceGrid__Node__Data=os.path.join(self.grid.directory, "peer"))
         self.check_refused()
 
-    def test_a_slave_of_a_stock_master_copies_nothing_and_goes_on(self):
+    def test_a_slave_copies_nothing_from_a_stock_master_and_keeps_serving(self):
         slave = self.grid.add("slave1").start()
         wait_active_slaves(self.master, 1)
         add(self.master, "kept")

@@ -106,7 +106,7 @@ class SubprojectTest(unittest.TestCase):
             with open(os.path.join(cls.folder, name), "w", encoding="utf-8") as file:
                 file.write(text)
         url = publish(os.path.join(cls.folder, "muster.git"))
-        # What only the registry needs cannot be found here.
+        # Hide the packages that only the registry needs.
         hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("spdlog", "EXPAT", "OpenSSL", "PkgConfig")]
         launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
         run("cmake", "-S", cls.folder, "-B", cls.build, "-G", "Ninja", f"-DMUSTER_URL={url}",

@@ -201,7 +201,7 @@ TEST(registry_settings, warn_by_name_of_what_has_no_effect) {
               ElementsAre(HasSubstr("IceGrid.Registry.LMDB.Path")));
 }
 
-TEST(registry_settings, tell_those_who_come_from_an_older_ice_how_the_database_path_is_named_now) {
+TEST(registry_settings, name_the_replacement_of_the_obsolete_database_property) {
   property_map properties = master_with("IceGrid.Registry.Data=/old");
   properties.erase("IceGrid.Registry.LMDB.Path");
   EXPECT_THAT(refusal_of(properties), HasSubstr("IceGrid.Registry.LMDB.Path is not set"));

@@ -11,7 +11,7 @@
 namespace muster::ice {
 namespace {
 
-// Runs on the shell, because a replica group may have very many members.
+// Runs outside the dispatch thread, because a replica group may have very many members.
 void answer_adapters(const session_host& host, const std::vector<locator::adapter_entry>& entries,
                      const std::function<void(const IceGrid::AdapterInfoSeq&)>& response) {
   std::size_t bytes = 0;

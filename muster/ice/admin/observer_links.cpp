@@ -9,7 +9,7 @@
 namespace muster::ice {
 namespace {
 
-/// Starts each call on the shell, so that neither the strand nor a dispatch thread converts a large picture.
+/// Starts each call on the shell, so that neither the strand nor a dispatch thread converts a large state.
 class proxy_observer_link final : public registry::observer_link,
                                   public std::enable_shared_from_this<proxy_observer_link> {
  public:

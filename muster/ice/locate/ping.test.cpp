@@ -21,7 +21,7 @@ TEST(ping, names_the_replica_that_answers_and_the_endpoint_that_does_not) {
   EXPECT_EQ(answers->back().failure.find('\n'), std::string::npos);
 }
 
-TEST(ping, gives_up_on_a_silent_endpoint_at_the_bound) {
+TEST(ping, gives_up_on_a_silent_endpoint_after_the_timeout) {
   const Ice::CommunicatorHolder holder{Ice::InitializationData{}};
   // Listens and never takes a request.
   const auto silent = holder->createObjectAdapterWithEndpoints("", "tcp -h 127.0.0.1");

@@ -342,7 +342,7 @@ TEST(actor_pool, ends_a_question_in_real_time) {
   EXPECT_EQ(answer.get().error().code, errc::timed_out);
 }
 
-TEST(actor_pool, gives_a_name_to_one_of_those_who_want_it_at_once) {
+TEST(actor_pool, gives_a_name_to_only_one_of_several_concurrent_spawns) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   for (int round = 0; round < 200; ++round) {
     std::atomic<int> got_it{0};

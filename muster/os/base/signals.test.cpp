@@ -14,7 +14,7 @@ namespace {
 
 /// Runs in a separate process, so that its signals affect no other test.
 result<void> receive_three() {
-  // The bound: a lost signal ends this process, and the test fails.
+  // If a signal is lost, the alarm ends this process and the test fails.
   ::alarm(60);
   block_signals({SIGTERM, SIGHUP, SIGINT});
   std::array<int, 2> ends{};
@@ -38,7 +38,7 @@ TEST(signal_listener, hands_each_signal_of_the_process_to_its_function_and_ends_
   EXPECT_TRUE(done) << done.error().message;
 }
 
-TEST(a_write, fails_and_does_not_end_the_process_once_that_is_asked_for) {
+TEST(a_write, to_a_closed_pipe_returns_epipe_after_let_writes_fail) {
   const auto done = run_apart("writing to a closed pipe", []() -> result<void> {
     let_writes_fail();
     std::array<int, 2> ends{};
