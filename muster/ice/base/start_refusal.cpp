@@ -65,8 +65,8 @@ std::vector<std::string> mentioned_in(const config::property_map& properties, st
     const auto& [name, value] = property;
     if (value.empty() || (!name.starts_with("Ice.") && !name.starts_with("IceSSL."))) continue;
     const std::string sought = value.size() >= value_length_min ? value : fmt::format("`{}'", value);
-    if (text.find(sought) != std::string_view::npos || text.find(name) != std::string_view::npos)
-      out.push_back(described(property));
+    const bool is_quoted = text.find(sought) != std::string_view::npos;
+    if (is_quoted || text.find(name) != std::string_view::npos) out.push_back(described(property));
   }
   return out;
 }
