@@ -106,7 +106,7 @@ void compare_rates(context& env, std::vector<answerer>& all, located_kind kind, 
     subject.samples(line).push_back(result.per_second);
     subject.processor_us.push_back(spent.count() / static_cast<double>(subject.next - first));
   });
-  row cost{.measurement = "locate", .label = fmt::format("processor time for it, {}", text), .unit = "µs"};
+  row cost{.measurement = "locate", .label = fmt::format("processor time to locate {}", text), .unit = "µs"};
   for (auto& subject : all) subject.samples(cost) = subject.processor_us;
   env.rows.push_back(std::move(line));
   env.rows.push_back(std::move(cost));

@@ -23,7 +23,7 @@ void measure_reads(receptionist_context& env) {
                    .unit = "1/s",
                    .targets = {at_least(20)}};
   const row find{
-      .measurement = "reads", .label = "likewise by message, one at a time", .unit = "1/s", .targets = {at_least(3)}};
+      .measurement = "reads", .label = "find by message, one at a time", .unit = "1/s", .targets = {at_least(3)}};
   measure_in_turns(env, {lookup, find}, [&](side contender) {
     peer_group nodes{env, contender};
     auto& a = nodes[0];

@@ -122,10 +122,9 @@ std::vector<double> turns_of_gossip(std::size_t count) {
 void measure_turns(receptionist_context& env) {
   const auto count = env.scaled(200'000);
   std::vector<row> rows;
-  for (const auto* label :
-       {"receptionist: hears of them at once", "receptionist: their node becomes unreachable",
-        "receptionist: their node is removed", "gossip: takes them over as a whole", "gossip: forgets their node",
-        "gossip: their own node goes on with them under a new incarnation"}) {
+  for (const auto* label : {"receptionist: all arrive at once", "receptionist: their node becomes unreachable",
+                            "receptionist: their node is removed", "gossip: all arrive at once",
+                            "gossip: their node is removed", "gossip: their node takes a new incarnation"}) {
     rows.push_back({.measurement = "turns",
                     .label = fmt::format("longest turn with {} registrations of another node, {}", count, label),
                     .unit = "ms"});

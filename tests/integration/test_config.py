@@ -427,7 +427,7 @@ class ExitStatusTest(DirectoryTest):
                                       capture_output=True, timeout=PATIENCE_S, check=False)
                 self.assertEqual(done.returncode, 1, done.stderr)
 
-    def test_what_cannot_be_done(self):
+    def test_a_command_that_fails_exits_with_1_and_names_the_cause(self):
         nowhere = self.path("nowhere")
         for verb in ("stat", "check", "diverged"):
             self.ends_with(1, "db", verb, nowhere, says=nowhere)
@@ -437,7 +437,7 @@ class ExitStatusTest(DirectoryTest):
         self.ends_with(1, "ping", *unreachable, f"--Ice.Config={nowhere}", says=nowhere)
         self.ends_with(1, "ping", *unreachable, f"--IceSSL.CAs={nowhere}", says=f"IceSSL.CAs={nowhere}")
 
-    def test_any_refusal_of_a_program_that_runs(self):
+    def test_a_daemon_exits_with_1_for_bad_arguments(self):
         for verb in ("registry", "node", "receptionist"):
             self.ends_with(1, verb, "--bogus", says="--bogus")
             self.ends_with(1, verb, "odd", says="odd")
