@@ -77,7 +77,7 @@ bool ownership::reaches_all() const {
 
 bool ownership::has_enough_members() const noexcept {
   const std::size_t count = peers_.size() + 1;
-  return was_admitted_ || (count >= members_min_ && (count >= founders_min_ || has_other_hosts()));
+  return (was_admitted_ || count >= members_min_) && (trusts_cluster_ || count >= founders_min_ || has_other_hosts());
 }
 
 void ownership::try_admit() {
@@ -86,7 +86,7 @@ void ownership::try_admit() {
   is_admitted_ = std::ranges::all_of(peers_, [&](const auto& entry) {
     return entry.second.is_absent || entry.second.announced.members_hash == members_hash_;
   });
-  was_admitted_ = was_admitted_ || is_admitted_;
+  if (is_admitted_) was_admitted_ = trusts_cluster_ = true;
 }
 
 void ownership::update_share() {

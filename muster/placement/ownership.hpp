@@ -29,8 +29,8 @@ class ownership {
   void set_members_min(std::size_t count) noexcept { members_min_ = count; }
   /// The same, but only while no peer is a host.
   void set_founders_min(std::size_t count) noexcept { founders_min_ = count; }
-  /// The two minimums apply again, as after the start.
-  void forget_admission() noexcept { was_admitted_ = is_admitted_ = false; }
+  /// Other nodes may have founded a second cluster unnoticed, so `founders_min` applies again.
+  void doubt_cluster() noexcept { trusts_cluster_ = is_admitted_ = false; }
   void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced);
   /// The former lease has ended, and with it all rights to slots.
   void handle_lease(bool has_new_one);
@@ -57,6 +57,7 @@ class ownership {
   [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
   /// The names of the members whose answer this node needs before it can host, or open a slot.
   [[nodiscard]] std::vector<std::string> awaited() const;
+  [[nodiscard]] bool was_admitted() const noexcept { return was_admitted_; }
   [[nodiscard]] bool has_claims() const noexcept { return announced_.claimed.any(); }
   [[nodiscard]] bool has_other_hosts() const noexcept { return !other_hosts_.empty(); }
 
@@ -85,7 +86,8 @@ class ownership {
   const layout kind_;
   std::size_t members_min_{0};
   std::size_t founders_min_{0};
-  bool was_admitted_{false};  // under any lease; from then on the two minimums do not apply
+  bool was_admitted_{false};    // under any lease; from then on `members_min_` does not apply
+  bool trusts_cluster_{false};  // likewise for `founders_min_`, until `doubt_cluster`
   actor_node self_;
   std::map<actor_node, peer> peers_;  // the other members, except silenced ones
   std::uint64_t members_hash_{0};

@@ -51,7 +51,7 @@ void region_actor::handle(context& self, cluster::tenant_news& news) {
 
 void region_actor::wait_for_members(context& self, const cluster::tenant_news& news) {
   const std::size_t quorum = news.seed_count / 2 + 1;
-  const std::size_t needed = std::max(setup_.options.members_min.value_or(1), quorum);
+  const std::size_t needed = core_.was_admitted() ? quorum : std::max(setup_.options.members_min.value_or(1), quorum);
   const auto reachable = std::ranges::count_if(news.members->members, &cluster::member::is_reachable);
   const bool has_enough = std::cmp_greater_equal(reachable, needed);
   core_.set_members_min(needed);
@@ -64,7 +64,7 @@ void region_actor::wait_for_members(context& self, const cluster::tenant_news& n
   // So they start a cluster without all seeds only when those votes have expired. A node that has lost its lease may
   // have missed such a start, and waits likewise.
   const bool keeps_lease = news.lease != nullptr && news.lease == lease_;
-  if (quorum > 1 && !keeps_lease) core_.forget_admission();
+  if (quorum > 1 && !keeps_lease) core_.doubt_cluster();
   if (has_enough && keeps_lease && founding_timer_) return;
   core_.set_founders_min(news.seed_count);
   if (founding_timer_) self.cancel(*founding_timer_);

@@ -155,6 +155,20 @@ TEST_F(a_singleton, waits_for_members_min_only_at_the_start) {
   EXPECT_EQ(singleton_.running_on, names{"B"});
 }
 
+TEST_F(a_singleton, does_not_wait_for_members_min_again_after_a_gap_in_its_lease) {
+  nodes_.settings.membership.keep_majority = true;
+  options_.members_min = 3;
+  seeds_ = {"A", "B", "C"};
+  start_hosts({"A", "B", "C"});
+  nodes_.leave("C");
+  nodes_.run(seconds{1});
+  nodes_.split({"A"});
+  ASSERT_TRUE(nodes_.run_until([&] { return singleton_.running_on.empty(); }, seconds{10}));
+  nodes_.network.heal_all();
+  nodes_.run(seconds{15});
+  EXPECT_EQ(singleton_.running_on, names{"A"});
+}
+
 TEST_F(a_singleton, restarts_after_a_failure_at_most_once_a_second) {
   start_hosts({"A"});
   for (int i = 0; i < 25; ++i) {
