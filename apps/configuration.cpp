@@ -39,9 +39,9 @@ struct copied_pipes {
 
 result<configuration> load_configuration(property_arguments arguments) {
   copied_pipes pipes;
-  for (auto& [name, value] : arguments) {
-    if (name != "Ice.Config") continue;
-    if (const auto replaced = pipes.replace_in(value); !replaced) return fail(replaced.error());
+  for (auto& argument : arguments) {
+    if (argument.first != "Ice.Config") continue;
+    if (const auto replaced = pipes.replace_in(argument.second); !replaced) return fail(replaced.error());
   }
   auto properties = ice::load_properties(arguments);
   if (!properties) return fail(properties.error());
