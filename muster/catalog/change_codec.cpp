@@ -113,7 +113,7 @@ class change_reader {
   [[nodiscard]] result<void> finish() const {
     // If the input ends too early, that is the real cause of an unreadable part.
     if (auto finished = in_.finish("a change"); !finished) return finished;
-    if (error_) return fail(errc::corrupt, "a change: {}", error_->message);
+    if (error_) return fail(errc::corrupt, "cannot decode a change: {}", error_->message);
     return {};
   }
 

@@ -66,7 +66,7 @@ TEST_F(incarnations, a_peer_that_missed_the_removal_does_not_resend_the_entries)
   };
   net_.run(seconds{30});
   EXPECT_FALSE(net_.shows("A", "goes"));
-  EXPECT_TRUE(net_.shows("B", "goes")) << "its layer above has not said so";
+  EXPECT_TRUE(net_.shows("B", "goes")) << "B has not been told to forget the origin";
   EXPECT_EQ(about_gone, 0U);
   net_.gossip("B").forget(gone, net_.now());
   net_.run(seconds{1});
@@ -263,7 +263,7 @@ TEST_F(incarnations, updates_about_unknown_origins_are_refused) {
   net_.inject("A", make_origin("stranger", 1), news_of(make_origin("stranger", 1), "x"));
   EXPECT_FALSE(net_.shows("A", "x"));
   net_.inject("A", net_.at("B").id, news_of(make_origin("B", 2), "x"));
-  EXPECT_FALSE(net_.shows("A", "x")) << "a later life that the layer above has not named";
+  EXPECT_FALSE(net_.shows("A", "x")) << "membership has not announced this incarnation";
   EXPECT_EQ(net_.gossip("A").registration_count(), 0U);
 }
 

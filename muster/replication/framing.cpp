@@ -72,7 +72,7 @@ result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
   }
   partial& message = found->second;
   if (message.count != count) {
-    return fail(errc::corrupt, "the frames of message {} disagree about their number", number);
+    return fail(errc::corrupt, "the frames of message {} state different frame counts", number);
   }
   if (!message.parts.try_emplace(index, content.begin(), content.end()).second) return std::optional<bytes>{};
   message.held_bytes += content.size();

@@ -194,7 +194,7 @@ result<registry_data> from_text(std::string_view text) {
     return fail(errc::invalid_argument, R"(it is not an export of muster, which has "format": "{}")", format_name);
   }
   if (!has_member(*document, "version", text_format_version)) {
-    return fail(errc::incompatible, ".version: this program reads only the number {}", text_format_version);
+    return fail(errc::incompatible, ".version: this program reads only version {} of the format", text_format_version);
   }
   if (const auto valid = utf8_prefix(text); valid != text.size() && !has_member(*document, "rawBytes", true)) {
     return fail(errc::invalid_argument, "line {} is not in UTF-8; save the file as UTF-8", line_at(text, valid));

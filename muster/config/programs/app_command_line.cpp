@@ -68,7 +68,9 @@ void add_verb_options(CLI::App& parser, const app_verb_row& row, app_command_lin
                     "ends in .xml or contains a slash is another file, and any other is a target.")
         ->type_name("")
         ->required();
-    parser.add_option("--default-templates", line.default_templates, "Import these instead of the registry's.")
+    parser
+        .add_option("--default-templates", line.default_templates,
+                    "Take the default templates from FILE, not from the registry.")
         ->type_name("FILE");
   }
   const bool replaces = row.verb == app_verb::sync || row.verb == app_verb::update;

@@ -29,7 +29,7 @@ EXAMPLES
         --IceGrid.Registry.Internal.Endpoints='tcp -h localhost' \
         --IceGrid.Registry.LMDB.Path=master
 
-  A slave of this master (with another name, port and directory, and the master's endpoints):
+  A slave of this master (with its own name, port and directory, and the master as locator):
     {program} --IceGrid.Registry.ReplicaName=Replica1 \
         --Ice.Default.Locator='MusterGrid/Locator:tcp -h localhost -p 4061' \
         --IceGrid.Registry.Client.Endpoints='tcp -h localhost -p 4062' \

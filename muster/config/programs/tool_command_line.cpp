@@ -195,10 +195,9 @@ EXAMPLES
 }
 
 result<command> parse_stat(std::span<const std::string> arguments) {
-  verb stat{
-      "db stat",
-      "Shows the id, role, position, history and size of a database, and how full its map is. The replica may keep "
-      "running."};
+  verb stat{"db stat",
+            "Shows the id, role, position, history and size of a database, and how near it is to its maximum size. The "
+            "replica may keep running."};
   stat.takes("DATABASE", stat.first, "Directory of the database.");
   return stat.parse(
       arguments, [](const verb& of) { return command{show_database{of.first}}; }, R"(
@@ -209,8 +208,8 @@ EXAMPLE
 
 result<command> parse_check(std::span<const std::string> arguments) {
   verb check{"db check",
-             "Reads every row of a database, like a start, and reports whether it is intact (exit status 0) or what is "
-             "wrong (1). Changes nothing."};
+             "Reads every row of a database, as a starting replica does, and reports whether it is intact (exit status "
+             "0) or what is wrong (1). Changes nothing."};
   check.takes("DATABASE", check.first, "Directory of the database.");
   return check.parse(
       arguments, [](const verb& of) { return command{check_database{of.first}}; }, R"(

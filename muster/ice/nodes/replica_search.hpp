@@ -14,8 +14,9 @@
 namespace muster::ice {
 
 /// Finds the internal endpoints of replicas for a node. It asks each endpoint of the default locator by itself, so a
-/// stopped replica hides no other. It also remembers the locators that those name: a replica may restart with other
-/// internal endpoints while all configured ones are down. Any thread may call it. It must outlive the communicator.
+/// stopped replica hides no other. It also remembers the locators that replicas report, because a replica may restart
+/// with other internal endpoints while all configured ones are down. Any thread may call it. It must outlive the
+/// communicator.
 class replica_search {
  public:
   using found = std::function<void(catalog::encoded_proxy internal)>;
@@ -25,7 +26,7 @@ class replica_search {
 
   /// Also asks the endpoints of this locator from now on.
   void add(const std::shared_ptr<Ice::ObjectPrx>& locator);
-  /// Asks each locator that has answered, or failed, since it was last asked. Returns at once.
+  /// Asks each locator that has no request pending. Returns at once.
   void ask();
 
  private:

@@ -261,7 +261,7 @@ int lmdb_store::try_changes(const replication::commit& step, bool on_reserve) {
 
 result<void> lmdb_store::commit_replacement(const replication::commit& step) {
   if (!step.replacement_begins && (replacement_lost_ || next_.generation == 0)) {
-    return fail(errc::conflict, "the rows belong to a replacement that is no longer being built; start a new one");
+    return fail(errc::conflict, "the rows belong to a snapshot whose transfer was abandoned; start it again");
   }
   int status = add_to_replacement(step);
   if (status == 0 && step.operation == step_kind::replacement_swap) status = swap_replacement(step);
