@@ -10,7 +10,7 @@ namespace muster::catalog {
 ref<adapter> adapter::make(std::string_view id, std::string_view replica_group, byte_view proxy,
                            std::uint64_t row_key) {
   const std::size_t content_bytes = id.size() + replica_group.size() + proxy.size();
-  MUSTER_INVARIANT(content_bytes < 0x80000000U, "ids and proxies come from messages, which are far smaller");
+  MUSTER_INVARIANT(content_bytes < 0x80000000U, "ids and proxies come from messages, which are far smaller than 2 GiB");
   void* memory = ::operator new(sizeof(adapter) + content_bytes);
   auto* record =
       new (memory) adapter{static_cast<std::uint32_t>(id.size()), static_cast<std::uint32_t>(replica_group.size()),

@@ -10,7 +10,8 @@
 
 namespace muster::catalog {
 
-/// A dynamically registered adapter. It is one heap block of 24 bytes, the id, the group's id and the encoded proxy.
+/// A dynamically registered adapter. It is one heap block: a header of 24 bytes, followed by the id, the group's id and
+/// the encoded proxy.
 class adapter final : public counted<adapter> {
  public:
   [[nodiscard]] static ref<adapter> make(std::string_view id, std::string_view replica_group, byte_view proxy,
@@ -38,7 +39,7 @@ class adapter final : public counted<adapter> {
   std::uint64_t row_key_;
 };
 
-/// The index of a `persistent_map` for records with an `id()`.
+/// The `Index` parameter of a `persistent_map` for records with an `id()`.
 template <typename Record>
 struct by_id {
   using record = Record;

@@ -50,7 +50,7 @@ namespace descriptors = descriptor::sample;
   return encoded_proxy::read(content).value();
 }
 
-/// Only a few names, so that changes collide.
+/// Generates only a few different names, so that changes often collide.
 [[nodiscard]] inline rc::Gen<std::string> any_name() { return rc::gen::element<std::string>("a", "b", "c", "d"); }
 [[nodiscard]] inline rc::Gen<std::string> any_name_or_none() {
   return rc::gen::element<std::string>("", "", "a", "b", "c", "d");
@@ -63,7 +63,7 @@ namespace descriptors = descriptor::sample;
   return direct({name, ""}, port);
 }
 
-/// One of two applications. The names of its groups, servers, adapters and objects are those above.
+/// One of two applications. Its groups, servers, adapters and objects get their names from `any_name`.
 [[nodiscard]] inline IceGrid::ApplicationDescriptor any_application() {
   IceGrid::ApplicationDescriptor made;
   made.name = *rc::gen::element<std::string>("app1", "app2");
@@ -105,8 +105,8 @@ namespace descriptors = descriptor::sample;
 [[nodiscard]] inline edited any_edit() { return {*rc::gen::arbitrary<std::int64_t>(), *any_name()}; }
 
 [[nodiscard]] inline change any_change() {
-  const auto shared = [](IceGrid::ApplicationDescriptor one) {
-    return std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(one));
+  const auto shared = [](IceGrid::ApplicationDescriptor described) {
+    return std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(described));
   };
   switch (*rc::gen::inRange(0, 14)) {
     case 0:

@@ -12,17 +12,17 @@ namespace muster::catalog {
 namespace {
 
 /// The error for a change of an object that an application defines.
-[[nodiscard]] result<void> refuse_deployed(std::string_view verb, const object& there) {
+[[nodiscard]] result<void> refuse_deployed(std::string_view verb, const object& existing) {
   return fail(errc::conflict,
               "{} object `{}' is not allowed: the object was added with the application descriptor `{}'", verb,
-              to_text(there.identity()), there.application());
+              to_text(existing.identity()), existing.application());
 }
 
 [[nodiscard]] result<void> refuse_unknown(identity_view id) {
   return fail(errc::not_found, "object `{}' is not registered", to_text(id));
 }
 
-/// Each function checks the whole change before it modifies anything.
+/// Applies one change to a state. Each operator checks the whole change before it modifies anything.
 class applier {
  public:
   applier(state& current, std::uint64_t serial, std::vector<row>& rows, change_origin origin) noexcept
@@ -42,18 +42,18 @@ class applier {
   [[nodiscard]] result<void> operator()(const update_object& proposed) {
     const auto id = trusted_identity(proposed.proxy.content());
     if (id.is_none()) return fail(errc::invalid_argument, "proxy is null");
-    const auto* there = current_.find_object(id);
-    if (there == nullptr) return refuse_unknown(id);
-    if (there->is_deployed()) return refuse_deployed("updating", *there);
-    put(object::make(there->type_ref(), proposed.proxy.content(), there->row_key()));
+    const auto* existing = current_.find_object(id);
+    if (existing == nullptr) return refuse_unknown(id);
+    if (existing->is_deployed()) return refuse_deployed("updating", *existing);
+    put(object::make(existing->type_ref(), proposed.proxy.content(), existing->row_key()));
     return {};
   }
 
   [[nodiscard]] result<void> operator()(const remove_object& proposed) {
-    const auto* there = current_.find_object(view_of(proposed.id));
-    if (there == nullptr) return refuse_unknown(view_of(proposed.id));
-    if (there->is_deployed()) return refuse_deployed("removing", *there);
-    rows_.push_back(erasure(table::objects, there->row_key()));
+    const auto* existing = current_.find_object(view_of(proposed.id));
+    if (existing == nullptr) return refuse_unknown(view_of(proposed.id));
+    if (existing->is_deployed()) return refuse_deployed("removing", *existing);
+    rows_.push_back(erasure(table::objects, existing->row_key()));
     editor_.erase_object(view_of(proposed.id));
     return {};
   }
@@ -68,15 +68,15 @@ class applier {
           "application descriptor `{}', and only adapters specified in an application descriptor can be members of it",
           proposed.id, proposed.replica_group, application);
     }
-    const auto* there = current_.find_adapter(proposed.id);
+    const auto* existing = current_.find_adapter(proposed.id);
     put(adapter::make(proposed.id, proposed.replica_group, proposed.proxy.content(),
-                      there != nullptr ? there->row_key() : serial_));
+                      existing != nullptr ? existing->row_key() : serial_));
     return {};
   }
 
   [[nodiscard]] result<void> operator()(const unset_adapter& proposed) {
     if (auto free = check_adapter_is_dynamic(proposed.id); !free) return free;
-    if (const auto* there = current_.find_adapter(proposed.id); there != nullptr) erase(*there);
+    if (const auto* existing = current_.find_adapter(proposed.id); existing != nullptr) erase(*existing);
     return {};
   }
 
@@ -86,8 +86,8 @@ class applier {
                   "removing adapter `{}' is not allowed: the adapter was added with the application descriptor `{}'",
                   proposed.id, application);
     }
-    if (const auto* there = current_.find_adapter(proposed.id); there != nullptr) {
-      erase(*there);
+    if (const auto* existing = current_.find_adapter(proposed.id); existing != nullptr) {
+      erase(*existing);
       return {};
     }
     const auto* group = current_.find_replica_group(proposed.id);
@@ -157,17 +157,18 @@ class applier {
   change_origin origin_;
 };
 
-struct idleness {
+struct no_effect_test {
   const state& current;
 
   bool operator()(const update_object& proposed) const noexcept {
-    const auto* there = current.find_object(trusted_identity(proposed.proxy.content()));
-    return there != nullptr && !there->is_deployed() && std::ranges::equal(there->proxy(), proposed.proxy.content());
+    const auto* existing = current.find_object(trusted_identity(proposed.proxy.content()));
+    return existing != nullptr && !existing->is_deployed() &&
+           std::ranges::equal(existing->proxy(), proposed.proxy.content());
   }
   bool operator()(const set_adapter& proposed) const noexcept {
-    const auto* there = current.find_adapter(proposed.id);
-    return there != nullptr && there->replica_group() == proposed.replica_group &&
-           std::ranges::equal(there->proxy(), proposed.proxy.content());
+    const auto* existing = current.find_adapter(proposed.id);
+    return existing != nullptr && existing->replica_group() == proposed.replica_group &&
+           std::ranges::equal(existing->proxy(), proposed.proxy.content());
   }
   bool operator()(const unset_adapter& proposed) const noexcept {
     const auto* group = current.find_replica_group(proposed.id);
@@ -180,7 +181,7 @@ struct idleness {
   }
 };
 
-/// Whether a dynamic registration may take or free a disputed name.
+/// Whether a change may take or free a disputed name. If so, the owners of the names must be decided again.
 struct dispute_test {
   const state& current;
   const disputed_names& disputed;
@@ -200,8 +201,8 @@ struct dispute_test {
   }
 
   [[nodiscard]] bool concerns(std::string_view adapter_id) const {
-    const auto* there = current.find_adapter(adapter_id);
-    return disputed.contains(adapter_id) || (there != nullptr && disputed.contains(there->replica_group()));
+    const auto* existing = current.find_adapter(adapter_id);
+    return disputed.contains(adapter_id) || (existing != nullptr && disputed.contains(existing->replica_group()));
   }
 };
 
@@ -228,7 +229,8 @@ result<void> replay(state& current, const change& logged, std::uint64_t serial, 
   if (applied || !(std::holds_alternative<add_object>(logged) || std::holds_alternative<set_adapter>(logged))) {
     return applied;
   }
-  // A master that does not expand templates lets a registration take a name from them.
+  // A master that does not expand templates may have accepted a registration whose name a template uses. So apply the
+  // change without the applications, and then put them back.
   state_editor editor{current};
   auto withdrawn = editor.withdraw_applications();
   applied = apply_from(change_origin::log, current, logged, serial, rows);
@@ -237,7 +239,7 @@ result<void> replay(state& current, const change& logged, std::uint64_t serial, 
 }
 
 bool changes_nothing(const state& current, const change& proposed) noexcept {
-  return std::visit(idleness{current}, proposed);
+  return std::visit(no_effect_test{current}, proposed);
 }
 
 }  // namespace muster::catalog

@@ -10,8 +10,9 @@
 
 namespace muster::catalog {
 
-/// Judges `proposed` as a master does, applies it to `current` as change number `serial`, and appends its rows for the
-/// store to `rows`. A failure leaves both unchanged. The outcome depends only on the arguments.
+/// Validates `proposed` as a master does and applies it to `current` as change number `serial`. Appends the rows that
+/// the store must write to `rows`. A failure leaves `current` and `rows` unchanged. The outcome depends only on the
+/// arguments.
 ///
 /// - `already_exists`: an object, adapter, group, server or application with this name exists. For `set_adapter` and
 ///   `unset_adapter`: an application deploys an adapter or replica group with this id.
@@ -20,12 +21,13 @@ namespace muster::catalog {
 ///   application deploys the replica group.
 /// - `invalid_argument`: a name is missing, `descriptor::validate` refuses the descriptor, or a group is unknown.
 ///
-/// The caller's exception carries the sentence of the error. Parts of `current` that no other state shares are changed
-/// in place, so the second change of a batch copies nothing.
+/// The error's message becomes the reason in the exception that the remote caller gets. Parts of `current` that no
+/// other state shares are changed in place, so the second change of a batch copies nothing.
 [[nodiscard]] result<void> apply(state& current, const change& proposed, std::uint64_t serial, std::vector<row>& rows);
 
-/// Applies a change that a master of this or an earlier version has logged, with the same rows as there. An invalid or
-/// clashing application is stored with its problems. Fails only if the change does not fit the stored rows.
+/// Applies a change that a master of this or an earlier version has logged, and produces the same rows as that master.
+/// An application that is invalid, or whose names are taken, is stored together with a list of its problems. Fails only
+/// if the change does not fit the stored rows.
 [[nodiscard]] result<void> replay(state& current, const change& logged, std::uint64_t serial, std::vector<row>& rows);
 
 /// Whether `proposed` would have no effect, for example because a server registers the same adapter again. Such a

@@ -14,16 +14,16 @@ using sample::direct;
 /// A state, the rows of its changes, and the number of the next change.
 class applying : public ::testing::Test {
  protected:
-  [[nodiscard]] result<void> apply(const change& one) {
+  [[nodiscard]] result<void> apply(const change& proposed) {
     rows_.clear();
-    return catalog::apply(state_, one, ++serial_, rows_);
+    return catalog::apply(state_, proposed, ++serial_, rows_);
   }
 
   /// Expects that the change is refused with this code and has no effect.
-  void expect_refused(const change& one, errc code) {
+  void expect_refused(const change& proposed, errc code) {
     const state before = state_;
-    const auto refused = apply(one);
-    ASSERT_FALSE(refused) << describe(one);
+    const auto refused = apply(proposed);
+    ASSERT_FALSE(refused) << describe(proposed);
     EXPECT_EQ(refused.error().code, code) << refused.error().message;
     EXPECT_TRUE(rows_.empty());
     EXPECT_TRUE(state_ == before);
@@ -78,11 +78,11 @@ TEST_F(objects, get_another_proxy_and_keep_their_type_and_row) {
   EXPECT_TRUE(std::ranges::equal(state_.find_object({"o", ""})->proxy(), proxy.content()));
   EXPECT_EQ(state_.find_object({"o", ""})->type(), "::T");
   ASSERT_EQ(rows_.size(), 1U);
-  EXPECT_EQ(rows_[0].key, 101U) << "the row is rewritten in its place";
+  EXPECT_EQ(rows_[0].key, 101U) << "the row is rewritten under the same key";
   expect_refused(update_object{direct({"other", ""}, 2)}, errc::not_found);
 }
 
-TEST_F(objects, go_with_their_row_and_their_type) {
+TEST_F(objects, are_removed_with_their_row_and_their_type) {
   ASSERT_TRUE(apply(add_object{"::T", direct({"o", ""}, 1)}));
   ASSERT_TRUE(apply(remove_object{{"o", ""}}));
   EXPECT_EQ(state_.find_object({"o", ""}), nullptr);
@@ -104,19 +104,19 @@ TEST_F(adapters, are_registered_and_registered_again_in_the_same_row) {
   expect_refused(set_adapter{"", "", direct({"dummy", ""}, 1)}, errc::invalid_argument);
 }
 
-TEST_F(adapters, may_come_without_endpoints) {
+TEST_F(adapters, may_have_no_endpoints) {
   ASSERT_TRUE(apply(set_adapter{"null", "", {}}));
   ASSERT_TRUE(apply(set_adapter{"indirect", "", encoded_proxy::indirect({"x", ""}, "Other")}));
   EXPECT_TRUE(trusted_view(state_.find_adapter("null")->proxy()).is_null());
 }
 
-TEST_F(adapters, form_a_group_that_goes_with_its_last_member) {
+TEST_F(adapters, form_a_group_that_is_removed_with_its_last_member) {
   ASSERT_TRUE(apply(set_adapter{"A", "G", direct({"dummy", ""}, 1)}));
   ASSERT_TRUE(apply(set_adapter{"B", "G", direct({"dummy", ""}, 2)}));
   ASSERT_NE(state_.find_replica_group("G"), nullptr);
   EXPECT_EQ(state_.find_replica_group("G")->members.size(), 2U);
   ASSERT_TRUE(apply(set_adapter{"A", "H", direct({"dummy", ""}, 1)}));
-  EXPECT_EQ(state_.find_replica_group("G")->members.size(), 1U) << "it moved";
+  EXPECT_EQ(state_.find_replica_group("G")->members.size(), 1U) << "A has moved to H";
   EXPECT_EQ(state_.find_replica_group("H")->members.size(), 1U);
   ASSERT_TRUE(apply(unset_adapter{"B"}));
   EXPECT_EQ(state_.find_replica_group("G"), nullptr);
@@ -131,7 +131,7 @@ TEST_F(adapters, may_share_an_id_with_a_dynamic_group) {
   EXPECT_EQ(state_.find_replica_group("A")->members.size(), 2U);
 }
 
-TEST_F(adapters, take_themselves_back_also_when_they_are_not_there) {
+TEST_F(adapters, can_be_unregistered_even_if_they_are_not_registered) {
   ASSERT_TRUE(apply(set_adapter{"A", "", direct({"dummy", ""}, 1)}));
   ASSERT_TRUE(apply(unset_adapter{"A"}));
   EXPECT_EQ(state_.find_adapter("A"), nullptr);
@@ -148,7 +148,7 @@ TEST_F(adapters, are_removed_by_the_administrator) {
   expect_refused(remove_adapter{""}, errc::not_found);
 }
 
-TEST_F(adapters, stay_when_the_administrator_dissolves_their_group) {
+TEST_F(adapters, stay_when_the_administrator_removes_their_group) {
   ASSERT_TRUE(apply(set_adapter{"A", "G", direct({"dummy", ""}, 1)}));
   ASSERT_TRUE(apply(set_adapter{"B", "G", direct({"dummy", ""}, 2)}));
   ASSERT_TRUE(apply(remove_adapter{"G"}));
@@ -159,7 +159,7 @@ TEST_F(adapters, stay_when_the_administrator_dissolves_their_group) {
   EXPECT_EQ(rows_.size(), 2U);
 }
 
-TEST(changes_nothing, is_true_of_what_is_there_already) {
+TEST(changes_nothing, is_true_if_the_state_already_has_the_change) {
   state current;
   std::vector<row> rows;
   const auto proxy = direct({"o", ""}, 1);
@@ -174,10 +174,10 @@ TEST(changes_nothing, is_true_of_what_is_there_already) {
   EXPECT_FALSE(changes_nothing(current, unset_adapter{"A"}));
   EXPECT_TRUE(changes_nothing(current, update_object{proxy}));
   EXPECT_FALSE(changes_nothing(current, update_object{other}));
-  EXPECT_FALSE(changes_nothing(current, add_object{"::T", proxy})) << "it is to be refused";
+  EXPECT_FALSE(changes_nothing(current, add_object{"::T", proxy})) << "a duplicate must be refused, not skipped";
 }
 
-TEST(apply, shares_what_it_does_not_change) {
+TEST(apply, shares_unchanged_records_with_the_previous_state) {
   state current;
   std::vector<row> rows;
   for (std::uint64_t i = 1; i != 2'000; ++i) {

@@ -25,8 +25,9 @@ namespace {
   return ref<application>{new application{std::move(name), std::move(info), std::move(contents), row_key}};
 }
 
-/// Validates an application, and checks it against the state without the application that it replaces.
-[[nodiscard]] result<void> judge(const state& current, const application& record) {
+/// Validates an application, and checks that it does not conflict with the state. The application that it replaces is
+/// ignored.
+[[nodiscard]] result<void> check_application(const state& current, const application& record) {
   const auto& contents = *record.described;
   if (auto valid = descriptor::validate(contents); !valid) return valid;
   if (auto free = check_names(current, contents, record.id()); !free) return free;
@@ -80,7 +81,7 @@ result<sync_application> as_sync(const state& current, const update_application&
 }
 
 result<void> store_application(state& current, const ref<application>& record, change_origin origin) {
-  auto verdict = judge(current, *record);
+  auto verdict = check_application(current, *record);
   if (!verdict && origin == change_origin::proposal) return verdict;
   if (verdict && current.disputed() == nullptr) {
     state_editor{current}.put_application(record);
@@ -93,7 +94,8 @@ result<void> store_application(state& current, const ref<application>& record, c
   all.push_back(record);
   editor.settle_applications(std::move(all));
   if (origin == change_origin::proposal) {
-    // A disputed entry can lose its name by moving into a template.
+    // Entries from templates have the lowest precedence. So an entry with a disputed name can lose that name if the
+    // proposal moves it into a template.
     if (auto whole = descriptor::validate(*next.find_application(record->id())->contents); !whole) return whole;
   }
   current = std::move(next);
@@ -101,11 +103,11 @@ result<void> store_application(state& current, const ref<application>& record, c
 }
 
 result<std::uint64_t> drop_application(state& current, std::string_view name, change_origin origin) {
-  const auto* there = current.find_application(name);
-  if (there == nullptr) return no_application(name);
-  const auto verdict = check_groups_unused(current, *there->contents, {}, name, "remove");
+  const auto* existing = current.find_application(name);
+  if (existing == nullptr) return no_application(name);
+  const auto verdict = check_groups_unused(current, *existing->contents, {}, name, "remove");
   if (!verdict && origin == change_origin::proposal) return fail(verdict.error());
-  const auto row_key = there->row_key;
+  const auto row_key = existing->row_key;
   state_editor editor{current};
   editor.erase_application(name);
   if (!verdict || current.disputed() != nullptr) editor.settle_applications(editor.withdraw_applications());

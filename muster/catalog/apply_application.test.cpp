@@ -15,16 +15,16 @@ namespace {
 using sample::direct;
 namespace descriptors = sample::descriptors;
 
-[[nodiscard]] std::shared_ptr<const IceGrid::ApplicationDescriptor> shared(IceGrid::ApplicationDescriptor one) {
-  return std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(one));
+[[nodiscard]] std::shared_ptr<const IceGrid::ApplicationDescriptor> shared(IceGrid::ApplicationDescriptor described) {
+  return std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(described));
 }
 
-[[nodiscard]] add_application adding(IceGrid::ApplicationDescriptor one) {
-  return {"the uuid", {1'000, "creator"}, shared(std::move(one))};
+[[nodiscard]] add_application adding(IceGrid::ApplicationDescriptor described) {
+  return {"the uuid", {1'000, "creator"}, shared(std::move(described))};
 }
 
-[[nodiscard]] sync_application syncing(IceGrid::ApplicationDescriptor one) {
-  return {{2'000, "editor"}, shared(std::move(one))};
+[[nodiscard]] sync_application syncing(IceGrid::ApplicationDescriptor described) {
+  return {{2'000, "editor"}, shared(std::move(described))};
 }
 
 /// A state that holds `descriptors::application("app")`, at serial 1.
@@ -32,15 +32,15 @@ class applications : public ::testing::Test {
  protected:
   applications() { EXPECT_TRUE(apply(adding(descriptors::application("app")))); }
 
-  [[nodiscard]] result<void> apply(const change& one) {
+  [[nodiscard]] result<void> apply(const change& proposed) {
     rows_.clear();
-    return catalog::apply(state_, one, ++serial_, rows_);
+    return catalog::apply(state_, proposed, ++serial_, rows_);
   }
 
-  void expect_refused(const change& one, errc code, const std::string& sentence) {
+  void expect_refused(const change& proposed, errc code, const std::string& sentence) {
     const state before = state_;
-    const auto refused = apply(one);
-    ASSERT_FALSE(refused) << describe(one);
+    const auto refused = apply(proposed);
+    ASSERT_FALSE(refused) << describe(proposed);
     EXPECT_EQ(refused.error().code, code);
     EXPECT_EQ(refused.error().message, sentence);
     EXPECT_TRUE(rows_.empty());
@@ -52,7 +52,7 @@ class applications : public ::testing::Test {
   std::uint64_t serial_{0};
 };
 
-TEST_F(applications, are_stored_with_their_stamps) {
+TEST_F(applications, are_stored_with_their_users_and_times) {
   const auto* found = state_.find_application("app");
   ASSERT_NE(found, nullptr);
   EXPECT_EQ(found->info->uuid, "the uuid");
@@ -62,7 +62,7 @@ TEST_F(applications, are_stored_with_their_stamps) {
   EXPECT_EQ(found->info->revision, 1);
   EXPECT_EQ(found->info->descriptor.description, "An application for tests");
   EXPECT_EQ(found->row_key, 1U);
-  ASSERT_EQ(rows_.size(), 1U) << "what it deploys comes back with it";
+  ASSERT_EQ(rows_.size(), 1U) << "the deployed entries need no rows of their own";
   EXPECT_EQ(rows_[0].table, static_cast<std::uint8_t>(table::applications));
 }
 
@@ -87,7 +87,7 @@ TEST_F(applications, have_unique_names) {
   expect_refused(remove_application{"other"}, errc::not_found, "application `other' does not exist");
 }
 
-TEST_F(applications, are_judged_before_they_are_stored) {
+TEST_F(applications, are_validated_before_they_are_stored) {
   expect_refused(adding({}), errc::invalid_argument, "invalid application: empty name");
 }
 
@@ -103,7 +103,7 @@ TEST_F(applications, are_judged_before_they_are_stored) {
 
 const std::string in_server = "application `other': node `node1': server `S': ";
 
-TEST_F(applications, do_not_take_what_another_has) {
+TEST_F(applications, cannot_use_the_names_of_another_application) {
   expect_refused(adding(other("app-server1", "A")), errc::already_exists,
                  "application `other': node `node1': server `app-server1' is already registered by application `app'");
   expect_refused(adding(other("S", "app-adapter1")), errc::already_exists,
@@ -118,7 +118,7 @@ TEST_F(applications, do_not_take_what_another_has) {
                  "application `other': replica group `app-group' is already registered by application `app'");
 }
 
-TEST_F(applications, do_not_take_what_was_registered_dynamically) {
+TEST_F(applications, cannot_use_dynamically_registered_names) {
   ASSERT_TRUE(apply(set_adapter{"A", "G", direct({"dummy", ""}, 1)}));
   ASSERT_TRUE(apply(add_object{"::T", direct({"o", ""}, 1)}));
   expect_refused(adding(other("S", "A")), errc::already_exists,
@@ -129,7 +129,7 @@ TEST_F(applications, do_not_take_what_was_registered_dynamically) {
                  in_server + "adapter `B': object `o' is already registered dynamically");
 }
 
-TEST_F(applications, keep_allocatable_objects_to_themselves) {
+TEST_F(applications, reserve_the_identities_of_allocatable_objects_without_publishing_them) {
   auto first = other("S", "A");
   first.nodes["node1"].servers[0]->adapters[0].allocatables = {descriptors::object("seat")};
   ASSERT_TRUE(apply(adding(first)));
@@ -154,7 +154,7 @@ TEST_F(applications, may_add_adapters_to_a_group_of_another) {
                  "couldn't update application `app' because the replica group `app-group' is used by adapter `A' of "
                  "application `other'");
   ASSERT_TRUE(apply(syncing(descriptors::application("app"))));
-  EXPECT_EQ(state_.find_replica_group("app-group")->deployed_members.size(), 3U) << "the other's member stayed";
+  EXPECT_EQ(state_.find_replica_group("app-group")->deployed_members.size(), 3U) << "the member from `other' stays";
   ASSERT_TRUE(apply(remove_application{"other"}));
   EXPECT_EQ(state_.find_replica_group("app-group")->deployed_members.size(), 2U);
   ASSERT_TRUE(apply(remove_application{"app"}));
@@ -168,7 +168,7 @@ TEST_F(applications, need_the_groups_that_their_adapters_name) {
                  in_server + "adapter `A': couldn't find replica group `dynamic'");
 }
 
-TEST_F(applications, take_everything_with_them) {
+TEST_F(applications, are_removed_with_all_their_entries) {
   ASSERT_TRUE(apply(remove_application{"app"}));
   EXPECT_EQ(rows_, (std::vector<row>{{3, 1, std::nullopt}}));
   EXPECT_TRUE(state_ == state{});
@@ -193,7 +193,7 @@ TEST_F(applications, are_synced_to_a_whole_new_description) {
   EXPECT_EQ(rows_[0].key, 1U);
 }
 
-TEST_F(applications, are_updated_by_differences_that_are_applied_in_their_turn) {
+TEST_F(applications, apply_each_update_to_the_result_of_the_previous_one) {
   for (const auto* id : {"first", "second"}) {
     auto update = std::make_shared<IceGrid::ApplicationUpdateDescriptor>();
     update->name = "app";
@@ -214,7 +214,7 @@ TEST_F(applications, are_updated_by_differences_that_are_applied_in_their_turn) 
   expect_refused(update_application{{3'000, "editor"}, update}, errc::not_found, "application `other' does not exist");
 }
 
-TEST_F(applications, keep_their_objects_and_adapters_from_single_changes) {
+TEST_F(applications, protect_their_objects_and_adapters_from_direct_changes) {
   const std::string by = " is not allowed: the object was added with the application descriptor `app'";
   expect_refused(add_object{"::T", direct({"app-single", ""}, 1)}, errc::already_exists,
                  "object `app-single' is already registered");

@@ -69,8 +69,9 @@ struct sync_application {
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
 };
 
-/// Applies differences to the application's descriptor at this position of the history (`Admin::updateApplication`).
-/// The master logs it as a `sync_application`; only earlier versions log it as it is.
+/// Applies differences to the descriptor that the application has when the change is applied
+/// (`Admin::updateApplication`). The master logs it as a `sync_application`; only earlier versions log it as an
+/// `update_application`.
 struct update_application {
   edited by;
   std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update;
@@ -88,8 +89,8 @@ using change = std::variant<add_object, update_object, remove_object, set_adapte
 /// kind.
 [[nodiscard]] bytes encode(const change& change);
 
-/// `corrupt` for malformed bytes, `incompatible` for a version or kind that this program does not know. Any input is
-/// safe.
+/// Decodes a change. Fails with `corrupt` for malformed bytes, and with `incompatible` for a version or kind that this
+/// program does not know. Any input is safe.
 [[nodiscard]] result<change> decode(byte_view input);
 
 /// Describes a change in one line, for logs and for `muster db diverged`.

@@ -9,13 +9,13 @@ namespace muster::catalog {
 namespace {
 
 RC_GTEST_PROP(change, is_decoded_as_it_was_encoded, ()) {
-  const auto one = sample::any_change();
-  const auto encoded = encode(one);
+  const auto original = sample::any_change();
+  const auto encoded = encode(original);
   const auto decoded = decode(encoded);
   RC_ASSERT(decoded.has_value());
-  RC_ASSERT(decoded->index() == one.index());
+  RC_ASSERT(decoded->index() == original.index());
   RC_ASSERT(encode(*decoded) == encoded);
-  RC_ASSERT(describe(*decoded) == describe(one));
+  RC_ASSERT(describe(*decoded) == describe(original));
 }
 
 TEST(change, keeps_every_member) {
@@ -56,7 +56,7 @@ TEST(change, keeps_its_format) {
   EXPECT_EQ(encode(update_application{{2, "u"}, update}), expected);
 }
 
-TEST(change, takes_names_of_any_kind) {
+TEST(change, encodes_names_with_any_characters) {
   for (const auto& name : {std::string{""}, std::string{" a b "}, std::string{"\"'/@\\"}, std::string{"\xe6\x97\xa5"},
                            std::string{"\0x", 2}, std::string(5'000, 'n')}) {
     const auto decoded = std::get<set_adapter>(decode(encode(set_adapter{name, name, {}})).value());
@@ -65,7 +65,7 @@ TEST(change, takes_names_of_any_kind) {
   }
 }
 
-TEST(change, refuses_every_prefix_and_every_tail) {
+TEST(change, refuses_truncated_input_and_trailing_bytes) {
   const auto encoded = encode(set_adapter{"id", "group", sample::direct({"name", ""}, 10)});
   for (std::size_t size = 0; size != encoded.size(); ++size) {
     const auto refused = decode(byte_view{encoded}.first(size));
@@ -77,7 +77,7 @@ TEST(change, refuses_every_prefix_and_every_tail) {
   EXPECT_FALSE(decode(longer));
 }
 
-TEST(change, names_a_version_or_a_kind_that_it_does_not_know) {
+TEST(change, of_an_unknown_version_or_kind_is_incompatible) {
   auto encoded = encode(unset_adapter{"id"});
   auto other_kind = encoded;
   other_kind[1] = 99;
@@ -86,7 +86,7 @@ TEST(change, names_a_version_or_a_kind_that_it_does_not_know) {
   EXPECT_EQ(decode(encoded).error().code, errc::incompatible);
 }
 
-TEST(change, refuses_a_proxy_that_is_none) {
+TEST(change, refuses_a_malformed_proxy) {
   auto encoded = encode(update_object{sample::direct({"name", ""}, 10)});
   encoded[encoded.size() - 27] = 77;  // the endpoint's size
   encoded[encoded.size() - 24] = 77;

@@ -12,7 +12,8 @@ namespace {
 
 using descriptor::cited;
 
-/// The same operation looks up adapters and groups, so they share their ids. Nothing if the id is free.
+/// The application that uses an id: an empty string for a dynamic registration, nothing if the id is free. Adapters and
+/// groups share one namespace, because the same operation looks up both.
 [[nodiscard]] std::optional<std::string_view> owner_of_id(const state& current, std::string_view id) {
   if (current.find_adapter(id) != nullptr) return "";
   if (const auto* adapter = current.find_deployed_adapter(id)) return adapter->application->text();
@@ -32,11 +33,11 @@ template <typename Entry>
 template <typename Entry>
 [[nodiscard]] result<void> check_objects(const state& current, const Entry& entry,
                                          const std::vector<descriptor::object_entry>& objects, std::string_view own) {
-  for (const auto& one : objects) {
-    const auto id = view_of(one.id);
-    for (const auto* there : {current.find_object(id), current.find_allocatable(id)}) {
-      if (there == nullptr || there->application() == own) continue;
-      return fail(name_taken(place_of(own, entry), "object", to_text(id), there->application()));
+  for (const auto& listed : objects) {
+    const auto id = view_of(listed.id);
+    for (const auto* existing : {current.find_object(id), current.find_allocatable(id)}) {
+      if (existing == nullptr || existing->application() == own) continue;
+      return fail(name_taken(place_of(own, entry), "object", to_text(id), existing->application()));
     }
   }
   return {};
@@ -69,9 +70,9 @@ error group_missing(std::string_view place, std::string_view group) {
 
 result<void> check_names(const state& current, const descriptor::contents& added, std::string_view own) {
   for (const auto& server : added.servers) {
-    const auto* there = current.find_server(server.id);
-    if (there == nullptr || there->application->text() == own) continue;
-    return fail(name_taken(place_of(own, server), "server", server.id, there->application->text()));
+    const auto* existing = current.find_server(server.id);
+    if (existing == nullptr || existing->application->text() == own) continue;
+    return fail(name_taken(place_of(own, server), "server", server.id, existing->application->text()));
   }
   for (const auto& adapter : added.adapters) {
     if (auto checked = check_id(current, "adapter", adapter, own); !checked) return checked;

@@ -9,12 +9,13 @@
 
 namespace muster::catalog {
 
-/// The place of an entry in an application, as the beginning of a sentence.
+/// Describes where an entry is in the application `own`. Error messages begin with this text.
 [[nodiscard]] std::string place_of(std::string_view own, const descriptor::replica_group_entry& group);
 [[nodiscard]] std::string place_of(std::string_view own, const descriptor::server_entry& server);
 [[nodiscard]] std::string place_of(std::string_view own, const descriptor::adapter_entry& adapter);
 
-/// `owner` is an application, or empty for a dynamic registration.
+/// The error for a name that is already in use. `owner` is the name of an application, or empty for a dynamic
+/// registration.
 [[nodiscard]] error name_taken(std::string_view place, std::string_view kind, std::string_view name,
                                std::string_view owner);
 [[nodiscard]] error group_missing(std::string_view place, std::string_view group);
@@ -23,13 +24,13 @@ namespace muster::catalog {
 /// registration uses. Names of the application `own` count as free, because `added` replaces it.
 [[nodiscard]] result<void> check_names(const state& current, const descriptor::contents& added, std::string_view own);
 
-/// Checks that an application deploys each replica group that an adapter in `added` names; `invalid_argument`
-/// otherwise.
+/// Checks that each replica group named by an adapter in `added` is deployed by some application. Fails with
+/// `invalid_argument` otherwise.
 [[nodiscard]] result<void> check_groups_exist(const state& current, const descriptor::contents& added,
                                               std::string_view own);
 
-/// Checks that no other application has adapters in the groups that are in `removed` but not in `kept`; `conflict`
-/// otherwise. `verb` is "remove" or "update", for the sentence of the error.
+/// Checks that no other application has adapters in the groups that are in `removed` but not in `kept`. Fails with
+/// `conflict` otherwise. `verb` is "remove" or "update", for the error message.
 [[nodiscard]] result<void> check_groups_unused(const state& current, const descriptor::contents& removed,
                                                const descriptor::contents& kept, std::string_view own,
                                                std::string_view verb);

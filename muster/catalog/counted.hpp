@@ -12,9 +12,9 @@ namespace muster::catalog {
 template <typename Record>
 using ref = boost::intrusive_ptr<const Record>;
 
-/// The reference count of a record. It takes four bytes inside the record and needs no second block, unlike
-/// `std::shared_ptr`. If plain `new` did not create the record, `Derived` has a `static void destroy(const Derived*)
-/// noexcept`.
+/// The reference count of a record. It takes four bytes inside the record and needs no separate control block, unlike
+/// `std::shared_ptr`. If records are not created with plain `new`, `Derived` must have a `static void destroy(const
+/// Derived*) noexcept`.
 template <typename Derived>
 class counted {
  public:
@@ -28,7 +28,7 @@ class counted {
     record->references_.fetch_add(1, std::memory_order_relaxed);
   }
   friend void intrusive_ptr_release(const Derived* record) noexcept {
-    // The only owner avoids the cost of an atomic write.
+    // If this is the only reference, the costly atomic decrement is skipped.
     if (record->is_unshared() || record->references_.fetch_sub(1, std::memory_order_acq_rel) == 1) {
       if constexpr (requires { Derived::destroy(record); }) {
         Derived::destroy(record);

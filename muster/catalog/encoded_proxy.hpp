@@ -16,8 +16,8 @@ namespace muster::catalog {
 using descriptor::proxy_mode;
 using descriptor::proxy_options;
 
-/// A view of one encoded proxy; all members point into its bytes. These are in Ice's encoding 1.1 (Ice manual, "Data
-/// Encoding for Proxies"):
+/// A view of one encoded proxy; all members point into its bytes. The bytes are in Ice's encoding 1.1 (Ice manual,
+/// "Data Encoding for Proxies"):
 ///
 ///     identity {name, category}; nothing more if both are empty (the null proxy)
 ///     facet sequence (none or one), mode, secure, protocol version, encoding version
@@ -40,7 +40,7 @@ struct proxy_view {
   [[nodiscard]] bool is_indirect() const noexcept { return !is_null() && endpoint_count == 0; }
 };
 
-/// Reads exactly one proxy; `corrupt` otherwise. Any input is safe. Allocates nothing.
+/// Reads one proxy. Fails with `corrupt` unless the input is exactly one proxy. Any input is safe. Allocates nothing.
 [[nodiscard]] result<proxy_view> parse(byte_view input);
 
 /// The endpoints as text: "tcp -h host -p 4061:ssl -h host -p 4062".
@@ -49,7 +49,7 @@ struct proxy_view {
 /// Reads the proxy at the front of `input` and removes its bytes from `input`.
 [[nodiscard]] result<proxy_view> parse_front(byte_view& input);
 
-/// The bytes of one well-formed proxy, by value. Ice writes equal proxies as equal bytes, so they can be compared.
+/// Owns the bytes of one well-formed proxy. Ice writes equal proxies as equal bytes, so they can be compared.
 class encoded_proxy {
  public:
   /// The null proxy.
@@ -89,7 +89,7 @@ void append_merged(bytes& out, const proxy_view& first, std::span<const proxy_vi
 /// Views bytes that come from an `encoded_proxy` and are therefore well formed. Aborts if they are not.
 [[nodiscard]] proxy_view trusted_view(byte_view content) noexcept;
 
-/// Only the identity of such bytes, which is the key in the catalog's maps.
+/// Reads only the identity from the bytes of an `encoded_proxy`. The identity is the key in the catalog's maps.
 [[nodiscard]] identity_view trusted_identity(byte_view content) noexcept;
 
 }  // namespace muster::catalog

@@ -73,7 +73,7 @@ TEST(encoded_proxy, reads_indirect_and_well_known_proxies) {
   EXPECT_EQ(well_known.view().mode, proxy_mode::batch_datagram);
 }
 
-TEST(encoded_proxy, is_null_at_first_and_two_zero_bytes) {
+TEST(encoded_proxy, is_null_by_default_and_encoded_as_two_zero_bytes) {
   const encoded_proxy null;
   EXPECT_TRUE(null.is_null());
   EXPECT_TRUE(null.view().is_null());
@@ -92,7 +92,7 @@ TEST(encoded_proxy, writes_indirect_proxies_as_ice_does) {
   EXPECT_EQ(faceted.view().encoding, (descriptor::version{1, 0}));
 }
 
-TEST(encoded_proxy, refuses_every_prefix_and_every_tail) {
+TEST(encoded_proxy, refuses_truncated_input_and_trailing_bytes) {
   for (const auto hex : {tcp_hex, everything_hex, indirect_hex, well_known_hex, two_endpoints_hex}) {
     const auto content = from_hex(hex);
     for (std::size_t size = 0; size != content.size(); ++size) {
@@ -106,13 +106,13 @@ TEST(encoded_proxy, refuses_every_prefix_and_every_tail) {
   }
 }
 
-TEST(encoded_proxy, refuses_what_ice_never_writes) {
+TEST(encoded_proxy, refuses_encodings_that_ice_never_writes) {
   EXPECT_FALSE(parse(from_hex("0161000200000000010001010000"))) << "two facets";
-  EXPECT_FALSE(parse(from_hex("016100010000000100010100024164"))) << "an empty facet that is counted";
+  EXPECT_FALSE(parse(from_hex("016100010000000100010100024164"))) << "a facet sequence with one empty string";
   EXPECT_FALSE(parse(from_hex("0161000005000100010100024164"))) << "an unknown mode";
-  EXPECT_FALSE(parse(from_hex("0161000000020100010100024164"))) << "a boolean of two";
+  EXPECT_FALSE(parse(from_hex("0161000000020100010100024164"))) << "a boolean with the value 2";
   EXPECT_FALSE(parse(from_hex("ff0100000061000000000100010100024164"))) << "a size that is not in its shortest form";
-  EXPECT_FALSE(parse(from_hex("01610000000001000101010100050000000100"))) << "an endpoint smaller than its own size";
+  EXPECT_FALSE(parse(from_hex("01610000000001000101010100050000000100"))) << "an endpoint shorter than its header";
   EXPECT_FALSE(parse(from_hex("016100000000010001010101ffffffff000100"))) << "an endpoint of negative size";
 }
 
@@ -128,23 +128,23 @@ TEST(encoded_proxy, reads_the_first_of_several_and_leaves_the_rest) {
 }
 
 TEST(encoded_proxy, merges_endpoints_once_each_in_their_order) {
-  const auto one = proxy_of(tcp_hex);
-  const auto two = proxy_of(two_endpoints_hex);
-  const auto three = proxy_of(everything_hex);
-  const std::array several{three.view(), one.view(), two.view(), one.view()};
-  const auto merged = encoded_proxy::with_endpoints_of(one.view(), several);
-  EXPECT_EQ(merged.view().identity, one.view().identity);
-  EXPECT_EQ(merged.view().encoding, one.view().encoding);
+  const auto tcp = proxy_of(tcp_hex);
+  const auto two_endpoints = proxy_of(two_endpoints_hex);
+  const auto everything = proxy_of(everything_hex);
+  const std::array several{everything.view(), tcp.view(), two_endpoints.view(), tcp.view()};
+  const auto merged = encoded_proxy::with_endpoints_of(tcp.view(), several);
+  EXPECT_EQ(merged.view().identity, tcp.view().identity);
+  EXPECT_EQ(merged.view().encoding, tcp.view().encoding);
   EXPECT_EQ(merged.view().endpoint_count, 4U);
   bytes expected;
-  for (const auto& part : {three.view(), one.view(), two.view()}) {
+  for (const auto& part : {everything.view(), tcp.view(), two_endpoints.view()}) {
     expected.insert(expected.end(), part.endpoints.begin(), part.endpoints.end());
   }
   const auto endpoints = merged.view().endpoints;
   EXPECT_EQ(bytes(endpoints.begin(), endpoints.end()), expected);
 }
 
-TEST(encoded_proxy, merges_nothing_into_itself) {
+TEST(encoded_proxy, is_unchanged_by_merging_proxies_without_endpoints) {
   const auto indirect = proxy_of(indirect_hex);
   const std::array several{indirect.view(), encoded_proxy{}.view()};
   EXPECT_EQ(encoded_proxy::with_endpoints_of(indirect.view(), several), indirect);
@@ -165,7 +165,7 @@ TEST(encoded_proxy, merges_large_groups_with_duplicates) {
   const auto proxies = numbered_proxies(200);
   std::vector<proxy_view> several;
   for (int times = 0; times != 2; ++times) {
-    for (const auto& one : proxies) several.push_back(one.view());
+    for (const auto& proxy : proxies) several.push_back(proxy.view());
   }
   const auto merged = encoded_proxy::with_endpoints_of(several.front(), several);
   EXPECT_EQ(merged.view().endpoint_count, 200U);

@@ -25,7 +25,7 @@ struct identity_view {
 }
 
 /// `category/name` with the escapes of Ice's text form (mode "Unicode"). The pattern of `Admin::getAllObjectInfos` is
-/// matched with this text.
+/// matched against this text.
 [[nodiscard]] std::string to_text(identity_view id);
 
 }  // namespace muster::catalog

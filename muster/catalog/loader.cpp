@@ -19,7 +19,7 @@ namespace {
   if (!read) return fail(read.error());
   state_editor editor{built};
   const auto before = editor.put_object(object::make(editor.intern_type(read->type), read->proxy, key));
-  if (before != nullptr) return fail(errc::corrupt, "object `{}' exists already", to_text(before->identity()));
+  if (before != nullptr) return fail(errc::corrupt, "object `{}' already exists", to_text(before->identity()));
   return {};
 }
 
@@ -27,7 +27,7 @@ namespace {
   const auto read = read_adapter_row(value);
   if (!read) return fail(read.error());
   const auto before = state_editor{built}.put_adapter(adapter::make(read->id, read->replica_group, read->proxy, key));
-  if (before != nullptr) return fail(errc::corrupt, "adapter `{}' exists already", read->id);
+  if (before != nullptr) return fail(errc::corrupt, "adapter `{}' already exists", read->id);
   return {};
 }
 
@@ -54,13 +54,13 @@ result<void> loader::add(std::uint8_t table_number, std::uint64_t key, byte_view
 }
 
 result<state> loader::finish() {
-  // Applications come last, because dynamic registrations keep their names.
+  // Applications come last, because a dynamic registration wins if both use the same name.
   std::vector<ref<application>> expanded;
   std::set<std::string_view> names;
   for (const auto& [key, info] : applications_) {
     const auto& name = info->descriptor.name;
     if (!names.insert(name).second) {
-      return fail(errc::corrupt, "table {}, key {}: application `{}': it exists already",
+      return fail(errc::corrupt, "table {}, key {}: application `{}' already exists",
                   static_cast<int>(table::applications), key, name);
     }
     auto contents = std::make_shared<const descriptor::contents>(descriptor::contents_of(info->descriptor));

@@ -14,11 +14,12 @@ namespace muster::catalog {
 /// Rebuilds a state from its rows, in any order. Used to load the store at the start, and snapshots on a slave.
 class loader {
  public:
-  /// `corrupt` for an invalid row, with its table and key. The loader is unusable after an error.
+  /// Fails with `corrupt` for an invalid row; the message names its table and key. The loader is unusable after an
+  /// error.
   [[nodiscard]] result<void> add(std::uint8_t table, std::uint64_t key, byte_view value);
 
-  /// Returns the state of all added rows and leaves the loader empty. `corrupt` if two applications have one name.
-  /// An application that is invalid, or clashes with other rows, is loaded with its problems.
+  /// Returns the state of all added rows and leaves the loader empty. `corrupt` if two applications have the same name.
+  /// An application that is invalid, or clashes with other rows, is loaded together with a list of its problems.
   [[nodiscard]] result<state> finish();
 
  private:

@@ -21,11 +21,11 @@ namespace {
 using stored = std::map<std::pair<std::uint8_t, std::uint64_t>, bytes>;
 
 void write(stored& store, const std::vector<row>& rows) {
-  for (const auto& one : rows) {
-    if (one.value) {
-      store[{one.table, one.key}] = *one.value;
+  for (const auto& written : rows) {
+    if (written.value) {
+      store[{written.table, written.key}] = *written.value;
     } else {
-      RC_ASSERT(store.erase({one.table, one.key}) == 1U);
+      RC_ASSERT(store.erase({written.table, written.key}) == 1U);
     }
   }
 }
@@ -41,8 +41,8 @@ void write(stored& store, const std::vector<row>& rows) {
 [[nodiscard]] stored rows_of(const state& current) {
   stored rows;
   row_cursor cursor{current};
-  while (auto one = cursor.next()) {
-    RC_ASSERT(rows.emplace(std::pair{one->table, one->key}, one->value.value()).second);
+  while (auto next_row = cursor.next()) {
+    RC_ASSERT(rows.emplace(std::pair{next_row->table, next_row->key}, next_row->value.value()).second);
   }
   return rows;
 }
@@ -52,8 +52,8 @@ void expect_coherent(const state& current) {
   std::size_t typed = 0;
   for (const auto& type : current.types()) {
     RC_ASSERT(!type.objects.empty());
-    for (const auto& one : type.objects)
-      RC_ASSERT((one.type() == type.id() && current.find_object(one.identity()) == &one));
+    for (const auto& record : type.objects)
+      RC_ASSERT((record.type() == type.id() && current.find_object(record.identity()) == &record));
     typed += type.objects.size();
   }
   RC_ASSERT(typed == current.objects().size());
@@ -63,54 +63,54 @@ void expect_coherent(const state& current) {
     RC_ASSERT(group.members.empty() == group.is_deployed());
     if (!group.is_deployed()) RC_ASSERT(group.deployed_members.empty());
     if (group.is_deployed()) RC_ASSERT(current.find_adapter(group.id()) == nullptr);
-    for (const auto& one : group.members) RC_ASSERT(current.find_adapter(one.id()) == &one);
+    for (const auto& record : group.members) RC_ASSERT(current.find_adapter(record.id()) == &record);
     members += group.members.size();
     deployed_members += group.deployed_members.size();
   }
   std::size_t grouped = 0;
-  for (const auto& one : current.adapters()) {
-    if (!one.replica_group().empty()) ++grouped;
-    RC_ASSERT(current.find_deployed_adapter(one.id()) == nullptr);
+  for (const auto& record : current.adapters()) {
+    if (!record.replica_group().empty()) ++grouped;
+    RC_ASSERT(current.find_deployed_adapter(record.id()) == nullptr);
   }
   RC_ASSERT(members == grouped);
   std::size_t deployed_grouped = 0;
-  for (const auto& one : current.deployed_adapters()) {
-    RC_ASSERT(current.find_replica_group(one.id()) == nullptr);
-    RC_ASSERT(current.find_server(one.entry.server)->application->text() == one.application->text());
-    if (!one.entry.replica_group.empty()) ++deployed_grouped;
+  for (const auto& record : current.deployed_adapters()) {
+    RC_ASSERT(current.find_replica_group(record.id()) == nullptr);
+    RC_ASSERT(current.find_server(record.entry.server)->application->text() == record.application->text());
+    if (!record.entry.replica_group.empty()) ++deployed_grouped;
   }
   RC_ASSERT(deployed_members == deployed_grouped);
 }
 
 RC_GTEST_PROP(catalog, has_the_same_state_and_rows_wherever_its_history_is_applied, ()) {
-  state one;
-  state two;
+  state master;
+  state slave;
   std::vector<state> kept;
   stored store;
   const auto steps = *rc::gen::inRange(0, 150);
   std::size_t taken = 0;
   for (std::uint64_t serial = 1; serial <= static_cast<std::uint64_t>(steps); ++serial) {
     const auto next = sample::any_change();
-    const bool idle = changes_nothing(one, next);
-    const state before = one;
+    const bool idle = changes_nothing(master, next);
+    const state before = master;
     std::vector<row> rows;
-    std::vector<row> rows_two;
-    const auto applied = apply(one, next, serial, rows);
-    const auto applied_two = apply(two, decode(encode(next)).value(), serial, rows_two);
-    RC_ASSERT(applied.has_value() == applied_two.has_value());
-    if (!applied) RC_ASSERT(applied.error() == applied_two.error());
-    RC_ASSERT(rows == rows_two);
-    if (!applied || idle) RC_ASSERT(one == before);
+    std::vector<row> slave_rows;
+    const auto applied = apply(master, next, serial, rows);
+    const auto slave_applied = apply(slave, decode(encode(next)).value(), serial, slave_rows);
+    RC_ASSERT(applied.has_value() == slave_applied.has_value());
+    if (!applied) RC_ASSERT(applied.error() == slave_applied.error());
+    RC_ASSERT(rows == slave_rows);
+    if (!applied || idle) RC_ASSERT(master == before);
     if (!applied) RC_ASSERT(rows.empty());
     if (applied) ++taken;
     write(store, rows);
-    expect_coherent(one);
-    if (serial % 5 == 0) kept.push_back(one);  // so that some changes are made in place and some on a copy
+    expect_coherent(master);
+    if (serial % 5 == 0) kept.push_back(master);  // so that some changes are made in place and some on a copy
   }
-  RC_ASSERT(one == two);
-  RC_ASSERT(rows_of(one) == store);
+  RC_ASSERT(master == slave);
+  RC_ASSERT(rows_of(master) == store);
   const auto loaded = load(store);
-  RC_ASSERT(loaded == one);
+  RC_ASSERT(loaded == master);
   expect_coherent(loaded);
   RC_CLASSIFY(taken > 20, "long histories");
 }
@@ -120,10 +120,10 @@ RC_GTEST_PROP(catalog, is_the_same_after_a_restart_as_after_a_log_with_clashes, 
   stored store;
   for (std::uint64_t serial = 1; serial <= 30; ++serial) {
     const auto next = sample::any_change();
-    const bool is_judged = *rc::gen::inRange(0, 3) == 0;
+    const bool is_validated = *rc::gen::inRange(0, 3) == 0;
     state slave = current;
     std::vector<row> rows;
-    const auto applied = (is_judged ? catalog::apply : replay)(current, next, serial, rows);
+    const auto applied = (is_validated ? catalog::apply : replay)(current, next, serial, rows);
     std::vector<row> slave_rows;
     if (applied) RC_ASSERT(replay(slave, next, serial, slave_rows).has_value());
     RC_ASSERT((slave == current && slave_rows == rows));
@@ -134,7 +134,7 @@ RC_GTEST_PROP(catalog, is_the_same_after_a_restart_as_after_a_log_with_clashes, 
   RC_CLASSIFY(current.disputed() != nullptr, "ends with a clash");
 }
 
-TEST(loader, gives_an_empty_state_of_no_rows) {
+TEST(loader, returns_an_empty_state_without_rows) {
   loader loading;
   EXPECT_TRUE(loading.finish().value() == state{});
 }
@@ -196,7 +196,7 @@ RC_GTEST_PROP(loader, reads_damaged_rows_without_harm, ()) {
   RC_ASSERT((added.has_value() || !added.error().message.empty()));
 }
 
-TEST(row_cursor, goes_on_with_its_own_copy_while_the_catalog_changes) {
+TEST(row_cursor, reads_its_own_copy_while_the_catalog_changes) {
   state current;
   std::vector<row> rows;
   for (std::uint64_t i = 1; i <= 100; ++i) {
@@ -207,7 +207,7 @@ TEST(row_cursor, goes_on_with_its_own_copy_while_the_catalog_changes) {
   keys.insert(cursor.next()->key);
   for (int i = 1; i <= 100; ++i) ASSERT_TRUE(apply(current, remove_object{{std::to_string(i), ""}}, 200, rows));
   row_cursor moved = std::move(cursor);
-  while (const auto one = moved.next()) keys.insert(one->key);
+  while (const auto next_row = moved.next()) keys.insert(next_row->key);
   EXPECT_EQ(keys.size(), 100U);
 }
 
@@ -219,7 +219,7 @@ TEST(state, is_read_by_other_threads_while_it_changes) {
   }
   constexpr int rounds = 50;
   for (int round = 0; round != rounds; ++round) {
-    // Like after the publication of a new view: each reader has its own copy, and releases it at any time.
+    // As after the registry has published a new view, each reader has its own copy, and releases it at any time.
     std::thread reader{[copy = current]() mutable {
       std::size_t found = 0;
       for (int i = 0; i != 200; ++i) found += copy.find_adapter(std::to_string(i)) != nullptr ? 1U : 0U;

@@ -10,7 +10,7 @@ namespace muster::catalog {
 namespace {
 
 void* block_for(byte_view proxy) {
-  MUSTER_INVARIANT(proxy.size() < 0x80000000U, "proxies come from messages, which are far smaller");
+  MUSTER_INVARIANT(proxy.size() < 0x80000000U, "proxies come from messages, which are far smaller than 2 GiB");
   return ::operator new(sizeof(object) + proxy.size());
 }
 

@@ -11,10 +11,12 @@
 
 namespace muster::catalog {
 
-/// A well-known object. It is one heap block of 24 bytes and the encoded proxy, whose first bytes are the identity.
+/// A well-known object. It is one heap block: a header of 24 bytes, followed by the encoded proxy. The proxy begins
+/// with the identity.
 class object final : public counted<object> {
  public:
-  /// An object that was registered by itself. `row_key` is the serial of that change.
+  /// An object that was registered directly, not by an application. `row_key` is the serial of the change that added
+  /// it.
   [[nodiscard]] static ref<object> make(ref<interned> type, byte_view proxy, std::uint64_t row_key);
   /// An object of an application. It is stored as part of the application.
   [[nodiscard]] static ref<object> make_deployed(ref<interned> type, byte_view proxy, ref<interned> application);
@@ -39,7 +41,7 @@ class object final : public counted<object> {
  private:
   static constexpr std::uint32_t deployed_bit = 0x80000000U;
 
-  /// `deployed_bit` tells which member is active.
+  /// `application` is the active member if `deployed_bit` is set in `proxy_bytes_`.
   union owner {
     std::uint64_t row_key;
     const interned* application;  // holds one reference, which `destroy` releases

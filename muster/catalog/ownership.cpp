@@ -14,7 +14,7 @@ namespace muster::catalog {
 
 namespace {
 
-/// An application, and the entries that it has got so far.
+/// An application, and the entries that it has been granted so far.
 struct claimant {
   ref<application> stored;
   descriptor::contents granted{};
@@ -22,7 +22,8 @@ struct claimant {
   bool has_lost{false};
 };
 
-/// Hands out names in the order of the calls. An owner is the name of an application, or empty for a registration.
+/// Grants each name to the first entry that claims it. An owner is the name of an application, or empty for a dynamic
+/// registration.
 class name_grants {
  public:
   name_grants(const state& dynamic, disputed_names& disputed) : dynamic_{dynamic}, disputed_{disputed} {}
@@ -74,7 +75,7 @@ class name_grants {
 
   void claim_adapter(claimant& app, const descriptor::adapter_entry& adapter) {
     const auto position = app.server_positions.find(adapter.server);
-    if (position == app.server_positions.end()) return;  // its server has lost
+    if (position == app.server_positions.end()) return;  // its server has lost its name
     const site at{app, place_of(app.stored->id(), adapter), &app.granted.servers[position->second]};
     if (at.server->node != adapter.node || !claim_adapter_id(at, "adapter", adapter.id)) return;
     auto& granted = app.granted.adapters.emplace_back(adapter);
@@ -112,7 +113,7 @@ class name_grants {
   const state& dynamic_;
   disputed_names& disputed_;
   std::map<std::string_view, std::string_view> servers_;
-  std::map<std::string_view, std::string_view> adapters_;  // and groups
+  std::map<std::string_view, std::string_view> adapters_;  // also the replica groups
   std::map<Ice::Identity, std::string_view> objects_;
   std::set<std::string_view> groups_;
 };
@@ -120,7 +121,7 @@ class name_grants {
 }  // namespace
 
 ownership decide_ownership(const state& dynamic, std::vector<ref<application>> applications) {
-  std::ranges::sort(applications, {}, [](const auto& one) { return std::pair{one->row_key, one->id()}; });
+  std::ranges::sort(applications, {}, [](const auto& record) { return std::pair{record->row_key, record->id()}; });
   std::vector<claimant> claimants;
   claimants.reserve(applications.size());
   for (const auto& stored : applications) {

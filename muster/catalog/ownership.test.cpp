@@ -33,9 +33,9 @@ class clashes : public ::testing::Test {
     return made;
   }
 
-  void logged(const change& one) { EXPECT_TRUE(replay(state_, one, ++serial_, rows_)) << describe(one); }
-  void logged(const described& one) { logged(add_application{"uuid", {}, one}); }
-  [[nodiscard]] result<void> proposed(const change& one) { return catalog::apply(state_, one, ++serial_, rows_); }
+  void logged(const change& next) { EXPECT_TRUE(replay(state_, next, ++serial_, rows_)) << describe(next); }
+  void logged(const described& added) { logged(add_application{"uuid", {}, added}); }
+  [[nodiscard]] result<void> proposed(const change& next) { return catalog::apply(state_, next, ++serial_, rows_); }
   [[nodiscard]] std::string problem_of(std::string_view name) const {
     const auto& problems = state_.find_application(name)->contents->problems;
     return problems.empty() ? "" : problems.front();
@@ -72,7 +72,7 @@ TEST_F(clashes, end_when_the_owner_is_removed) {
   EXPECT_EQ(state_.find_object({"o", ""})->application(), "newer");
 }
 
-TEST_F(clashes, with_dynamic_registrations_last_as_long_as_these) {
+TEST_F(clashes, with_dynamic_registrations_end_when_the_registrations_are_removed) {
   logged(templated("app", "S"));
   const set_adapter registration{"A", "", sample::direct({"dummy", ""}, 1)};
   EXPECT_FALSE(proposed(registration));
@@ -85,7 +85,7 @@ TEST_F(clashes, with_dynamic_registrations_last_as_long_as_these) {
   EXPECT_EQ(problem_of("app"), "");
 }
 
-TEST_F(clashes, include_a_group_that_was_removed_under_a_template) {
+TEST_F(clashes, include_a_removed_group_that_a_template_still_uses) {
   logged(std::make_shared<IceGrid::ApplicationDescriptor>(sample::descriptors::application("base")));
   logged(templated("app", "S", "base-group"));
   EXPECT_FALSE(proposed(remove_application{"base"}));

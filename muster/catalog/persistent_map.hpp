@@ -21,7 +21,7 @@ namespace muster::catalog {
 /// `key_of(record)` and `hash(key)`. Keys must be comparable and cheap to copy, such as views into the record.
 ///
 /// Any thread may read a map, or copy it. Only one thread may change a given copy. Nodes that are not shared are
-/// changed in place, so to load many records, or to make the second change of a batch, copies nothing.
+/// changed in place, so loading many records copies nothing, and neither does the second change of a batch.
 ///
 /// Memory: a slot of 8 bytes per record, and about the same again for nodes. find, set and erase are O(log32 n).
 template <typename Index>
@@ -48,7 +48,7 @@ class persistent_map {
   [[nodiscard]] bool empty() const noexcept { return root_ == nullptr; }
   /// Whether one map is an unchanged copy of the other. O(1).
   [[nodiscard]] bool is_same_as(const persistent_map& other) const noexcept { return root_ == other.root_; }
-  /// Null if the map is empty. For walks that skip the parts which two maps share.
+  /// Null if the map is empty. For traversals that skip the nodes which two maps share.
   [[nodiscard]] const trie_node<record>* root() const noexcept { return root_; }
 
   /// The record, or null. It lives as long as any map that contains it.
@@ -122,7 +122,7 @@ class persistent_map {
 
   static constexpr unsigned bits_per_level = 5;
   static constexpr unsigned hash_bits = 64;
-  static constexpr std::size_t levels_max = hash_bits / bits_per_level + 2;  // the last is a node of equal hashes
+  static constexpr std::size_t levels_max = hash_bits / bits_per_level + 2;  // the last level holds hash collisions
 
   [[nodiscard]] static constexpr std::uint32_t bit_at(std::uint64_t hash, unsigned shift) noexcept {
     return std::uint32_t{1} << ((hash >> shift) & 31U);
@@ -216,8 +216,9 @@ class persistent_map {
     return both;
   }
 
-  /// Removes `unwanted` from `at`, which must contain it, and takes over the reference to `at`. Returns the rest: a
-  /// node, a single record (because a node with one record would break the canonical form), or nothing.
+  /// Removes `unwanted` from `at`, which must contain it, and takes over the reference to `at`. Returns the remainder
+  /// of `at`: a node, a single record, or an empty slot. A single record is returned without its node, to keep the
+  /// canonical form.
   [[nodiscard]] static slot remove(node* at, unsigned shift, std::uint64_t hash, const key& unwanted,
                                    const record*& taken) noexcept {
     const std::uint32_t bit = shift < hash_bits ? bit_at(hash, shift) : 0;
@@ -244,7 +245,8 @@ class persistent_map {
   node* root_{nullptr};
 };
 
-/// Visits the records in the order of their hashes. It holds no reference, so the map must outlive it unchanged.
+/// Visits the records in the order of their hashes. It holds no reference, so the map must not be changed or destroyed
+/// while the iterator is in use.
 template <typename Index>
 class persistent_map<Index>::iterator {
  public:
@@ -282,7 +284,7 @@ class persistent_map<Index>::iterator {
     settle();
   }
 
-  /// Moves from the present slot to the next record, if the slot is not one.
+  /// Advances to the next record, unless the current slot already holds a record.
   void settle() noexcept {
     while (depth_ != 0) {
       const step here = path_[depth_ - 1];

@@ -23,7 +23,7 @@ template <unsigned Bits>
 struct by_key {
   using record = entry;
   using key = int;
-  static key key_of(const entry& one) { return one.key; }
+  static key key_of(const entry& stored) { return stored.key; }
   static std::uint64_t hash(key of) {
     const auto whole = hash_bytes({reinterpret_cast<const char*>(&of), sizeof of});
     return Bits == 64 ? whole : whole & ((std::uint64_t{1} << (Bits % 64)) - 1);
@@ -35,8 +35,8 @@ using model = std::map<int, int>;
 template <typename Map>
 [[nodiscard]] model contents_of(const Map& map) {
   model contents;
-  for (const auto& one : map) {
-    EXPECT_TRUE(contents.emplace(one.key, one.value).second) << "the key " << one.key << " came twice";
+  for (const auto& stored : map) {
+    EXPECT_TRUE(contents.emplace(stored.key, stored.value).second) << "the key " << stored.key << " came twice";
   }
   return contents;
 }
@@ -44,7 +44,7 @@ template <typename Map>
 template <typename Map>
 [[nodiscard]] std::vector<int> order_of(const Map& map) {
   std::vector<int> keys;
-  for (const auto& one : map) keys.push_back(one.key);
+  for (const auto& stored : map) keys.push_back(stored.key);
   return keys;
 }
 
@@ -97,7 +97,9 @@ void behaves_like_a_map(const std::vector<int>& steps) {
   return *rc::gen::scale(4.0, rc::gen::container<std::vector<int>>(rc::gen::inRange(-63, 64)));
 }
 
-RC_GTEST_PROP(persistent_map, behaves_like_a_map_whatever_is_done_to_it, ()) { behaves_like_a_map<64>(any_steps()); }
+RC_GTEST_PROP(persistent_map, behaves_like_a_map_for_any_sequence_of_changes, ()) {
+  behaves_like_a_map<64>(any_steps());
+}
 
 RC_GTEST_PROP(persistent_map, behaves_like_a_map_when_most_hashes_collide, ()) { behaves_like_a_map<3>(any_steps()); }
 
@@ -128,9 +130,9 @@ TEST(persistent_map, shares_all_but_one_path_with_its_copy) {
 TEST(persistent_map, lets_only_unshared_records_be_changed) {
   persistent_map<by_key<64>> map;
   for (int key = 0; key != 1'000; ++key) put(map, key, key);
-  auto* mine = map.find_unshared(7);
-  ASSERT_NE(mine, nullptr);
-  mine->value = 70;
+  auto* unshared = map.find_unshared(7);
+  ASSERT_NE(unshared, nullptr);
+  unshared->value = 70;
   EXPECT_EQ(map.find(7)->value, 70);
   {
     const auto copy = map;

@@ -44,7 +44,7 @@ using adapter_map = persistent_map<by_id<adapter>>;
 using deployed_adapter_map = persistent_map<by_id<deployed_adapter>>;
 
 /// A replica group. It is either deployed by an application or formed by the dynamic adapters that name it. A dynamic
-/// group ends with its last member.
+/// group is removed with its last member.
 struct replica_group final : counted<replica_group> {
   explicit replica_group(std::string_view id) : name{id} {}
   replica_group(const replica_group& other)

@@ -18,7 +18,7 @@ namespace muster::catalog {
 ///     adapter       1, id, replica group, proxy
 ///     application   1, IceGrid::ApplicationInfo
 ///
-/// Strings and bytes follow their length in LEB128. A deployed object has no row of its own.
+/// Strings and byte sequences are preceded by their length in LEB128. A deployed object has no row of its own.
 [[nodiscard]] row row_of(const object& record);
 [[nodiscard]] row row_of(const adapter& record);
 [[nodiscard]] row row_of(const application& record);
@@ -26,16 +26,16 @@ namespace muster::catalog {
 /// The row that erases a record.
 [[nodiscard]] row erasure(table from, std::uint64_t key);
 
-/// The content of a row's value; the members point into it. `corrupt` for malformed bytes, `incompatible` for another
-/// version.
+/// The content of a row's value; the members point into it. The functions below fail with `corrupt` for malformed
+/// bytes, and with `incompatible` for another version.
 struct object_row {
   std::string_view type;
-  byte_view proxy;  ///< checked
+  byte_view proxy;  ///< known to be well formed
 };
 struct adapter_row {
   std::string_view id;
   std::string_view replica_group;
-  byte_view proxy;  ///< checked
+  byte_view proxy;  ///< known to be well formed
 };
 [[nodiscard]] result<object_row> read_object_row(byte_view value);
 [[nodiscard]] result<adapter_row> read_adapter_row(byte_view value);

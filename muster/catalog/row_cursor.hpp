@@ -19,7 +19,7 @@ class row_cursor {
   row_cursor& operator=(row_cursor&&) noexcept = default;
   ~row_cursor() = default;
 
-  /// The next row, which has a value, or nothing after the last.
+  /// The next row, or nothing after the last one. The row always has a value: it is never an erasure.
   [[nodiscard]] std::optional<row> next();
 
  private:

@@ -19,7 +19,7 @@ using server_map = persistent_map<by_id<deployed_server>>;
 using group_map = persistent_map<by_id<replica_group>>;
 using application_map = persistent_map<by_id<application>>;
 
-/// The objects of one type. The entry ends with its last object.
+/// The objects of one type. The entry is removed with its last object.
 struct objects_of_type final : counted<objects_of_type> {
   explicit objects_of_type(ref<interned> in_type) noexcept : type{std::move(in_type)} {}
   objects_of_type(const objects_of_type& other) noexcept
@@ -32,7 +32,8 @@ struct objects_of_type final : counted<objects_of_type> {
 };
 using type_map = persistent_map<by_id<objects_of_type>>;
 
-/// The ids, and the names of objects, that an application claims or needs in vain (ownership.hpp).
+/// The ids and object names that an application claims but does not get, and the ids of replica groups that it needs
+/// but that do not exist (ownership.hpp).
 using disputed_names = std::set<std::string, std::less<>>;
 
 /// All durable data of the registry, with value semantics. A copy costs eight increments of counters, and shares its
@@ -48,7 +49,7 @@ using disputed_names = std::set<std::string, std::less<>>;
 /// - Every deployed entry belongs to an existing application.
 class state {
  public:
-  // Well-known objects, registered by themselves or by applications.
+  // Well-known objects, registered directly or by applications.
   [[nodiscard]] const object* find_object(identity_view id) const noexcept { return objects_.find(id); }
   [[nodiscard]] const object_map& objects() const noexcept { return objects_; }
   /// Null if no object has this type.
@@ -81,7 +82,7 @@ class state {
   [[nodiscard]] const deployed_server* find_server(std::string_view id) const noexcept { return servers_.find(id); }
   [[nodiscard]] const server_map& servers() const noexcept { return servers_; }
 
-  /// Null if there are none, as in any state that only today's rules have made.
+  /// Null if no name is disputed. Disputes arise only from changes that an earlier version has accepted.
   [[nodiscard]] const disputed_names* disputed() const noexcept { return disputed_.get(); }
 
   /// Compares all records, including their row keys. Two replicas at the same serial must have equal states. O(N).

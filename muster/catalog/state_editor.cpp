@@ -32,7 +32,7 @@ template <typename Index>
   return editable(groups, id);
 }
 
-void drop_if_idle(group_map& groups, std::string_view id) {
+void drop_if_unused(group_map& groups, std::string_view id) {
   const auto* group = groups.find(id);
   if (group != nullptr && !group->is_deployed() && group->members.empty() && group->deployed_members.empty()) {
     groups.erase(id);
@@ -84,7 +84,7 @@ void state_editor::erase_adapter(std::string_view id) {
 void state_editor::drop_from_group(const adapter& record) {
   if (record.replica_group().empty()) return;
   editable(edited_.groups_, record.replica_group()).members.erase(record.id());
-  drop_if_idle(edited_.groups_, record.replica_group());
+  drop_if_unused(edited_.groups_, record.replica_group());
 }
 
 void state_editor::put_application(const ref<application>& application) {
@@ -99,9 +99,9 @@ void state_editor::erase_application(std::string_view name) {
 std::vector<ref<application>> state_editor::withdraw_applications() {
   const auto all = edited_.applications_;  // a copy, because the loop changes the map
   std::vector<ref<application>> withdrawn;
-  for (const auto& one : all) {
-    undeploy(one);
-    withdrawn.push_back(edited_.applications_.erase(one.id()));
+  for (const auto& record : all) {
+    undeploy(record);
+    withdrawn.push_back(edited_.applications_.erase(record.id()));
   }
   edited_.disputed_ = nullptr;
   return withdrawn;
@@ -109,7 +109,7 @@ std::vector<ref<application>> state_editor::withdraw_applications() {
 
 void state_editor::settle_applications(std::vector<ref<application>> applications) {
   auto decided = decide_ownership(edited_, std::move(applications));
-  for (const auto& one : decided.applications) put_application(one);
+  for (const auto& record : decided.applications) put_application(record);
   if (!decided.disputed.empty()) {
     edited_.disputed_ = std::make_shared<const disputed_names>(std::move(decided.disputed));
   }
@@ -153,7 +153,7 @@ void state_editor::undeploy(const application& application) {
     for (const auto& allocatable : entry.allocatables) edited_.allocatables_.erase(view_of(allocatable.id));
     if (!entry.replica_group.empty() && edited_.groups_.find(entry.replica_group) != nullptr) {
       editable(edited_.groups_, entry.replica_group).deployed_members.erase(entry.id);
-      drop_if_idle(edited_.groups_, entry.replica_group);
+      drop_if_unused(edited_.groups_, entry.replica_group);
     }
     edited_.deployed_adapters_.erase(entry.id);
   }
@@ -162,7 +162,7 @@ void state_editor::undeploy(const application& application) {
     erase_objects(group.objects);
     if (edited_.groups_.find(group.id) == nullptr) continue;
     editable(edited_.groups_, group.id).deployment = nullptr;
-    drop_if_idle(edited_.groups_, group.id);
+    drop_if_unused(edited_.groups_, group.id);
   }
 }
 

@@ -8,7 +8,7 @@
 namespace muster::catalog {
 
 /// Changes a state record by record, and updates its indexes: the objects of each type, the members of groups, and the
-/// entries of applications. It does no checks; `apply` and `loader` do them before.
+/// entries of applications. It does no checks; `apply` and `loader` check first.
 class state_editor {
  public:
   explicit state_editor(state& edited) noexcept : edited_{edited} {}
@@ -23,14 +23,15 @@ class state_editor {
   void erase_object(identity_view id);
   void erase_adapter(std::string_view id);
 
-  /// Inserts an application with all its entries, or replaces the one with the same name. A group that both deploy
-  /// keeps its members from other applications.
+  /// Inserts an application with all its entries, or replaces the one with the same name. A group that both the old and
+  /// the new version deploy keeps its members from other applications.
   void put_application(const ref<application>& application);
   void erase_application(std::string_view name);
 
   /// Removes all applications with their entries, and returns them.
   [[nodiscard]] std::vector<ref<application>> withdraw_applications();
-  /// Inserts applications that may clash, into a state that has none. `decide_ownership` gives out the names.
+  /// Inserts applications whose names may clash into a state that has no applications. `decide_ownership` decides which
+  /// entry gets each name.
   void settle_applications(std::vector<ref<application>> applications);
 
  private:

@@ -15,8 +15,8 @@ namespace muster::catalog {
 template <typename Record>
 class trie_node;
 
-/// A slot of a trie node. It points to a record or to a child node; the lowest bit of the pointer tells which. The slot
-/// owns nothing: the node that contains it does.
+/// A slot of a trie node. It points to a record or to a child node; the lowest bit of the pointer is set for a child
+/// node. The slot owns nothing: the node that contains it does.
 template <typename Record>
 class trie_slot {
  public:
@@ -52,18 +52,19 @@ class trie_slot {
   std::uintptr_t bits_{0};
 };
 
-/// A node of the trie in `persistent_map`: one heap block of 16 bytes and the slots.
+/// A node of the trie in `persistent_map`: one heap block with a header of 16 bytes, followed by the slots.
 ///
 /// A node with a bitmap has one slot for each set bit, in the order of the bits. A node without a bitmap holds records
 /// with equal hashes, in the order of their keys. Functions that change a node take over the caller's reference and
-/// return a new one. It refers to the node itself if the caller had the only reference, otherwise to a changed copy.
+/// return a new one. The new reference is to the node itself if the caller had the only reference, otherwise to a
+/// changed copy.
 template <typename Record>
 class trie_node {
  public:
   using slot = trie_slot<Record>;
 
-  /// Creates a node with `slots` empty slots and one reference. If memory runs out, the process ends, because half a
-  /// change would be worse.
+  /// Creates a node with `slots` empty slots and one reference. If memory runs out, the process ends, because a
+  /// half-applied change would be worse.
   [[nodiscard]] static trie_node* make(std::uint32_t bitmap, std::size_t slots, std::size_t records) noexcept {
     // The allocator rounds up to 16 bytes, so an odd number of slots after the header wastes nothing.
     const auto capacity = static_cast<std::uint32_t>(slots | 1U);
@@ -136,7 +137,7 @@ class trie_node {
 
  private:
   /// The children are rarely in the processor's cache, and each atomic increment would wait for its own child. So this
-  /// function requests all of them at once.
+  /// function prefetches all of them first.
   void prefetch_all() const noexcept {
     for (std::size_t i = 0, end = slots(); i != end; ++i) at(i).prefetch();
   }
@@ -161,7 +162,7 @@ class trie_node {
 
   mutable std::atomic<std::uint32_t> references_{1};
   std::uint32_t bitmap_;
-  std::uint32_t records_;  // in this node and below it
+  std::uint32_t records_;  // the number of records in this node and below it
   std::uint32_t capacity_;
 };
 
