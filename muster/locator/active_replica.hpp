@@ -17,7 +17,7 @@ struct active_replica {
   catalog::encoded_proxy internal{};
   catalog::encoded_proxy session_manager{};
   catalog::encoded_proxy admin_session_manager{};
-  /// The replica has a user account mapper, on its internal endpoints.
+  /// Whether the replica serves a user account mapper on its internal endpoints.
   bool has_user_account_mapper{false};
 
   friend bool operator==(const active_replica&, const active_replica&) = default;

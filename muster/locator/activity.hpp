@@ -12,13 +12,13 @@
 
 namespace muster::locator {
 
-/// Whether a locate request can get an adapter that is not registered now.
+/// Whether an adapter that is not registered now can become active for a locate request.
 enum class prospect : std::uint8_t {
   startable,  ///< its server starts on demand
   starting,   ///< its server is being activated
   awaited,    ///< its node is expected to report soon
   doubtful,   ///< a last resort: its server has just failed or is not reported yet, or its node is silent
-  none,       ///< its server is disabled, starts only by hand, or runs without it; or its node is away
+  none,       ///< its server is disabled, starts only manually or runs without the adapter, or its node is down
 };
 
 enum class node_presence : std::uint8_t {
@@ -35,7 +35,7 @@ struct node_condition final : catalog::counted<node_condition> {
 
   std::string name;
   node_presence presence;
-  std::array<float, 3> load;  ///< by `load_sample`; negative if the node cannot measure it
+  std::array<float, 3> load;  ///< indexed by `load_sample`; negative if the node cannot measure it
 };
 
 struct server_condition final : catalog::counted<server_condition> {
@@ -60,18 +60,18 @@ struct activity {
 
   [[nodiscard]] prospect prospect_of(const descriptor::adapter_entry& adapter) const noexcept;
 
-  /// The load of the adapter's node times its load factor. Infinite unless the node is responsive. `sample` is an index
-  /// of `node_condition::load`.
+  /// The load of the adapter's node, multiplied by the server's load factor. Infinite unless the node is responsive.
+  /// `sample` is an index of `node_condition::load`.
   [[nodiscard]] float load_of(const descriptor::adapter_entry& adapter, std::size_t sample) const noexcept;
 };
 
-/// The load that Ice 3.7 assumes where it knows none.
+/// The load that Ice 3.7 assumes if the real load is unknown.
 inline constexpr float assumed_load = 1.0F;
 
 /// The adapters that could answer a locate request once they are active.
 struct demand {
   std::vector<std::string> adapters{};  ///< the preferred one first
-  std::size_t wanted{1};                ///< how many of them to activate at once
+  std::size_t wanted{1};                ///< how many of them to activate at the same time
 };
 
 }  // namespace muster::locator

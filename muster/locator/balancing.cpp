@@ -13,10 +13,10 @@ using descriptor::load_balancing;
 
 struct candidate {
   const descriptor::adapter_entry* adapter{};
-  catalog::proxy_view proxy{};  // null unless it is active
+  catalog::proxy_view proxy{};  // null unless the adapter is active
   bool is_startable{false};
   float load{0};
-  std::uint64_t lot{0};  // decides between equal loads
+  std::uint64_t tie_breaker{0};  // random; decides between equal loads
 };
 
 using candidates = boost::container::small_vector<candidate, 8>;
@@ -45,7 +45,8 @@ usable_members usable_members_of(const catalog::replica_group& group, const acti
   return members;
 }
 
-// Adapters may name a group before the application that deploys it exists. Until then it returns all its members.
+// Adapters may name a group before the application that deploys it exists. Until then the group returns all its
+// members.
 const descriptor::replica_group_entry& rules_of(const catalog::replica_group& group) {
   static const auto undeployed = [] {
     descriptor::replica_group_entry rules;
@@ -79,10 +80,10 @@ void order(candidates& list, const descriptor::replica_group_entry& rules, const
     case load_balancing::adaptive:
       for (auto& member : list) {
         member.load = running.load_of(*member.adapter, sample_of(rules.load_sample));
-        member.lot = random();
+        member.tie_breaker = random();
       }
       std::sort(list.begin(), list.end(), [](const candidate& left, const candidate& right) {
-        return std::tie(left.load, left.lot) < std::tie(right.load, right.lot);
+        return std::tie(left.load, left.tie_breaker) < std::tie(right.load, right.tie_breaker);
       });
       return;
     case load_balancing::round_robin:

@@ -17,9 +17,10 @@ namespace muster::locator {
 
 /// The members of a deployed replica group for one locate request.
 struct selection {
-  /// The active members of the answer, at most n-replicas of them.
+  /// The active members that form the answer. Their number is at most the group's `n-replicas`.
   boost::container::small_vector<catalog::proxy_view, 8> proxies;
-  /// The inactive members that the policy chose and that can start. If `proxies` is empty, all that may become active.
+  /// The inactive members that the policy chose and that can start. If `proxies` is empty, this lists all members that
+  /// may become active.
   demand missing;
 };
 

@@ -40,7 +40,7 @@ class ice_reader {
     return std::bit_cast<std::int32_t>(std::uint32_t{at[0]} | std::uint32_t{at[1]} << 8U | std::uint32_t{at[2]} << 16U |
                                        std::uint32_t{at[3]} << 24U);
   }
-  /// A size: one byte, or 255 and a signed 32-bit integer. A negative one fails.
+  /// A size: one byte, or 255 and a signed 32-bit integer. A negative size makes the reader fail.
   [[nodiscard]] std::size_t size() noexcept {
     const std::uint8_t first = u8();
     if (first != 255) return first;
@@ -54,7 +54,7 @@ class ice_reader {
     if (items > rest_.size() / item_bytes_min) set_failed();
     return failed_ ? 0 : items;
   }
-  /// The following results are views into the input.
+  /// The following functions return views into the input.
   [[nodiscard]] std::string_view string() noexcept {
     const byte_view at = take(size());
     return {reinterpret_cast<const char*>(at.data()), at.size()};
@@ -82,7 +82,7 @@ class ice_reader {
   bool failed_{false};
 };
 
-/// These functions append the same types to `out`.
+/// These functions append the types that `ice_reader` reads to `out`.
 inline void append(bytes& out, byte_view content) { out.insert(out.end(), content.begin(), content.end()); }
 
 inline void append_i32(bytes& out, std::int32_t value) {

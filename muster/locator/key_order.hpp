@@ -7,8 +7,9 @@
 
 namespace muster::locator {
 
-/// The order in which Ice 3.7 lists names that were registered at run time. Its database stores a string after its
-/// length, so shorter strings come first. Clients see this order in lists and in the endpoints of a replica group.
+/// The order in which Ice 3.7 lists names that were registered at run time. Its database stores each string with its
+/// length in front, so shorter strings come first. Clients see this order in lists and in the endpoints of a replica
+/// group.
 [[nodiscard]] inline bool key_less(std::string_view left, std::string_view right) noexcept {
   return std::tuple{left.size(), left} < std::tuple{right.size(), right};
 }

@@ -53,7 +53,8 @@ const std::string& text_of(catalog::identity_view id, std::string& buffer) {
 
 object_entry entry_of(const catalog::object& object) { return {object.proxy(), object.type(), object.application()}; }
 
-// Visits all listed objects: first the registry's own, then the catalog's, without those that an own object hides.
+// Visits all listed objects: first the registry's own, then the catalog's. A catalog object is skipped if the registry
+// has its own object with the same identity.
 template <typename Stored, typename Visit>
 void for_each_listed(const view& from, const Stored& stored, Visit&& visit) {
   for (const auto& own : from.own->objects()) {

@@ -12,7 +12,7 @@
 namespace muster::locator {
 
 /// The lists of objects and adapters that `IceGrid::Admin` returns: the registry's own objects together with the
-/// catalog's. All results point into the given `view` and are valid as long as it.
+/// catalog's. All results point into the given `view` and are valid as long as the view lives.
 
 struct object_entry {
   byte_view proxy;
@@ -21,7 +21,7 @@ struct object_entry {
   std::string_view application;
 };
 
-/// `Admin::getObjectInfo`; `not_found` names the identity.
+/// `Admin::getObjectInfo`. Fails with `not_found` for an unknown identity.
 [[nodiscard]] result<object_entry> find_object_entry(const view& from, catalog::identity_view id);
 
 /// `Admin::getObjectInfosByType`. Objects of applications come first, ordered by category and name. The others follow

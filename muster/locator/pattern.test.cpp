@@ -10,20 +10,20 @@ TEST(pattern, that_is_empty_matches_everything) {
   EXPECT_TRUE(pattern{""}.matches("Demo/hello"));
 }
 
-TEST(pattern, without_a_star_is_the_text_itself) {
+TEST(pattern, without_a_star_matches_only_the_same_text) {
   EXPECT_TRUE(pattern{"Demo/hello"}.matches("Demo/hello"));
   EXPECT_FALSE(pattern{"Demo/hello"}.matches("Demo/hello2"));
   EXPECT_FALSE(pattern{"Demo/hello"}.matches("Demo/hell"));
   EXPECT_FALSE(pattern{"x"}.matches(""));
 }
 
-TEST(pattern, star_stands_for_any_run_of_characters_wherever_it_is) {
+TEST(pattern, star_matches_any_characters_at_any_position) {
   EXPECT_TRUE(pattern{"*"}.matches("anything"));
   EXPECT_TRUE(pattern{"Demo*"}.matches("Demo/hello"));
   EXPECT_TRUE(pattern{"*hello"}.matches("Demo/hello"));
   EXPECT_TRUE(pattern{"De*lo"}.matches("Demo/hello"));
   EXPECT_FALSE(pattern{"De*la"}.matches("Demo/hello"));
-  EXPECT_TRUE(pattern{"Demo/hello*"}.matches("Demo/hello")) << "also for none";
+  EXPECT_TRUE(pattern{"Demo/hello*"}.matches("Demo/hello")) << "the star also matches no characters";
 }
 
 TEST(pattern, star_does_not_let_the_two_ends_overlap) {
@@ -31,7 +31,7 @@ TEST(pattern, star_does_not_let_the_two_ends_overlap) {
   EXPECT_TRUE(pattern{"abc*bcd"}.matches("abcbcd"));
 }
 
-TEST(pattern, second_star_stands_for_itself) {
+TEST(pattern, second_star_is_a_literal_character) {
   EXPECT_TRUE(pattern{"a*b*"}.matches("a-b*"));
   EXPECT_FALSE(pattern{"a*b*"}.matches("a-b-c"));
 }

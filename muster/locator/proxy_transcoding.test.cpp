@@ -84,7 +84,7 @@ TEST(proxy_transcoding, writes_1_0_as_the_ice_runtime_does) {
   }
 }
 
-TEST(proxy_transcoding, reads_1_0_and_takes_the_versions_that_it_does_not_carry_for_1_0) {
+TEST(proxy_transcoding, reads_1_0_and_sets_the_missing_versions_to_1_0) {
   for (const auto& sample : samples) {
     const auto out = transcode(from_hex(sample.in_1_0), encoding::v1_0, encoding::v1_1);
     ASSERT_TRUE(out) << sample.text;
@@ -103,7 +103,7 @@ TEST(proxy_transcoding, keeps_a_proxy_in_its_own_encoding_as_it_is) {
   }
 }
 
-TEST(proxy_transcoding, takes_an_identity_without_a_name_for_the_null_proxy_as_ice_does) {
+TEST(proxy_transcoding, treats_an_identity_without_a_name_as_the_null_proxy_as_ice_does) {
   bytes input = from_hex("0003636174ff");
   ice_reader in{input};
   bytes out;
@@ -113,7 +113,7 @@ TEST(proxy_transcoding, takes_an_identity_without_a_name_for_the_null_proxy_as_i
 }
 
 TEST(proxy_transcoding, copies_an_endpoint_whose_content_does_not_fit_its_type) {
-  // A tcp endpoint with one byte too many, and one of an encoding from the future.
+  // A tcp endpoint with one byte too many, and one in an unknown later encoding.
   const auto odd = from_hex(
       "0178000000000100010102"
       "01000d0000000101016801000000"

@@ -12,9 +12,9 @@
 
 namespace muster::locator {
 
-/// The operations of `IceGrid::Query`. `findObjectById` is missing: it is `resolver::find_object`, with a null proxy
-/// for an unknown object. Returned proxies point into the given `view`. As in Ice 3.7, the queries by type leave out
-/// the objects of disabled servers.
+/// The operations of `IceGrid::Query`. `findObjectById` is not here: it uses `resolver::find_object`, and returns a
+/// null proxy for an unknown object. Returned proxies point into the given `view`. As in Ice 3.7, the queries by type
+/// leave out the objects of disabled servers.
 
 /// A random object of the type, each with the same probability; the null proxy if there is none.
 [[nodiscard]] byte_view find_object_of_type(const view& from, std::string_view type, prng& random);
@@ -24,7 +24,7 @@ namespace muster::locator {
 [[nodiscard]] byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_and_sample& wanted,
                                                                  prng& random);
 
-/// A longer list of objects is not sorted, because sorting would block the dispatch thread for too long.
+/// A list with more objects than this is not sorted, because sorting would block the dispatch thread for too long.
 inline constexpr std::size_t ordered_objects_max = 10'000;
 
 /// All objects of a type, in the order of `list_objects_of_type` if there are at most `ordered_objects_max`.

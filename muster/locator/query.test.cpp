@@ -154,7 +154,7 @@ TEST(query, all_of_a_type_is_complete_above_the_limit_for_sorting) {
   for (std::size_t i = 0; i <= ordered_objects_max; ++i)
     from.object(direct({std::to_string(i), ""}, {1}), "::IceGrid::Query");
   auto all = identities(find_all_objects_of_type(from, "::IceGrid::Query"));
-  EXPECT_EQ(all.size(), ordered_objects_max + 2) << "the registry's own is one of them";
+  EXPECT_EQ(all.size(), ordered_objects_max + 2) << "the list includes the registry's own Query object";
   std::sort(all.begin(), all.end());
   EXPECT_EQ(std::adjacent_find(all.begin(), all.end()), all.end());
 }
@@ -192,7 +192,7 @@ TEST(query, all_replicas_include_members_that_are_not_available) {
                                 copy(catalog::encoded_proxy::indirect({"obj", ""}, "m2").content())}));
 }
 
-TEST(query, all_replicas_are_none_for_any_other_proxy) {
+TEST(query, all_replicas_are_empty_for_a_proxy_that_is_not_replicated) {
   view_builder from;
   from.adapter("alone", "", dummy({3})).own(own_objects());
   EXPECT_TRUE(find_all_replicas(from, catalog::encoded_proxy{}.view()).empty());
@@ -265,7 +265,7 @@ TEST(listing, of_adapters_has_the_members_of_groups_and_null_for_inactive_adapte
   EXPECT_EQ(list_adapter_ids(from), (std::vector<std::string_view>{"G", "m1", "m2", "dyn", "DG"}));
 }
 
-TEST(listing, of_a_deployed_group_without_members_is_empty_and_no_error) {
+TEST(listing, of_a_deployed_group_without_members_is_empty_and_not_an_error) {
   view_builder from;
   from.application(application("app", "G", policy<IceGrid::RandomLoadBalancingPolicy>("1"), {}));
   const auto group = find_adapter_entries(from, "G");

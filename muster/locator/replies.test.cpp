@@ -38,13 +38,13 @@ TEST(replies, carry_the_null_proxy_as_two_zero_bytes) {
   EXPECT_EQ(out, (bytes{8, 0, 0, 0, 1, 1, 0, 0}));
 }
 
-TEST(replies, are_written_behind_what_is_in_the_buffer) {
+TEST(replies, are_appended_to_the_buffer) {
   bytes out{9};
   append_null_reply(encoding::v1_1, out);
   EXPECT_EQ(out, (bytes{9, 8, 0, 0, 0, 1, 1, 0, 0}));
 }
 
-TEST(replies, carry_a_sequence_of_proxies_also_a_long_one) {
+TEST(replies, carry_short_and_long_sequences_of_proxies) {
   const auto proxy = catalog::encoded_proxy::indirect({"a", ""}, "");
   std::vector<byte_view> proxies{proxy.content(), proxy.content()};
   bytes out;
@@ -58,7 +58,7 @@ TEST(replies, carry_a_sequence_of_proxies_also_a_long_one) {
   proxies.assign(300, proxy.content());
   out.clear();
   append_proxies_reply(encoding::v1_1, proxies, out);
-  EXPECT_EQ(out[6], 255) << "254 is the last size of one byte";
+  EXPECT_EQ(out[6], 255) << "a size above 254 needs the long form";
   EXPECT_EQ(out.size(), 6 + 5 + 300 * proxy.content().size());
 
   out.clear();

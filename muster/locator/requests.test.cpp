@@ -81,17 +81,17 @@ TEST(requests, read_a_registration_and_store_its_proxy_in_1_1) {
   EXPECT_EQ(read->params.proxy.view().encoding, (descriptor::version{1, 0}));
   EXPECT_EQ(read->params.proxy.view().endpoint_count, 1U);
 
-  const bytes taken_back = params(encoding::v1_1, [&](bytes& out) {
+  const bytes unregistration = params(encoding::v1_1, [&](bytes& out) {
     append_string(out, "adapter");
     out.insert(out.end(), 2, 0);
   });
-  const auto null = read_adapter_registration(taken_back);
+  const auto null = read_adapter_registration(unregistration);
   ASSERT_TRUE(null);
   EXPECT_TRUE(null->params.proxy.is_null());
   EXPECT_EQ(null->params.replica_group_id, "");
 }
 
-TEST(requests, refuse_an_encoding_that_does_not_exist_yet) {
+TEST(requests, refuse_an_unknown_encoding) {
   for (const auto& [major, minor] : {std::pair{1, 2}, std::pair{2, 0}, std::pair{0, 1}}) {
     bytes input = identity_params(encoding::v1_1, "hello", "");
     input[4] = static_cast<std::uint8_t>(major);
@@ -131,7 +131,7 @@ TEST(requests, refuse_a_size_beyond_the_end_without_allocating_for_it) {
   EXPECT_FALSE(read_string(negative));
 }
 
-RC_GTEST_PROP(requests, survive_any_bytes_behind_a_right_header, (bytes content)) {
+RC_GTEST_PROP(requests, survive_any_bytes_after_a_valid_header, (bytes content)) {
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
     const bytes input = params(version, [&](bytes& out) { append(out, content); });
     (void)read_no_params(input);

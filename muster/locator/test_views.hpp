@@ -66,7 +66,7 @@ class view_builder {
     return *this;
   }
 
-  operator const view&() const { return made_; }  // NOLINT(google-explicit-constructor): a builder stands for its view
+  operator const view&() const { return made_; }  // NOLINT(google-explicit-constructor): tests pass a builder as a view
 
  private:
   view made_;

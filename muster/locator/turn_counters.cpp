@@ -8,7 +8,7 @@ turn_counters::turn_counters() : places_{std::make_unique<std::array<place, plac
 
 std::uint32_t turn_counters::take(std::string_view group) noexcept {
   const std::uint64_t hash = catalog::hash_bytes(group) | 1U;  // never 0, which marks a free place
-  // The low bit is always 1 now, so it is left out.
+  // The lowest bit is always 1, so the index does not use it.
   const std::size_t home = static_cast<std::size_t>(hash >> 1U) % places;
   for (std::size_t probe = 0; probe < probes_max; ++probe) {
     place& here = (*places_)[(home + probe) % places];

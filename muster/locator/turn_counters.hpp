@@ -11,9 +11,9 @@ namespace muster::locator {
 
 /// Counts the turns of each replica group with round-robin balancing. Lock-free; any thread may use it.
 ///
-/// The number of counters is fixed, which bounds memory however many groups come and go. A group claims a free counter
-/// at its first request. If other groups hold all the counters that it may use, it shares one of them, and its turns
-/// are then only roughly even.
+/// The number of counters is fixed, which bounds memory however many groups are added and removed. A group claims a
+/// free counter at its first request. If other groups hold all the counters that it may use, it shares one of them, and
+/// its turns are then only roughly even.
 class turn_counters {
  public:
   static constexpr std::size_t places = 4096;

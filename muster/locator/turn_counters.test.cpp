@@ -10,7 +10,7 @@
 namespace muster::locator {
 namespace {
 
-TEST(turn_counters, count_each_group_alone) {
+TEST(turn_counters, count_each_group_separately) {
   turn_counters turns;
   EXPECT_EQ(turns.take("a"), 0U);
   EXPECT_EQ(turns.take("b"), 0U);
@@ -26,19 +26,19 @@ TEST(turn_counters, give_a_turn_to_one_thread_only) {
   std::vector<std::vector<std::uint32_t>> taken(4);
   {
     std::vector<std::jthread> threads;
-    for (auto& mine : taken) {
-      threads.emplace_back([&turns, &mine] {
-        for (std::uint32_t i = 0; i < each; ++i) mine.push_back(turns.take("group"));
+    for (auto& of_thread : taken) {
+      threads.emplace_back([&turns, &of_thread] {
+        for (std::uint32_t i = 0; i < each; ++i) of_thread.push_back(turns.take("group"));
       });
     }
   }
   std::vector<std::uint32_t> all;
-  for (const auto& mine : taken) all.insert(all.end(), mine.begin(), mine.end());
+  for (const auto& of_thread : taken) all.insert(all.end(), of_thread.begin(), of_thread.end());
   std::sort(all.begin(), all.end());
   for (std::uint32_t i = 0; i < all.size(); ++i) ASSERT_EQ(all[i], i);
 }
 
-TEST(turn_counters, go_on_counting_when_there_are_more_groups_than_places) {
+TEST(turn_counters, keep_counting_when_there_are_more_groups_than_places) {
   turn_counters turns;
   for (std::size_t i = 0; i < 4 * turn_counters::places; ++i) (void)turns.take("group " + std::to_string(i));
   const auto first = turns.take("one more");

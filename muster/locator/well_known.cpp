@@ -34,7 +34,8 @@ class builder {
     });
   }
 
-  // A twoway proxy with one endpoint member (such as `client`) of all replicas. If `first` is set, its endpoints lead.
+  // A twoway proxy with the endpoints of all replicas. `member` selects the adapter, such as `client`. If `first` is
+  // set, its endpoints come first.
   [[nodiscard]] encoded_proxy of_all(std::string_view name, endpoint_of member, const active_replica* first) const {
     std::vector<catalog::proxy_view> several;
     if (first != nullptr) several.push_back((first->*member).view());

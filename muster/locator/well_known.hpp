@@ -24,18 +24,18 @@ struct own_object {
 
 /// The well-known objects of the registry itself, the same as in Ice 3.7, for one set of active replicas. Immutable; a
 /// new one is made when the replicas change. These objects are not part of the catalog and take precedence over it. The
-/// category that equals the instance name is reserved for them, also for those of inactive replicas.
+/// category that equals the instance name is reserved for them, including the objects of inactive replicas.
 ///
 ///     Locator, Query, LocatorRegistry         with the endpoints of all replicas: the master's, then by name
-///     Registry                                of the master; without an active one, unlisted, at the last master's
-///                                             endpoints: icegridadmin tries a slave only after a master has not
-///                                             answered
+///     Registry                                of the master. If no master is active, it is not listed and has the last
+///                                             master's endpoints, because icegridadmin tries a slave only after the
+///                                             master has failed to answer
 ///     Registry-<replica>                      of a slave
-///     Locator-<replica>                       of each (not listed)
-///     InternalRegistry-<replica>              of each
+///     Locator-<replica>                       of each replica (not listed)
+///     InternalRegistry-<replica>              of each replica
 ///     SessionManager, SSLSessionManager       of the master, where configured
 ///     AdminSessionManager[-<replica>], AdminSSLSessionManager[-<replica>], RegistryUserAccountMapper[-<replica>]
-///                                             of each where configured, with the suffix on a slave
+///                                             of each replica, where configured; only slaves have the suffix
 class well_known {
  public:
   /// No objects: the instance has no active replica yet.

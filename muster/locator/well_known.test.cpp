@@ -65,7 +65,7 @@ TEST(well_known, objects_of_the_instance_carry_the_endpoints_of_all_replicas_the
   }
 }
 
-TEST(well_known, registry_is_found_where_the_master_was_while_it_is_away) {
+TEST(well_known, registry_has_the_last_masters_endpoints_while_no_master_is_active) {
   const auto gone = master();
   const auto without = well_known::make("T", "S1", std::vector{slave("S1", 10)}, &gone);
   const own_object* registry = without->find({"Registry", "T"});
@@ -89,7 +89,7 @@ TEST(well_known, proxies_that_a_caller_keeps_have_the_answering_replica_first) {
   EXPECT_EQ(ports_of(on_master->locator_registry().content()), (std::vector{2, 11, 21}));
 }
 
-TEST(well_known, local_proxies_have_the_answering_replicas_endpoints_alone) {
+TEST(well_known, local_proxies_have_only_the_answering_replicas_endpoints) {
   const std::vector replicas{master(), slave("S1", 10)};
   const auto on_master = well_known::make("T", "Master", replicas);
   EXPECT_EQ(identity_of(on_master->local_registry().content()), "T/Registry");
@@ -100,7 +100,7 @@ TEST(well_known, local_proxies_have_the_answering_replicas_endpoints_alone) {
   EXPECT_EQ(ports_of(on_s1->local_query().content()), std::vector{10});
 }
 
-TEST(well_known, session_managers_are_of_the_master_and_administrative_ones_of_every_replica_that_has_them) {
+TEST(well_known, only_the_master_has_session_managers_but_any_replica_may_have_administrative_ones) {
   auto with_managers = [](active_replica replica, int port) {
     replica.session_manager = dummy({port});
     replica.admin_session_manager = dummy({port + 1});
