@@ -1,4 +1,4 @@
-// How an allocation table takes a new offer.
+// The part of `allocation_table` that handles a new offer (offer.hpp).
 
 #include <algorithm>
 
@@ -19,9 +19,9 @@ void allocation_table::handle_offer(offer present) {
       finish(ticket, fail(unknown(request.target)));
     }
   }
-  agenda due;
-  for (const auto& [target, line] : queues_) schedule(line, due);
-  serve(std::move(due));
+  agenda pending;
+  for (const auto& [target, target_queue] : queues_) schedule(target_queue, pending);
+  serve(std::move(pending));
 }
 
 void allocation_table::index_offer() {
@@ -37,12 +37,12 @@ void allocation_table::index_offer() {
     }
   }
   const auto state_of = [](const object_state* object) { return object->host->offered->state; };
-  for (auto& [target, line] : queues_) {
+  for (auto& [target, target_queue] : queues_) {
     if (std::holds_alternative<Ice::Identity>(target)) continue;
-    const auto best = state_of(std::ranges::min(line.choices, {}, state_of));
+    const auto best = state_of(std::ranges::min(target_queue.choices, {}, state_of));
     const auto chosen = best == availability::unreachable ? best : availability::ready;
-    line.is_enabled = best != availability::disabled;
-    std::erase_if(line.choices, [&](const object_state* object) { return state_of(object) != chosen; });
+    target_queue.is_enabled = best != availability::disabled;
+    std::erase_if(target_queue.choices, [&](const object_state* object) { return state_of(object) != chosen; });
   }
 }
 

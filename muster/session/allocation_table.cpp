@@ -23,21 +23,23 @@ allocation_ticket allocation_table::handle_request(session_id asker, const alloc
   if (deadline != instant_never) deadlines_.emplace(deadline, ticket);
   enqueue(ticket, waiters_[ticket] = {asker, target, deadline});
   serve({{ticket, &queues_.at(target)}});
-  // The limits come last, so that a session gets a free object even if the queue is full.
+  // The limits are checked last, so that a session gets a free object even if the queue is full.
   if (tickets.size() > limits_.waiting_per_session_max) {
-    finish(ticket, fail(errc::limit_exceeded, "{} allocations of this session wait already", tickets.size() - 1));
+    finish(ticket,
+           fail(errc::limit_exceeded, "{} allocations of this session are already waiting", tickets.size() - 1));
   } else if (waiters_.size() > limits_.waiting_max) {
-    finish(ticket, fail(errc::limit_exceeded, "{} allocations wait at this registry already", limits_.waiting_max));
+    finish(ticket,
+           fail(errc::limit_exceeded, "{} allocations are already waiting at this registry", limits_.waiting_max));
   }
   return ticket;
 }
 
 result<void> allocation_table::check(session_id asker, const allocation_target& target) const {
-  const auto line = queues_.find(target);
-  if (line == queues_.end()) return fail(unknown(target));
+  const auto target_queue = queues_.find(target);
+  if (target_queue == queues_.end()) return fail(unknown(target));
   if (const auto* id = std::get_if<Ice::Identity>(&target)) {
     if (objects_of(asker).contains(*id)) return fail(held_already());
-  } else if (!line->second.is_enabled) {
+  } else if (!target_queue->second.is_enabled) {
     return fail(errc::unavailable, "no allocatable objects with type `{}' enabled", std::get<std::string>(target));
   }
   return {};
@@ -52,16 +54,16 @@ error allocation_table::unknown(const allocation_target& target) {
 }
 
 void allocation_table::enqueue(allocation_ticket ticket, const waiter& request) {
-  auto& line = queues_.at(request.target);
-  line.tickets.insert(ticket);
-  line.by_session.emplace(request.asker, ticket);
+  auto& target_queue = queues_.at(request.target);
+  target_queue.tickets.insert(ticket);
+  target_queue.by_session.emplace(request.asker, ticket);
 }
 
 void allocation_table::finish(allocation_ticket ticket, result<Ice::Identity> outcome) {
   const auto& request = waiters_.at(ticket);
-  if (const auto line = queues_.find(request.target); line != queues_.end()) {
-    line->second.tickets.erase(ticket);
-    line->second.by_session.erase({request.asker, ticket});
+  if (const auto target_queue = queues_.find(request.target); target_queue != queues_.end()) {
+    target_queue->second.tickets.erase(ticket);
+    target_queue->second.by_session.erase({request.asker, ticket});
   }
   clients_.at(request.asker).tickets.erase(ticket);
   deadlines_.erase({request.deadline, ticket});
@@ -81,32 +83,33 @@ std::optional<allocation_ticket> allocation_table::queue::first_of(session_id as
   return first->second;
 }
 
-void allocation_table::schedule(const queue& line, agenda& due) {
-  if (!line.tickets.empty()) due.emplace(*line.tickets.begin(), &line);
+void allocation_table::schedule(const queue& target_queue, agenda& pending) {
+  if (!target_queue.tickets.empty()) pending.emplace(*target_queue.tickets.begin(), &target_queue);
 }
 
-// A grant never makes an older request grantable. So a queue's place on the agenda can only be too early.
-void allocation_table::serve(agenda due) {
-  while (!due.empty()) {
-    const auto [place, line] = *due.begin();
-    due.erase(due.begin());
-    const auto found = first_match(*line);
+// A grant never makes an older request grantable. So a queue can be too early on the agenda, but never too late. A
+// queue that is too early is put back at the ticket of its first grantable request.
+void allocation_table::serve(agenda pending) {
+  while (!pending.empty()) {
+    const auto [place, target_queue] = *pending.begin();
+    pending.erase(pending.begin());
+    const auto found = first_match(*target_queue);
     if (!found) continue;
     if (found->ticket == place) grant(*found);
-    due.emplace(found->ticket, line);
+    pending.emplace(found->ticket, target_queue);
   }
 }
 
-std::optional<allocation_table::match> allocation_table::first_match(const queue& line) {
-  if (line.tickets.empty()) return std::nullopt;
+std::optional<allocation_table::match> allocation_table::first_match(const queue& target_queue) {
+  if (target_queue.tickets.empty()) return std::nullopt;
   std::optional<match> oldest;
   std::uint64_t equals = 0;
-  for (auto* object : line.choices) {
+  for (auto* object : target_queue.choices) {
     if (object->is_held) continue;
     const auto& holders = object->host->holders;
     const bool is_reserved = object->host->is_exclusive && !holders.empty();
     if (is_reserved && holders.size() > 1) continue;
-    const auto ticket = is_reserved ? line.first_of(holders.begin()->first) : *line.tickets.begin();
+    const auto ticket = is_reserved ? target_queue.first_of(holders.begin()->first) : *target_queue.tickets.begin();
     if (!ticket || (oldest && *ticket > oldest->ticket)) continue;
     if (oldest && *ticket < oldest->ticket) equals = 0;
     // Reservoir sampling: each object that the request could get is equally likely.
@@ -121,7 +124,7 @@ void allocation_table::grant(const match& found) {
   hold(asker, *found.object);
   update_owner(found.object->host->offered->id);
   finish(found.ticket, id);
-  // The session must not wait for itself.
+  // The session's other requests for this object fail. Otherwise they would wait for an object that the session holds.
   while (const auto repeated = queues_.at(id).first_of(asker)) finish(*repeated, fail(held_already()));
 }
 
@@ -156,10 +159,10 @@ result<bool> allocation_table::handle_release(session_id holder, const Ice::Iden
   const auto object = objects_.find(id);
   if (object == objects_.end()) return fail(unknown(id));
   if (!objects_of(holder).contains(id)) return fail(errc::conflict, "can't release object which is not allocated");
-  agenda due;
-  vacate(holder, object->second, due);
+  agenda pending;
+  vacate(holder, object->second, pending);
   const bool frees_server = object->second.host->holders.empty();
-  serve(std::move(due));
+  serve(std::move(pending));
   return frees_server;
 }
 
@@ -168,16 +171,16 @@ void allocation_table::handle_ended(session_id ended) {
   if (found == clients_.end()) return;
   const auto& own = found->second;
   while (!own.tickets.empty()) finish(*own.tickets.begin(), fail(errc::unavailable, "session destroyed"));
-  agenda due;
-  while (!own.objects.empty()) vacate(ended, objects_.at(*own.objects.begin()), due);
+  agenda pending;
+  while (!own.objects.empty()) vacate(ended, objects_.at(*own.objects.begin()), pending);
   clients_.erase(found);
-  serve(std::move(due));
+  serve(std::move(pending));
 }
 
-void allocation_table::vacate(session_id holder, object_state& object, agenda& due) {
+void allocation_table::vacate(session_id holder, object_state& object, agenda& pending) {
   const auto offer_again = [&](const offered_object& freed) {
-    schedule(queues_.at(freed.id), due);
-    schedule(queues_.at(freed.type), due);
+    schedule(queues_.at(freed.id), pending);
+    schedule(queues_.at(freed.type), pending);
   };
   object.is_held = false;
   --held_;

@@ -27,7 +27,8 @@ struct allocation_limits {
   std::size_t waiting_per_session_max{10'000};
 };
 
-/// The driver performs the effects in the order of the members, so a server has its owner before that owner is told.
+/// The caller performs the effects in the order of the members. So a server has its new owner before that owner gets
+/// its answer.
 struct allocation_effects {
   struct owner_change {
     std::string server;
@@ -36,23 +37,26 @@ struct allocation_effects {
   struct answer {
     allocation_ticket ticket;
     session_id asker;
-    /// `not_found`: no such object. `timed_out`. Other codes only carry their message.
+    /// `not_found`: the object does not exist. `timed_out`: the deadline has passed. For all other codes only the
+    /// message matters.
     result<Ice::Identity> outcome;
   };
 
   std::vector<owner_change> owners;
-  std::set<session_id> changed;  ///< their objects or servers may have changed
+  std::set<session_id> changed;  ///< the sessions whose objects or servers may have changed
   std::vector<answer> answers;
 };
 
 /// Which session holds which object, and which requests wait. Sans-IO, owned by one strand.
 ///
 /// These rules hold after each call:
-/// - An object has at most one holder. It keeps it until the release, the end of the session, or its own removal.
-/// - No request waits that could be granted. Of those that could be, by identity or by type, the oldest was.
-/// - The owner of an exclusive server is the only session that holds objects of it. If an update makes a server
-///   exclusive while several sessions do, they keep their objects, and it grants no more until one session is left.
-///   If an update makes it shared, its owner keeps it until the release.
+/// - An object has at most one holder. The holder keeps the object until it releases it, the session ends, or the
+///   object is removed.
+/// - A request waits only if it cannot be granted. If several requests could get an object, by identity or by type, the
+///   oldest one gets it.
+/// - The owner of an exclusive server is the only session that holds its objects. If an update makes a server exclusive
+///   while several sessions hold its objects, they keep them, but no more are granted until only one session is left.
+///   If an update makes a server shared, its owner keeps it until it has released the server's objects.
 ///
 /// Each request gets exactly one answer. A call costs O(log waiting requests) for each answer, plus a pass over the
 /// objects of the types concerned.
@@ -62,12 +66,13 @@ class allocation_table {
   allocation_table(const allocation_table&) = delete;
   allocation_table& operator=(const allocation_table&) = delete;
 
-  /// Requests whose object or type is gone fail. All others keep their places.
+  /// Replaces the offer. A request fails if its object or type is not in the new offer. All other requests keep their
+  /// places in the queues.
   void handle_offer(offer present);
-  /// Without a grant, the request fails at the first `poll_effects` from `deadline` on.
+  /// If the request is not granted, it fails in the first `poll_effects` at or after `deadline`.
   [[nodiscard]] allocation_ticket handle_request(session_id asker, const allocation_target& target, instant deadline);
-  /// Returns whether the session has given up the last held object of its server.
-  /// `not_found`: no such object. `conflict`: the session does not hold it.
+  /// Releases an object. Returns true if no object of its server is held afterwards. `not_found`: no such object.
+  /// `conflict`: the session does not hold it.
   [[nodiscard]] result<bool> handle_release(session_id holder, const Ice::Identity& id);
   void handle_ended(session_id ended);
   void fail_all_requests(const error& cause);
@@ -76,7 +81,7 @@ class allocation_table {
   [[nodiscard]] instant next_deadline() const noexcept;
 
   [[nodiscard]] const std::set<Ice::Identity>& objects_of(session_id holder) const;
-  /// The object must be on offer.
+  /// The object must be in the current offer.
   [[nodiscard]] const std::string& server_of(const Ice::Identity& id) const {
     return objects_.at(id).host->offered->id;
   }
@@ -88,7 +93,7 @@ class allocation_table {
   struct server_state {
     const offered_server* offered{nullptr};
     bool is_exclusive{false};
-    std::map<session_id, std::size_t> holders{};  ///< with the number of their objects
+    std::map<session_id, std::size_t> holders{};  ///< the number of objects that each session holds
   };
   struct object_state {
     const offered_object* offered{nullptr};
@@ -117,10 +122,10 @@ class allocation_table {
     allocation_ticket ticket;
     object_state* object;
   };
-  /// By their oldest requests that may be grantable.
+  /// The queues that `serve` has yet to check, ordered by the oldest request of each that may be grantable.
   using agenda = std::map<allocation_ticket, const queue*>;
 
-  // allocation_offer.cpp
+  // Defined in allocation_offer.cpp.
   void index_offer();
   void restore_holders();
 
@@ -128,12 +133,12 @@ class allocation_table {
   [[nodiscard]] static error unknown(const allocation_target& target);
   void enqueue(allocation_ticket ticket, const waiter& request);
   void finish(allocation_ticket ticket, result<Ice::Identity> outcome);
-  static void schedule(const queue& line, agenda& due);
-  void serve(agenda due);
-  [[nodiscard]] std::optional<match> first_match(const queue& line);
+  static void schedule(const queue& target_queue, agenda& pending);
+  void serve(agenda pending);
+  [[nodiscard]] std::optional<match> first_match(const queue& target_queue);
   void grant(const match& found);
   void hold(session_id holder, object_state& object);
-  void vacate(session_id holder, object_state& object, agenda& due);
+  void vacate(session_id holder, object_state& object, agenda& pending);
   void update_owner(const std::string& server);
 
   const allocation_limits limits_;

@@ -14,7 +14,7 @@ class allocating : public ::testing::Test {
                          {.id = "b", .objects = {{{"stool", ""}, "::Seat"}}}});
   }
 
-  /// The object's name, the failure, or "waits".
+  /// Makes a request. Returns the name of the granted object, the error message, or "waits".
   std::string ask(std::uint64_t asker, const allocation_target& target) {
     (void)table_.handle_request(session_id{asker}, target, instant_never);
     const auto effects = table_.poll_effects({});
@@ -31,9 +31,9 @@ TEST_F(allocating, refuses_too_many_waiters_but_still_grants_free_objects) {
   EXPECT_EQ(ask(1, seat_), "seat");
   EXPECT_EQ(ask(2, seat_), "waits");
   EXPECT_EQ(ask(2, seat_), "waits");
-  EXPECT_EQ(ask(2, seat_), "2 allocations of this session wait already");
+  EXPECT_EQ(ask(2, seat_), "2 allocations of this session are already waiting");
   EXPECT_EQ(ask(3, seat_), "waits");
-  EXPECT_EQ(ask(4, seat_), "3 allocations wait at this registry already");
+  EXPECT_EQ(ask(4, seat_), "3 allocations are already waiting at this registry");
   EXPECT_EQ(ask(2, "::Seat"), "stool");
 }
 
@@ -46,7 +46,7 @@ TEST_F(allocating, by_type_spreads_evenly) {
   EXPECT_NEAR(seats, 500, 60);
 }
 
-TEST_F(allocating, a_server_again_gives_it_a_new_owner_even_within_one_session) {
+TEST_F(allocating, reports_a_new_owner_even_if_the_same_session_gets_the_server_again) {
   EXPECT_EQ(ask(2, Ice::Identity{"stool", ""}), "stool");
   EXPECT_EQ(ask(1, "::Seat"), "seat");
   EXPECT_EQ(ask(1, "::Seat"), "waits");

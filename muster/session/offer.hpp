@@ -25,14 +25,14 @@ struct offered_object {
 
 struct offered_server {
   std::string id{};
-  bool is_exclusive{false};  ///< a session that holds one of its objects keeps other sessions from all of them
+  bool is_exclusive{false};  ///< while one session holds one of its objects, no other session gets any
   availability state{availability::ready};
   std::vector<offered_object> objects{};
 
   friend bool operator==(const offered_server&, const offered_server&) = default;
 };
 
-/// All that sessions can allocate. Server ids and identities are unique.
+/// The servers and objects that sessions can allocate. Server ids and identities are unique.
 using offer = std::vector<offered_server>;
 
 }  // namespace muster::session

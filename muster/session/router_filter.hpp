@@ -17,7 +17,7 @@ enum class filter_kind : std::uint8_t { identity, adapter, category };
 struct filter_entry {
   filter_kind kind{};
   std::string name{};
-  std::string category{};  ///< only of an identity
+  std::string category{};  ///< used only by `filter_kind::identity`
 
   friend auto operator<=>(const filter_entry&, const filter_entry&) = default;
 };
@@ -31,16 +31,17 @@ struct filter_call {
   std::vector<filter_entry> entries{};
 };
 
-/// Computes the calls that keep a router's filters equal to what a session may reach. Sans-IO.
+/// Computes the calls that keep a router's filters equal to the entries that a session may use. Sans-IO.
 class router_filter {
  public:
-  /// `permanent` must not be empty. It is never removed, so the filters never become empty and open. A call has at most
-  /// `call_bytes_max` bytes of entries, or one entry, which keeps it below the router's `Ice.MessageSizeMax`.
+  /// `permanent` must not be empty. It is never removed, because empty filters would let every request pass. A call has
+  /// at most `call_bytes_max` bytes of entries, unless a single entry is larger. This keeps a call below the router's
+  /// `Ice.MessageSizeMax`.
   explicit router_filter(filter_entries permanent, std::size_t call_bytes_max = 64UL * 1024)
       : permanent_{std::move(permanent)}, call_bytes_max_{call_bytes_max} {}
 
-  /// The calls after which the router passes the permanent entries and `allocated`; removals come first. All calls of
-  /// the previous update must have succeeded.
+  /// Returns the calls that set the router's filters to the permanent entries plus `allocated`. Removals come first.
+  /// All calls of the previous update must have succeeded.
   [[nodiscard]] std::vector<filter_call> update(filter_entries allocated);
 
  private:

@@ -17,7 +17,8 @@
 namespace muster::session {
 
 /// Identifies a session within this process. An id is never reused, so an id kept after its session has ended cannot
-/// reach another session. It is internal and no secret: the object that a client holds has an identity of its own.
+/// reach another session. The id is internal and not a secret: clients reach their session through an object with a
+/// separate identity.
 using session_id = strong<struct admitted_session_tag, std::uint64_t>;
 
 /// Each kind has a limit of its own, so that clients cannot lock administrators out.
@@ -42,7 +43,7 @@ struct session_info {
 };
 
 struct session_options {
-  /// The most sessions of one kind at a time; `create` refuses more with `limit_exceeded`.
+  /// The maximum number of sessions of one kind; `create` refuses more with `limit_exceeded`.
   std::size_t sessions_max_per_kind{10'000};
 };
 
@@ -66,8 +67,8 @@ class session_table {
   /// Ends a session and returns its last state. `not_found` if it had already ended.
   [[nodiscard]] result<session_info> destroy(session_id id);
 
-  /// Ends every session whose time has run out, and returns them, the longest overdue first. If `is_spared` says
-  /// so, a session starts its timeout again instead. That function must not change the table.
+  /// Ends every session whose time has run out, and returns them, the longest overdue first. If `is_spared` returns
+  /// true for a session, its timeout restarts instead. `is_spared` must not change the table.
   [[nodiscard]] std::vector<session_info> expire(instant now, const std::function<bool(session_id)>& is_spared = {});
 
   /// When the next session ends unless a keep-alive comes; `instant_never` if no session has a timeout.
@@ -94,7 +95,7 @@ class session_table {
   session_options options_;
   std::uint64_t last_id_{0};
   table sessions_;
-  /// Of the sessions with a timeout, the earliest first.
+  /// The deadlines of the sessions that have a timeout, the earliest first.
   std::set<std::pair<instant, session_id>> deadlines_;
   std::size_t counts_[session_kinds]{};
 };

@@ -200,9 +200,9 @@ RC_GTEST_PROP(session_table, agrees_with_a_map_of_deadlines, ()) {
         break;
       default: {
         const auto ended = table.expire(at(now));
-        std::size_t due = 0;
-        for (const auto& [known, session] : model) due += live(known) ? 0U : 1U;
-        RC_ASSERT(ended.size() == due);
+        std::size_t overdue = 0;
+        for (const auto& [known, session] : model) overdue += live(known) ? 0U : 1U;
+        RC_ASSERT(ended.size() == overdue);
         for (const auto& session : ended) RC_ASSERT(model.erase(session.id.value()) == 1U);
       }
     }

@@ -18,7 +18,7 @@ struct access_denied {
   /// The user whose session holds the lock, for `IceGrid::AccessDeniedException`. A user's name may be empty.
   std::string holder;
 
-  /// The same as an error with the code `locked` and a sentence.
+  /// The denial as an error with the code `locked` and a message.
   [[nodiscard]] error as_error() const;
 
   friend bool operator==(const access_denied&, const access_denied&) = default;
