@@ -14,7 +14,8 @@ namespace {
 
 using descriptor::descriptor_scope;
 
-/// Slice's operators compare class instances by address, so entries that contain some are compared as bytes.
+/// Slice's operators compare class instances by address, so entries that contain class instances are compared as
+/// encoded bytes.
 template <typename Entry>
 bool is_same_entry(const Entry& left, const Entry& right) {
   if constexpr (requires { descriptor::encode(left); }) {

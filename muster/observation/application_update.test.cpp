@@ -39,7 +39,7 @@ std::vector<IceGrid::ApplicationDescriptor> versions_of_an_application() {
   return versions;
 }
 
-TEST(update_between, leads_from_each_version_to_each_other) {
+TEST(update_between, turns_any_version_into_any_other) {
   const auto versions = versions_of_an_application();
   for (std::size_t from = 0; from < versions.size(); ++from) {
     for (std::size_t to = 0; to < versions.size(); ++to) {

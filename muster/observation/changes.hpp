@@ -4,8 +4,8 @@
 
 #include "muster/observation/notification.hpp"
 
-/// The notifications that take an observer from one state to another. Records with equal contents cause none, even if
-/// the states share no memory, as after a slave has installed a snapshot.
+/// The notifications that take an observer from one state to another. Records with equal contents cause no
+/// notification, even if the states share no memory, as after a slave has installed a snapshot.
 namespace muster::observation {
 
 [[nodiscard]] notification_list changes_of(const replica_hosts& before, const replica_hosts& after);
@@ -18,7 +18,7 @@ namespace muster::observation {
 [[nodiscard]] notification_list changes_of(const catalog::application_map& before,
                                            const catalog::application_map& after, std::int32_t& serial);
 
-/// The servers of a node that comes or goes have no notifications of their own.
+/// When a node connects or disconnects, there are no separate notifications for its servers.
 [[nodiscard]] notification_list changes_of(const deployment::picture& before, const deployment::picture& after);
 
 }  // namespace muster::observation

@@ -11,7 +11,7 @@ subscription_id feed::subscribe(topic subject) {
   const first_picture first{subject, std::make_shared<const snapshot>(present_)};
   subscriptions_[id] = {.subject = subject, .waiting = {std::make_shared<const notification>(first)}};
   ++observer_counts_[static_cast<std::size_t>(subject)];
-  due_.insert(id);
+  ready_to_deliver_.insert(id);
   return id;
 }
 
@@ -20,14 +20,14 @@ void feed::unsubscribe(subscription_id id) {
   if (found == subscriptions_.end()) return;
   --observer_counts_[static_cast<std::size_t>(found->second.subject)];
   subscriptions_.erase(found);
-  due_.erase(id);
+  ready_to_deliver_.erase(id);
 }
 
 void feed::handle_delivered(subscription_id id) {
   const auto found = subscriptions_.find(id);
   if (found == subscriptions_.end()) return;
   found->second.is_delivering = false;
-  if (!found->second.waiting.empty()) due_.insert(id);
+  if (!found->second.waiting.empty()) ready_to_deliver_.insert(id);
 }
 
 void feed::handle_catalog(const catalog::state& contents) {
@@ -66,18 +66,18 @@ void feed::enqueue(topic subject, const notification_list& changes) {
       continue;
     }
     observer.waiting.insert(observer.waiting.end(), changes.begin(), changes.end());
-    if (!observer.is_delivering) due_.insert(id);
+    if (!observer.is_delivering) ready_to_deliver_.insert(id);
   }
 }
 
 ready feed::poll_ready() {
   ready effects{.overflowed = std::exchange(overflowed_, {})};
-  for (const auto id : due_) {
+  for (const auto id : ready_to_deliver_) {
     auto& observer = subscriptions_.at(id);
     observer.is_delivering = true;
     effects.deliveries.push_back({id, std::exchange(observer.waiting, {})});
   }
-  due_.clear();
+  ready_to_deliver_.clear();
   return effects;
 }
 

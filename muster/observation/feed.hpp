@@ -13,22 +13,22 @@
 
 namespace muster::observation {
 
-/// Never reused.
+/// Identifies a subscription. An id is never reused.
 using subscription_id = strong<struct observer_subscription_tag, std::uint64_t>;
 
-/// Pass these to the observer in order, and then call `feed::handle_delivered`.
+/// The caller passes the notifications to the observer in order, and then calls `feed::handle_delivered`.
 struct delivery {
   subscription_id subscription;
   notification_list notifications;
 };
 
 struct ready {
-  std::vector<subscription_id> overflowed{};  ///< these have ended, because their queues were full
+  std::vector<subscription_id> overflowed{};  ///< subscriptions that ended because their queues were full
   std::vector<delivery> deliveries{};
 };
 
-/// Turns the successive states of one replica into a queue of notifications for each observer: a first picture, then
-/// each change once and in order. Sans-IO; owned by the strand.
+/// Turns the successive states of one replica into a queue of notifications for each observer: first the whole state
+/// (`first_picture`), then each change once and in order. Sans-IO; owned by the strand.
 ///
 /// An observer has at most one delivery in progress. Changes that happen meanwhile wait, and form its next delivery.
 class feed {
@@ -36,15 +36,17 @@ class feed {
   /// A change of an application keeps two descriptors alive, so it takes this many places in a queue.
   static constexpr std::size_t application_weight = 100;
 
-  /// A subscription ends if a change finds `queue_max` places taken behind a delivery in progress.
+  /// A subscription ends if a change arrives while a delivery is in progress and `queue_max` places of its queue are
+  /// taken.
   explicit feed(std::size_t queue_max) noexcept : queue_max_{queue_max} {}
 
   [[nodiscard]] subscription_id subscribe(topic subject);
-  /// These two ignore a subscription that has ended.
+  /// The next two functions ignore a subscription that has ended.
   void unsubscribe(subscription_id id);
   void handle_delivered(subscription_id id);
 
-  // Each call is one step for observers. Only applications are compared while they have no observer.
+  // Each call is one step for observers. A topic without observers is not compared, except for applications, whose
+  // serial must advance.
   void handle_catalog(const catalog::state& contents);
   void handle_nodes(const deployment::picture& nodes);
   void handle_replicas(replica_hosts replicas, const locator::well_known& own);
@@ -69,7 +71,7 @@ class feed {
   snapshot present_;
   std::map<subscription_id, subscription> subscriptions_;
   std::array<std::size_t, topic_count> observer_counts_{};
-  std::set<subscription_id> due_;  ///< notifications wait, and no delivery is in progress
+  std::set<subscription_id> ready_to_deliver_;  ///< have waiting notifications and no delivery in progress
   std::vector<subscription_id> overflowed_;
   std::uint64_t last_id_{0};
 };

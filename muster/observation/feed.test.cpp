@@ -69,7 +69,7 @@ TEST_F(observer_feed, drops_only_the_observer_whose_queue_is_full) {
   EXPECT_FALSE(feed_.is_observed(topic::objects));
 }
 
-TEST_F(observer_feed, takes_one_step_that_is_larger_than_the_queue) {
+TEST_F(observer_feed, accepts_one_step_that_is_larger_than_the_queue) {
   const auto id = busy_observer(topic::objects);
   commit({new_object("a"), new_object("b"), new_object("c"), new_object("d"), new_object("e")});
   EXPECT_EQ(next_delivery(id).size(), 5U);

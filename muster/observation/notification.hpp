@@ -29,7 +29,7 @@ inline constexpr std::size_t topic_count = 5;
 /// The host of each active replica, by the replica's name.
 using replica_hosts = std::map<std::string, std::string>;
 
-/// All that observers can see, at one moment. Copies share their structure.
+/// The state that observers can see, at one moment. Copies share their structure.
 struct snapshot {
   replica_hosts replicas{};
   catalog::object_map own_objects{};
@@ -39,6 +39,7 @@ struct snapshot {
   std::int32_t application_serial{0};
 };
 
+/// The first notification of a subscription: the whole state of its topic.
 struct first_picture {
   topic subject{};
   std::shared_ptr<const snapshot> state;
@@ -62,7 +63,7 @@ struct node_down {
   std::string name;
 };
 
-/// An observer assumes these defaults for a server that it has not been told about.
+/// An observer assumes these defaults for a server about which it has had no notification.
 struct server_summary {
   node_protocol::server_state state{node_protocol::server_state::inactive};
   std::int32_t pid{0};
@@ -72,14 +73,14 @@ struct server_summary {
 };
 
 [[nodiscard]] inline server_summary summary_of(const node_protocol::server_status& status) noexcept {
-  // As in Ice 3.7, observers learn of an activation once it has a process.
+  // As in Ice 3.7, observers see an activation only once the server has a process.
   if (status.state == node_protocol::server_state::activating && status.pid == 0) {
     return {.is_enabled = status.is_enabled};
   }
   return {status.state, status.pid, status.is_enabled};
 }
 
-/// For observers, a removed server is destroyed once it has no process, although its node still deletes its files.
+/// For observers, a removed server is destroyed once it has no process, even if its node is still deleting its files.
 [[nodiscard]] inline bool is_gone(const node_protocol::server_status& status) noexcept {
   return status.state == node_protocol::server_state::destroying && status.pid == 0;
 }
@@ -104,15 +105,15 @@ struct record_changed {
 using adapter_changed = record_changed<catalog::adapter>;
 using object_changed = record_changed<catalog::object>;
 
-/// Likewise. It does not keep the expanded application alive.
+/// Like `record_changed`, but it holds only the descriptors, so it does not keep the expanded application alive.
 struct application_changed {
   std::int32_t serial{0};
   std::shared_ptr<const IceGrid::ApplicationInfo> before;
   std::shared_ptr<const IceGrid::ApplicationInfo> after;
 };
 
-/// One call to an observer. Large parts are references to immutable state, so the strand makes it cheaply, and another
-/// thread can convert it.
+/// One call to an observer. Large parts are references to immutable state, so the strand creates a notification
+/// cheaply, and another thread can convert it to Ice's types.
 using notification = std::variant<first_picture, replica_up, replica_down, node_up, node_down, server_changed,
                                   server_adapter_changed, application_changed, adapter_changed, object_changed>;
 
