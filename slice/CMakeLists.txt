@@ -1,4 +1,4 @@
-# The Slice of actor clusters, and the Slice of the registry.
+# Compiles the Slice interfaces of actor clusters and of the registry.
 muster_slice_compile(slice_cluster Muster/Cluster)
 if(MUSTER_REGISTRY)
   muster_slice_compile(slice ${MUSTER_STOCK_SLICE} Muster/Replica Muster/Node)

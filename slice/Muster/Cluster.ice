@@ -1,4 +1,4 @@
-// Between the nodes of one cluster of actors (docs/protocols/cluster.md). Not for other clients.
+// The interface between the nodes of one cluster of actors (docs/protocols/cluster.md). It is not for other clients.
 #pragma once
 
 [["ice-prefix", "cpp:include:vector", "js:ice-build"]]
@@ -9,7 +9,7 @@ module Muster
     /// cluster and its channel.
     sequence<byte> Frame;
 
-    /// A node serves this to other nodes on its listening endpoints, as `node`.
+    /// A node serves this to other nodes on its listening endpoints, under the identity `node`.
     interface ClusterNode
     {
         /// Delivers one frame, as a oneway request. The frames of one connection are handled in order.

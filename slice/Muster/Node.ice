@@ -1,4 +1,4 @@
-// Between a node and a replica. Not for clients: their contract is the public IceGrid Slice.
+// The interface between a node and a replica. It is not for clients, which use IceGrid's public interfaces.
 #pragma once
 
 [["ice-prefix", "cpp:include:vector", "js:ice-build"]]
@@ -12,7 +12,8 @@ module Muster
     /// connections that it has opened.
     interface NodeLink
     {
-        /// A message is the fragments up to the last one, so that Ice.MessageSizeMax does not limit its size.
+        /// Delivers one fragment. `isLast` marks the last fragment of a message. Messages are split so that
+        /// Ice.MessageSizeMax does not limit their size.
         void deliver(["cpp:array"] Fragment content, bool isLast);
     }
 }

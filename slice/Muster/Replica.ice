@@ -1,13 +1,12 @@
-// Between the replicas of one registry. Not for clients: their contract is the public IceGrid Slice.
+// The interface between the replicas of one registry. It is not for clients, which use IceGrid's public interfaces.
 #pragma once
 
 [["ice-prefix", "cpp:include:vector", "js:ice-build"]]
 
 module Muster
 {
-    /// One message of the replication protocol: docs/protocols/replication.md, encoded by muster/replication.
-    /// Its first byte is the version of the format; the versions that both sides speak are negotiated in the
-    /// protocol's own `open`.
+    /// One message of the replication protocol: docs/protocols/replication.md, encoded by muster/replication. Its first
+    /// byte is the version of the format. The two sides negotiate the version in the protocol's `open` message.
     sequence<byte> Message;
 
     /// A proxy as marshalled in encoding 1.1. A null proxy has two zero bytes.
@@ -20,14 +19,14 @@ module Muster
         AdapterActive,         // Ice::AdapterAlreadyActiveException
         ReplicaGroupInvalid,   // Ice::InvalidReplicaGroupIdException
         ServerUnknown,         // Ice::ServerNotFoundException
-        MasterUnavailable,     // no master, or it takes no changes; nothing was done
-        OutcomeUnknown         // it may have been done: the connection broke before the answer
+        MasterUnavailable,     // there is no master, or it accepts no changes; nothing was done
+        OutcomeUnknown         // the connection broke before the answer, so the registration may have succeeded
     }
 
     exception RegistrationRefused
     {
         RegistrationFailure failure;
-        /// One sentence: what, where, what is allowed.
+        /// One sentence that says what is wrong, where, and what is allowed.
         string reason;
     }
 
@@ -47,7 +46,7 @@ module Muster
         void setAdapter(string adapterId, string replicaGroupId, ["cpp:array"] EncodedProxy direct)
             throws RegistrationRefused;
 
-        /// Likewise for `Ice::LocatorRegistry::setServerProcessProxy`.
+        /// Like `setAdapter`, but for `Ice::LocatorRegistry::setServerProcessProxy`.
         void setServerProcess(string serverId, ["cpp:array"] EncodedProxy process)
             throws RegistrationRefused;
 
