@@ -30,8 +30,8 @@ std::string_view take_attribute(std::string_view& rest) {
   return attribute;
 }
 
-// Reads what follows a backslash: the character itself, or two hexadecimal digits that stand for a byte. Every byte
-// beyond ASCII is written in the second way.
+// Reads the escape after a backslash: the character itself, or two hexadecimal digits that stand for a byte. Non-ASCII
+// bytes are always written as hexadecimal digits.
 char take_escaped(std::string_view value, std::size_t& at) {
   unsigned byte = 0;
   const auto* const digits = value.data() + at;
@@ -54,7 +54,7 @@ std::string unquoted(std::string_view value) {
   return text;
 }
 
-// Null without TLS.
+// The TLS layer of a connection; null without TLS.
 std::shared_ptr<IceSSL::ConnectionInfo> tls_of(const Ice::ConnectionPtr& connection) {
   for (auto info = connection->getInfo(); info; info = info->underlying) {
     if (auto secure = std::dynamic_pointer_cast<IceSSL::ConnectionInfo>(info)) return secure;

@@ -9,8 +9,8 @@
 
 namespace muster::ice {
 
-/// The certificate that the peer has sent. `permission_denied` without TLS, without a certificate, and once the
-/// connection is closed.
+/// The certificate that the peer has sent. Fails with `permission_denied` if the connection does not use TLS, has no
+/// certificate, or is closed.
 [[nodiscard]] result<IceSSL::CertificatePtr> shown_certificate(const Ice::ConnectionPtr& connection);
 
 /// The common name (CN) in the certificate that the peer has sent. `IceGrid.Registry.RequireReplicaCertCN` compares it

@@ -10,13 +10,13 @@ namespace muster::ice {
 
 namespace {
 
-// Derived exceptions stand before their bases, because the first matching handler counts.
+// Derived exceptions come before their bases, because the first matching handler is used.
 errc code_of(const std::exception_ptr& thrown) {
   try {
     std::rethrow_exception(thrown);
   } catch (const Ice::ConnectTimeoutException&) {
     return errc::unavailable;
-  } catch (const Ice::TimeoutException&) {  // of an invocation, too
+  } catch (const Ice::TimeoutException&) {  // includes InvocationTimeoutException
     return errc::timed_out;
   } catch (const Ice::OperationNotExistException&) {
     return errc::incompatible;
@@ -68,7 +68,7 @@ std::string to_text(const std::exception_ptr& thrown) {
   } catch (const std::exception& failed) {
     return failed.what();
   } catch (...) {
-    return "an exception that is no std::exception";
+    return "an exception that is not a std::exception";
   }
 }
 

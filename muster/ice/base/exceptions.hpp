@@ -7,10 +7,13 @@
 
 namespace muster::ice {
 
-/// The error for a failed call of this process: `timed_out` (no answer within the bound), `unavailable` (the peer
-/// cannot be reached or has no such object), `outcome_unknown` (the connection broke after the request was sent),
-/// `incompatible` (the peer has no such operation or uses another encoding), `permission_denied` (TLS refused the
-/// peer), else `io_error`.
+/// Converts the exception of an outgoing call to an error with one of these codes:
+/// - `timed_out`: no answer came within the timeout.
+/// - `unavailable`: the peer cannot be reached or has no such object.
+/// - `outcome_unknown`: the connection broke after the request was sent.
+/// - `incompatible`: the peer has no such operation or uses another encoding.
+/// - `permission_denied`: TLS refused the peer.
+/// - `io_error`: any other exception.
 [[nodiscard]] error to_error(const std::exception_ptr& thrown);
 
 /// The exception as Ice prints it, in one line.

@@ -17,7 +17,7 @@ TEST(exceptions, become_errors_that_tell_a_caller_how_to_react) {
   EXPECT_EQ(code(Ice::OperationNotExistException{__FILE__, __LINE__}), errc::incompatible);
 }
 
-TEST(exceptions, as_text_do_not_name_the_run_times_sources) {
+TEST(exceptions, as_text_do_not_name_the_source_files_of_ice) {
   const auto text = to_text(std::make_exception_ptr(Ice::ConnectionRefusedException{"../src/Ice/Network.cpp", 7}));
   EXPECT_EQ(text.find("Network.cpp"), std::string::npos) << text;
   EXPECT_NE(text.find("ConnectionRefusedException"), std::string::npos) << text;

@@ -43,8 +43,8 @@ class silence {
 result<config::property_map> load_properties(const std::vector<std::pair<std::string, std::string>>& command_line) {
   const silence while_reading;
   try {
-    // Ice reads only the names of the configuration files from the command line. It would leave out every property
-    // whose prefix it does not know, so those are set below.
+    // Only `Ice.Config` is passed to Ice as an argument. Ice would drop every argument whose prefix it does not know,
+    // so the other properties are set below.
     Ice::StringSeq arguments{"muster"};
     for (const auto& [name, value] : command_line) {
       if (name == "Ice.Config") arguments.push_back("--Ice.Config=" + value);

@@ -14,9 +14,9 @@ class Properties;
 
 namespace muster::ice {
 
-/// All properties that this program was started with. Those of the command line override those of the configuration
-/// files, which have Ice's syntax and are named by `Ice.Config` or the environment variable ICE_CONFIG.
-/// `invalid_argument` names the file that cannot be read.
+/// All properties that this program was started with. Properties on the command line override those in the
+/// configuration files. The files have Ice's syntax, and `Ice.Config` or the environment variable ICE_CONFIG names
+/// them. `invalid_argument` names the file that cannot be read.
 [[nodiscard]] result<config::property_map> load_properties(
     const std::vector<std::pair<std::string, std::string>>& command_line);
 
@@ -26,7 +26,8 @@ namespace muster::ice {
 /// Converts properties without printing warnings about their names.
 [[nodiscard]] std::shared_ptr<Ice::Properties> to_ice_properties(const config::property_map& properties);
 
-/// Whether the name has one of Ice's prefixes, but is none of its properties. No other thread may use Ice meanwhile.
+/// Whether the name has one of Ice's prefixes, but is not a property of Ice. No other thread may use Ice during the
+/// call, because it replaces the process logger.
 [[nodiscard]] bool is_unknown_to_ice(const std::string& name);
 
 }  // namespace muster::ice

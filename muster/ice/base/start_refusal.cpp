@@ -15,23 +15,23 @@
 namespace muster::ice {
 namespace {
 
-// The messages of the plug-in for TLS name a file at most. This tells from a phrase in the message which properties are
-// at fault.
+// The messages of the TLS plug-in name at most a file, never a property. A `tls_cause` maps a phrase in such a message
+// to the properties at fault.
 struct tls_cause {
   std::string_view phrase;
   std::array<std::string_view, 4> properties;
   std::string_view allowed;
 };
 
-// The first phrase that is found counts, so longer phrases stand before the shorter ones that they contain.
+// The first phrase that is found is used, so longer phrases come before the shorter ones that they contain.
 constexpr std::array tls_causes{
     tls_cause{"CA certificate",
               {"IceSSL.CAs", "IceSSL.CertAuthFile", "IceSSL.CertAuthDir", "IceSSL.DefaultDir"},
-              "a file with certificates of authorities (PEM), or a directory of such files; relative paths start at "
+              "a file of CA certificates (PEM), or a directory of such files; relative paths start at "
               "IceSSL.DefaultDir"},
     tls_cause{"private key",
               {"IceSSL.KeyFile", "IceSSL.CertFile", "IceSSL.Password", "IceSSL.DefaultDir"},
-              "the file of the key that belongs to the certificate, and the password of that file where it has one"},
+              "the file of the key that belongs to the certificate, and the password of that file if it has one"},
     tls_cause{"key file",
               {"IceSSL.KeyFile", "IceSSL.DefaultDir"},
               "the file of the key that belongs to the certificate; relative paths start at IceSSL.DefaultDir"},
@@ -97,7 +97,7 @@ std::string start_refusal(const config::property_map& properties, const std::exc
     return fmt::format("Ice.ChangeUser={}: only root can change its user; start as root, or remove the property", user);
   }
   if (named.empty()) return fmt::format("Ice does not start with these properties: {}", text);
-  return fmt::format("{}: Ice does not start with it: {}", fmt::join(named, ", "), text);
+  return fmt::format("{}: Ice does not start with this configuration: {}", fmt::join(named, ", "), text);
 }
 
 }  // namespace muster::ice

@@ -53,8 +53,8 @@ std::optional<std::string> own_certificate::warning() const {
     return fmt::format("{:%Y-%m-%d}", fmt::gmtime(std::chrono::system_clock::to_time_t(instant)));
   };
   return fmt::format(
-      "IceSSL.CertFile={}: the certificate is valid from {} to {}, which is not now; install a valid one, because "
-      "other replicas and clients refuse connections with this one",
+      "IceSSL.CertFile={}: the certificate has expired or is not valid yet (it is valid from {} to {}); "
+      "install a valid one, because other replicas and clients refuse connections with this one",
       file_, day(certificate_->getNotBefore()), day(certificate_->getNotAfter()));
 }
 

@@ -16,11 +16,11 @@ namespace muster::ice {
 /// Whether one of the endpoints uses TLS. The text may also be a whole proxy.
 [[nodiscard]] bool has_secure_endpoint(std::string_view endpoints);
 
-/// Makes Ice load the plug-in for TLS if it `is_needed` or if one of its properties is set. Also accepts the value "1"
-/// for `Ice.Plugin.IceSSL`.
+/// Makes Ice load the plug-in for TLS if `is_needed` is true or an `IceSSL.` property is set. Also accepts the value
+/// "1" for `Ice.Plugin.IceSSL`.
 void complete_tls(config::property_map& properties, bool is_needed);
 
-/// The certificate of IceSSL.CertFile, as it was when this object was made. Any thread.
+/// The certificate of IceSSL.CertFile, as it was when this object was made. Any thread may use it.
 class own_certificate {
  public:
   own_certificate() = default;
