@@ -13,7 +13,7 @@ namespace muster::ice {
 namespace {
 
 constexpr std::size_t fragment_bytes_max = std::size_t{32} << 10U;
-/// Until its first message has arrived, a peer has not said who it is.
+/// The first message has a lower limit, because the peer has not identified itself yet.
 constexpr std::size_t first_message_bytes_max = std::size_t{1} << 20U;
 constexpr std::size_t message_bytes_max = std::size_t{256} << 20U;
 
@@ -36,7 +36,7 @@ struct link_table::link {
   std::shared_ptr<Muster::NodeLinkPrx> peer;
   std::atomic<std::size_t> unsent_bytes{0};
   std::atomic<bool> is_closing{false};
-  std::string close_reason;  ///< under the table's mutex
+  std::string close_reason;  ///< guarded by the table's mutex
 
   // Only the connection's dispatch uses these.
   bytes incoming;
@@ -72,7 +72,7 @@ void link_table::add(link_id id, const Ice::ConnectionPtr& connection) {
       const std::lock_guard lock{mutex_};
       by_id_[id] = by_connection_[connection] = added;
     }
-    // The session has pings and a timeout of its own.
+    // Ice's connection management is off, because the session has its own pings and timeout.
     connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatOff);
     connection->setCloseCallback([this](const Ice::ConnectionPtr& closed) { forget(closed); });
   } catch (const Ice::CommunicatorDestroyedException&) {
@@ -106,7 +106,7 @@ void link_table::close(link_id id, std::string reason) {
     const std::lock_guard lock{mutex_};
     closing->close_reason = std::move(reason);
   }
-  // An orderly close would wait behind all that the peer does not read.
+  // A graceful close would wait until the peer has read all queued messages.
   const bool is_stuck = closing->unsent_bytes > first_message_bytes_max;
   closing->connection->close(is_stuck ? Ice::ConnectionClose::Forcefully : Ice::ConnectionClose::Gracefully);
 }

@@ -14,8 +14,8 @@
 namespace muster::ice {
 
 /// Carries whole messages over `Muster::NodeLink`, in both directions of each connection. Nodes and replicas both use
-/// it. Any thread may call it, but only one at a time may send on a link. No function waits for a peer. It must outlive
-/// the communicator.
+/// it. Any thread may call it, but only one at a time may send on a link. No function waits for a peer. The table must
+/// outlive the communicator.
 class link_table {
  public:
   using link_id = node_protocol::link_id;
@@ -24,7 +24,8 @@ class link_table {
   struct handlers {
     std::function<void(link_id, const Ice::ConnectionPtr&, byte_view message)> received{};
     std::function<void(link_id, std::string reason)> closed{};
-    /// Numbers a connection that a peer has opened. If this is empty, only connections given to `add` are heard.
+    /// Returns the id for a connection that a peer has opened. If this function is empty, messages are accepted only on
+    /// connections that were passed to `add`.
     std::function<link_id()> accept{};
   };
 
@@ -33,11 +34,11 @@ class link_table {
   [[nodiscard]] const Ice::Identity& identity() const noexcept { return identity_; }
   [[nodiscard]] std::shared_ptr<Ice::Object> make_servant();
 
-  /// `handlers::closed` follows once, even if the connection has already closed.
+  /// Adds a link. `handlers::closed` is called once for it, even if the connection has already closed.
   void add(link_id id, const Ice::ConnectionPtr& connection);
-  /// Closes the link if the peer leaves too much unread.
+  /// Sends a message. If too many bytes are still queued because the peer does not read, closes the link instead.
   void send(link_id id, byte_view message);
-  /// Closes the link after the messages that were sent. Later messages of the peer are dropped.
+  /// Closes the link after the queued messages have been sent. Later messages of the peer are dropped.
   void close(link_id id, std::string reason = {});
 
  private:

@@ -8,7 +8,6 @@
 #include "muster/node_protocol/message_codec.hpp"
 
 namespace muster::ice {
-namespace {}  // namespace
 
 node_listener::node_listener(const Ice::ObjectAdapterPtr& internal, const config::registry_settings& settings,
                              registry::node_registry& nodes, event_log& log)

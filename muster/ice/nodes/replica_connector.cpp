@@ -45,7 +45,7 @@ void replica_connector::open(const grid_node::new_link& wanted) {
   try {
     replica->ice_getConnectionAsync(std::bind_front(&replica_connector::adopt, this, link), failed);
   } catch (const Ice::LocalException&) {
-    failed(std::current_exception());  // Ice throws if the connection fails at once.
+    failed(std::current_exception());  // Ice throws if the connection fails immediately.
   }
 }
 

@@ -11,7 +11,7 @@
 namespace muster::ice {
 
 /// A node's end of its links. Its adapter has no endpoints, so the node takes commands only on connections that it has
-/// opened. One thread calls it. It must outlive the communicator.
+/// opened. Only one thread may call the connector. It must outlive the communicator.
 class replica_connector {
  public:
   using link_id = node_protocol::link_id;
@@ -45,7 +45,7 @@ class replica_connector {
   const Ice::ObjectAdapterPtr adapter_;
 
   std::mutex mutex_;
-  std::set<link_id> wanted_;  ///< from `open` to `close`
+  std::set<link_id> wanted_;  ///< the links that were opened and not yet closed
 };
 
 }  // namespace muster::ice

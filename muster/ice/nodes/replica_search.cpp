@@ -63,7 +63,7 @@ void replica_search::ask(const std::string& endpoint, const std::shared_ptr<Ice:
         on_found_(to_encoded(internal));
       },
       [this, endpoint, connection](const std::exception_ptr& failure) {
-        // If the network has silently dropped the connection, later questions would be lost on it as well.
+        // If the network has silently dropped the connection, later requests would be lost on it as well.
         if (connection) connection->close(Ice::ConnectionClose::Forcefully);
         finish(endpoint, explain(failure));
       });
@@ -72,7 +72,7 @@ void replica_search::ask(const std::string& endpoint, const std::shared_ptr<Ice:
       [this](const std::shared_ptr<Ice::ObjectPrx>& all) {
         if (all) add(all);
       },
-      [](const std::exception_ptr&) {});  // The first question reports the failure.
+      [](const std::exception_ptr&) {});  // The first request reports the failure.
 }
 
 void replica_search::finish(const std::string& endpoint, const std::string& failure) {

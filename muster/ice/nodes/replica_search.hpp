@@ -13,10 +13,10 @@
 
 namespace muster::ice {
 
-/// Finds the internal endpoints of replicas for a node. It asks each endpoint of the default locator by itself, so a
-/// stopped replica hides no other. It also remembers the locators that replicas report, because a replica may restart
-/// with other internal endpoints while all configured ones are down. Any thread may call it. It must outlive the
-/// communicator.
+/// Finds the internal endpoints of replicas for a node. It asks each endpoint of the default locator separately, so a
+/// stopped replica does not hide the others. It also remembers the locators that replicas report, because a replica may
+/// restart with other internal endpoints while all configured ones are down. Any thread may call it. It must outlive
+/// the communicator.
 class replica_search {
  public:
   using found = std::function<void(catalog::encoded_proxy internal)>;
@@ -26,7 +26,7 @@ class replica_search {
 
   /// Also asks the endpoints of this locator from now on.
   void add(const std::shared_ptr<Ice::ObjectPrx>& locator);
-  /// Asks each locator that has no request pending. Returns at once.
+  /// Asks each locator that has no request pending. Does not wait for the answers.
   void ask();
 
  private:
@@ -43,7 +43,7 @@ class replica_search {
   const std::string instance_name_;
   event_log& log_;
   const found on_found_;
-  bool requires_tls_{false};  ///< all configured endpoints use TLS, so those that they name must, too
+  bool requires_tls_{false};  ///< all configured endpoints use TLS, so reported ones must, too
 
   std::mutex mutex_;
   std::map<std::string, source> sources_;  ///< by endpoint

@@ -18,7 +18,8 @@ class server_calls {
   struct accounts {
     std::shared_ptr<Ice::ObjectPrx> mapper{};                   ///< an `IceGrid::UserAccountMapper`, or null
     std::map<std::string, std::string, std::less<>> by_user{};  ///< used without a mapper
-    /// Looked up for a server without a user. It need not have an account. May be empty.
+    /// The user that is looked up for a server that names no user. It is no error if this user has no account. May be
+    /// empty.
     std::string default_user{};
   };
 
@@ -28,7 +29,7 @@ class server_calls {
   void perform(const grid_node::remote_call& call);
 
  private:
-  /// Gets the account after `map_user`, and an empty string after the other calls.
+  /// Receives the account for `map_user`, and an empty string for the other calls.
   using answer = std::function<void(const result<std::string>&)>;
 
   void start(const grid_node::shut_down_process& call, const answer& finish);
