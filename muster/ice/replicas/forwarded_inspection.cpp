@@ -10,9 +10,9 @@
 namespace muster::ice {
 namespace {
 
-// A slave would close the connection that carries its session on a message above its bound.
+// If a message exceeded the slave's size limit, the slave would close the connection that carries its session.
 constexpr std::size_t inspection_bytes_max = std::size_t{256} << 10U;
-// A replica's facets and files answer at once.
+// A replica answers calls to its facets and reads of its files quickly, so a short timeout is enough.
 constexpr int inspection_timeout_ms = 10'000;
 
 result<node_protocol::finding> decode_finding(byte_view encoded) {
@@ -31,12 +31,13 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
   if (!link) return done(fail(errc::outcome_unknown, "the connection to the replica is gone"));
   const auto request = node_protocol::encode_inspection(wanted);
   if (request.size() > inspection_bytes_max) {
-    return done(fail(errc::limit_exceeded, "a request to another replica may have {} bytes", inspection_bytes_max));
+    return done(
+        fail(errc::limit_exceeded, "a request to another replica may have at most {} bytes", inspection_bytes_max));
   }
   const auto failed = [done](const std::exception_ptr& failure) {
     const auto cause = to_error(failure);
     done(fail(errc::outcome_unknown, "{}",
-              cause.code == errc::incompatible ? "the replica's version offers no facets and files" : cause.message));
+              cause.code == errc::incompatible ? "the replica's version cannot serve facets or files" : cause.message));
   };
   const auto answered = [done](const replica_servant::array& reply) { done(decode_finding(to_view(reply))); };
   try {
@@ -53,7 +54,7 @@ void replica_servant::inspectAsync(array request, std::function<void(const array
   };
   const auto transport = transport_.lock();
   const auto link = transport && current.con ? transport->link_of(current.con) : nullptr;
-  if (!link) return done(fail(errc::outcome_unknown, "the replica is about to end"));
+  if (!link) return done(fail(errc::outcome_unknown, "the replica is shutting down"));
   auto wanted = node_protocol::decode_inspection(to_view(request));
   if (!wanted) return done(fail(wanted.error()));
   transport->service().inspections().handle_forwarded(link->id(), *std::move(wanted), done);

@@ -20,7 +20,7 @@ namespace muster::ice {
 ///
 /// Messages are oneway requests and arrive in the order of `send`: the run time keeps the order on the connection, and
 /// the peer dispatches them on one thread. The run time's send queue has no bound. So this class counts the queued
-/// bytes, and closes the connection to a peer that does not read before they exceed its own bound.
+/// bytes, and closes the connection if they exceed `in_flight_bytes_max` because the peer does not read.
 class replica_link : public std::enable_shared_from_this<replica_link> {
  public:
   /// Heartbeats keep `connection` open, and it is never closed for being idle. Ice counts its own writes as activity,
@@ -33,13 +33,14 @@ class replica_link : public std::enable_shared_from_this<replica_link> {
   /// A twoway proxy to the replica at the other end, bound to this connection.
   [[nodiscard]] const std::shared_ptr<Muster::ReplicaPrx>& remote() const noexcept { return remote_; }
 
-  /// Any thread, but messages of several frames only on the strand. If more bytes than the bound are already queued,
-  /// closes the connection instead, which the connection's close callback reports. A single message may be larger than
-  /// the bound.
+  /// Sends a message. Any thread may call it, but only the strand may send messages of several frames. If more than
+  /// `in_flight_bytes_max` bytes are already queued, it closes the connection instead, and the close callback reports
+  /// that. A single message may be larger than this limit.
   void send(const replication::message& message, std::uint8_t version);
 
-  /// Counts a question that is about to be sent. False if several were sent and nothing has arrived since. Then a new
-  /// connection is worth a try: the network may silently drop the packets of this one.
+  /// Counts a question (a `describe` message) that is about to be sent. Returns false if several were sent and nothing
+  /// has arrived since. The caller should then open a new connection, because the network may be silently dropping the
+  /// packets of this one.
   [[nodiscard]] bool may_ask() noexcept { return unanswered_questions_.fetch_add(1) < unanswered_questions_max; }
 
   /// Adds a frame, on the connection's dispatch thread. Returns the message if this frame completes one. Errors are

@@ -61,7 +61,7 @@ void replica_servant::handle_registration(const array& encoded, const Make& make
   const auto transport = transport_.lock();
   const auto link = transport && current.con ? transport->link_of(current.con) : nullptr;
   if (!link) {
-    exception(to_slice({registry::registration_failure::unavailable, "this replica is about to end"}));
+    exception(to_slice({registry::registration_failure::unavailable, "this replica is shutting down"}));
     return;
   }
   auto proxy = catalog::encoded_proxy::read(to_view(encoded));

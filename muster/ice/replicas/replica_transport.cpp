@@ -61,11 +61,11 @@ class replica_transport::discovery_round {
 
   /// How this replica learned of a locator. It decides whether the locator may name replicas without TLS.
   ///
-  /// The operator vouches for a configured locator, and with TLS its certificate proves who answers. Such a locator may
-  /// name any replica. All other sources may name only replicas that can be reached as securely as this one: recorded
-  /// locators, those that an answer reported, and configured ones without TLS. Otherwise a process that listens at a
-  /// client endpoint, or at an address that a replica had before the grid used TLS, could lead a slave to a false
-  /// master.
+  /// A configured locator with TLS is trusted: the operator has chosen it, and its certificate proves its identity.
+  /// Such a locator may name any replica. All other locators may name only replicas that can be reached as securely as
+  /// this one. These are the recorded locators, those that an answer reported, and configured ones without TLS.
+  /// Otherwise a process that listens at a client endpoint, or at an address that a replica had before the grid used
+  /// TLS, could lead a slave to a false master.
   enum class source { configured, recorded, reported };
 
   /// Asks the locator at each endpoint for its replica, and then asks that replica. Also asks the locator for the other
@@ -76,7 +76,7 @@ class replica_transport::discovery_round {
     const Ice::Identity all{"Locator", self->transport_->options_.instance_name};
     for (const auto& endpoint : locator->ice_getEndpoints()) {
       if (!self->mark_as_asked(fmt::format("{} {}", origin == source::configured, endpoint->toString()))) continue;
-      const bool is_vouched_for = origin == source::configured && is_secure(endpoint);
+      const bool is_trusted = origin == source::configured && is_secure(endpoint);
       auto single = Ice::uncheckedCast<Ice::LocatorPrx>(locator->ice_endpoints({endpoint})
                                                             ->ice_locator(nullptr)
                                                             ->ice_connectionId("muster-search")
@@ -84,8 +84,8 @@ class replica_transport::discovery_round {
                                                             ->ice_invocationTimeout(self->timeout_ms()));
       find(
           single, self->transport_->identity(),
-          [self, origin, is_vouched_for](const std::shared_ptr<Ice::ObjectPrx>& internal) {
-            if (internal) ask_replica(self, is_vouched_for ? internal : self->as_secure_as_own(internal, origin));
+          [self, origin, is_trusted](const std::shared_ptr<Ice::ObjectPrx>& internal) {
+            if (internal) ask_replica(self, is_trusted ? internal : self->as_secure_as_own(internal, origin));
           },
           [self, endpoint, single](const std::exception_ptr& why) {
             close_silent_connection(single, why);
@@ -221,17 +221,17 @@ class replica_transport::discovery_round {
     return transport_->own_;
   }
 
-  /// If all internal endpoints of this replica use TLS, the other's proxy without its insecure endpoints; else as it
-  /// is.
+  /// Returns `other` without its insecure endpoints if all internal endpoints of this replica use TLS. Otherwise
+  /// returns `other` unchanged.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> as_secure_as_own(const std::shared_ptr<Ice::ObjectPrx>& other,
                                                                  source origin) {
     const auto self = own();
     if (!self || !std::ranges::all_of(self->ice_getEndpoints(), is_secure)) return other;
     auto secure = with_secure_endpoints_only(other);
-    // Says nothing about a reported replica, because a trustworthy locator may also name it.
+    // Nothing is logged for a reported replica, because a trusted locator may also name it.
     if (origin != source::reported && secure->ice_getEndpoints().empty() && !other->ice_getEndpoints().empty()) {
       log_once(other->ice_getEndpoints().front(),
-               "it has no internal endpoint with TLS; this replica uses TLS for all of its own, and then asks others "
+               "it has no internal endpoint with TLS; this replica has only such endpoints, so it contacts replicas "
                "without TLS only if a configured locator with TLS names them");
     }
     return secure;
@@ -250,7 +250,7 @@ class replica_transport::discovery_round {
       if (is_secure(at)) log_once(at, to_text(why));
     } catch (const Ice::ConnectionLostException&) {
       if (is_secure(at)) {
-        log_once(at, "it closed the connection at once; it probably does not accept this replica's certificate");
+        log_once(at, "it closed the connection immediately; it probably does not accept this replica's certificate");
       }
     } catch (...) {
       // No replica runs there, or its locator does not serve yet.
@@ -283,7 +283,7 @@ class replica_transport::discovery_round {
     return mark_as_asked(std::move(key));
   }
 
-  /// False if this round has already asked there, or has asked too many.
+  /// Returns false if this round has already asked at `key`, or has reached `asked_max`.
   bool mark_as_asked(std::string key) {
     const std::lock_guard lock{mutex_};
     return asked_.size() < asked_max && asked_.insert(std::move(key)).second;
@@ -291,14 +291,14 @@ class replica_transport::discovery_round {
 
   [[nodiscard]] int timeout_ms() const { return static_cast<int>(transport_->options_.discovery_timeout.count()); }
 
-  // Far more than a grid has. It bounds the work that a malicious answer can cause.
+  // Far more endpoints than a grid has. This limits the work that a malicious answer can cause.
   static constexpr std::size_t asked_max = 1024;
 
   const std::shared_ptr<replica_transport> transport_;
   const replication::describe question_;
   std::mutex mutex_;
   std::set<std::string> asked_;     ///< locators by endpoint, replicas by all their internal endpoints
-  std::set<std::string> failures_;  ///< of this round, including those that were not logged again
+  std::set<std::string> failures_;  ///< all failures of this round, including those that were not logged again
 };
 
 std::shared_ptr<replica_transport> replica_transport::make(Ice::CommunicatorPtr communicator,
@@ -369,7 +369,8 @@ void replica_transport::discover(replication::discover request) {
     if (const auto internal = direct(endpoints->objects.internal)) {
       discovery_round::ask_recorded_replica(round, internal);
     }
-    // The internal endpoints may have got another port when that replica restarted. Those for clients have a fixed one.
+    // The internal endpoints may have got another port when that replica restarted. The client endpoints have a fixed
+    // port.
     if (const auto client = direct(endpoints->objects.client)) {
       discovery_round::ask_locator(round, client->ice_identity({"Locator", options_.instance_name}),
                                    discovery_round::source::recorded);
@@ -471,7 +472,7 @@ std::shared_ptr<replica_link> replica_transport::link_of(const Ice::ConnectionPt
     links_.emplace(made->id().value(), made);
     by_connection_.emplace(connection.get(), made->id().value());
   }
-  // Ice calls this at once, on another thread, if the connection is closed already.
+  // Ice calls this immediately, on another thread, if the connection is closed already.
   connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
     if (const auto self = weak.lock()) self->handle_closed(closed);
   });

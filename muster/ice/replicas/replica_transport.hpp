@@ -71,8 +71,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   [[nodiscard]] const replica_transport_options& options() const noexcept { return options_; }
 
  private:
-  /// One round of `discover`. Each pending request holds a reference to it. When the last reference goes, all requests
-  /// are answered or have failed, and the destructor tells the service so.
+  /// One round of `discover`. Each pending request holds a reference to it. When the last reference is released, all
+  /// requests are answered or have failed, and the destructor notifies the service.
   class discovery_round;
   friend class discovery_round;
 
@@ -102,13 +102,14 @@ class replica_transport final : public registry::transport, public std::enable_s
   std::unordered_map<std::uint64_t, std::shared_ptr<replica_link>> links_;
   std::unordered_map<const Ice::Connection*, std::uint64_t> by_connection_;
   std::uint64_t last_peer_{0};
+  /// A `describe` message that waits for its answer.
   struct question {
     std::shared_ptr<discovery_round> round;
     std::shared_ptr<Ice::ObjectPrx>
         again;  ///< the replica to ask again if the connection ends; null for the second question
   };
   std::unordered_map<std::uint64_t, question> pending_questions_;  ///< by the peer that has not answered yet
-  std::set<std::string> logged_failures_;                          ///< of the last round
+  std::set<std::string> logged_failures_;                          ///< the failures of the last round
   std::string logged_refusal_;  ///< the last refusal in the log, which is not logged again
   bool closed_{false};
 };
