@@ -129,7 +129,8 @@ TEST_F(admin, asks_an_object_for_its_type) {
   EXPECT_EQ(admin_->getObjectInfo({"typed", ""}).type, "::Demo::Typed");
   admin_->addObject(
       proxy(server->proxyToString(adapter->add(std::make_shared<typed>(), {"oneway", ""})))->ice_oneway());
-  EXPECT_EQ(text(admin_->getObjectInfo({"oneway", ""}).proxy).substr(0, 9), "oneway -o") << "kept as it was given";
+  EXPECT_EQ(text(admin_->getObjectInfo({"oneway", ""}).proxy).substr(0, 9), "oneway -o")
+      << "the proxy is stored as it was given";
 }
 
 TEST_F(admin, explains_why_it_could_not_get_an_objects_type) {
@@ -175,7 +176,7 @@ TEST(admin_of_a_silent_object, does_not_delay_the_end_of_the_replica) {
   EXPECT_ANY_THROW(pending.get());
 }
 
-TEST(admin_of_many, sends_lists_above_its_own_limit_for_messages) {
+TEST(admin_of_a_large_catalog, sends_lists_larger_than_its_own_message_size_limit) {
   administered_replica at{accepts_all_users({{"Ice.MessageSizeMax", "16"}})};
   const administrator joe{at};
   const auto admin = joe.admin();
@@ -214,10 +215,10 @@ TEST_F(admin, lists_and_removes_adapters) {
   set("G2", "G", "tcp -h 127.0.0.1 -p 2");
   set("G1", "G", "tcp -h 127.0.0.1 -p 3");
   EXPECT_THAT(admin_->getAllAdapterIds(), ElementsAre("A", "G1", "G2", "G"));
-  const auto one = admin_->getAdapterInfo("A");
-  ASSERT_EQ(one.size(), 1U);
-  EXPECT_EQ(text(one[0].proxy), "dummy -t -e 1.1:tcp -h 127.0.0.1 -p 1 -t 60000");
-  EXPECT_EQ(one[0].replicaGroupId, "");
+  const auto single = admin_->getAdapterInfo("A");
+  ASSERT_EQ(single.size(), 1U);
+  EXPECT_EQ(text(single[0].proxy), "dummy -t -e 1.1:tcp -h 127.0.0.1 -p 1 -t 60000");
+  EXPECT_EQ(single[0].replicaGroupId, "");
   const auto group = admin_->getAdapterInfo("G");
   ASSERT_EQ(group.size(), 2U);
   EXPECT_EQ(group[0].id, "G1");
@@ -232,7 +233,7 @@ TEST_F(admin, lists_and_removes_adapters) {
   EXPECT_THAT(admin_->getAllAdapterIds(), ElementsAre("G1", "G2"));
 }
 
-TEST_F(admin, lists_and_ends_registries) {
+TEST_F(admin, lists_and_shuts_down_registries) {
   EXPECT_THAT(admin_->getAllRegistryNames(), ElementsAre("Master"));
   EXPECT_TRUE(admin_->pingRegistry("Master"));
   EXPECT_EQ(admin_->getRegistryInfo("Master").name, "Master");
@@ -246,7 +247,7 @@ TEST_F(admin, lists_and_ends_registries) {
   EXPECT_TRUE(at_.replica.log.wait_for("must_end"));
 }
 
-TEST_F(admin, ends_the_replica_that_is_asked) {
+TEST_F(admin, shuts_down_the_replica_that_gets_the_request) {
   EXPECT_NO_THROW(admin_->shutdown());
   EXPECT_TRUE(at_.replica.log.wait_for("must_end"));
 }

@@ -12,13 +12,13 @@
 namespace muster::ice {
 
 /// One administrative session's access to servers, nodes and replicas: its right to use the `admin_router`, its route
-/// for callbacks, and its file iterators. All of them last until `close`. Any thread; never blocks.
+/// for callbacks, and its file iterators. All of them last until `close`. Any thread may call it, and it never blocks.
 class admin_access : public std::enable_shared_from_this<admin_access> {
  public:
   using file_reply = std::function<void(const std::shared_ptr<IceGrid::FileIteratorPrx>&)>;
 
-  /// `category` is that of the iterators. It belongs to this session alone, so a Glacier2 filter can name it.
-  /// `on_request` is called for each request to an iterator.
+  /// `category` is the identity category of the file iterators. It belongs to this session alone, so a Glacier2 filter
+  /// can name it. `on_request` is called for each request to an iterator.
   admin_access(std::shared_ptr<session_host> host, const registry::requester& session,
                const session_host::open_request& request, std::string category, owned_object::observer on_request);
 
@@ -32,7 +32,7 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
 
  private:
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> proxy_of(const Ice::Identity& id) const;
-  /// Throws the exception for the caller.
+  /// Serves a new iterator. On failure it throws the exception that the remote caller should get.
   [[nodiscard]] Ice::Identity add_iterator(const registry::process_name& process, node_protocol::file_read first);
   void remove_iterator(const Ice::Identity& id);
 

@@ -30,7 +30,7 @@ void answer_adapters(const session_host& host, const std::vector<locator::adapte
 
 void admin_servant::getAdapterInfoAsync(std::string id, reply<IceGrid::AdapterInfoSeq> response, failed exception,
                                         const Ice::Current&) const {
-  on_shell(
+  in_background(
       [host = host_, id = std::move(id), response = std::move(response), exception] {
         const auto at = host->service().current();
         if (const auto found = locator::find_adapter_entries(at->view, id)) {
@@ -47,7 +47,7 @@ void admin_servant::removeAdapterAsync(std::string id, done response, failed exc
 }
 
 void admin_servant::getAllAdapterIdsAsync(reply<Ice::StringSeq> response, failed exception, const Ice::Current&) const {
-  on_shell(
+  in_background(
       [host = host_, response = std::move(response)] {
         const auto at = host->service().current();
         const auto ids = locator::list_adapter_ids(at->view);

@@ -21,7 +21,8 @@ std::size_t size_of_reply(const Description& description) {
   return out.b.size();
 }
 
-/// A reply may exceed the bound of messages although no request did: updates add up, and templates are expanded.
+/// A reply may exceed the message size limit although no request did: a descriptor grows with its updates, and
+/// templates are expanded.
 template <typename Description>
 void answer_description(const session_host& host, const Description& description, std::string_view operation,
                         const admin_servant::reply<Description>& response) {
@@ -97,7 +98,7 @@ void admin_servant::getServerInfoAsync(std::string id, reply<IceGrid::ServerInfo
 
 void admin_servant::getDefaultApplicationDescriptorAsync(reply<IceGrid::ApplicationDescriptor> response,
                                                          failed exception, const Ice::Current&) const {
-  on_shell(
+  in_background(
       [host = host_, response = std::move(response), exception] {
         const auto found = host->administration().default_templates();
         if (!found) return exception(to_admin_exception(found.error()));

@@ -66,7 +66,7 @@ TEST_F(admin_applications, count_their_revisions) {
   EXPECT_EQ(info.descriptor.description, "new words");
 }
 
-TEST_F(admin_applications, that_do_not_exist_are_named) {
+TEST_F(admin_applications, that_do_not_exist_are_named_in_the_exception) {
   IceGrid::ApplicationUpdateDescriptor update;
   update.name = "zz";
   auto other = app_;
@@ -91,7 +91,7 @@ TEST_F(admin_applications, that_do_not_exist_are_named) {
   }
 }
 
-TEST_F(admin_applications, are_refused_with_a_reason_and_change_nothing_then) {
+TEST_F(admin_applications, that_are_invalid_are_refused_with_a_reason_and_change_nothing) {
   admin_->addApplication(app_);
   const auto reason = [&](const IceGrid::ApplicationDescriptor& wrong) {
     return reason_of<DeploymentException>([&] { admin_->addApplication(wrong); });

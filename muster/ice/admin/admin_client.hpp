@@ -12,7 +12,7 @@
 namespace muster::ice {
 
 /// The client's end of an administrative session with a registry, Muster's or IceGrid's. The destructor ends the
-/// session. All calls block, each within a bound, so they are not for a strand or a dispatch thread.
+/// session. All calls block, each with a timeout, so a strand or a dispatch thread must not make them.
 ///
 /// Errors: `not_found` (no such application), `conflict` (the registry refuses, and the message is its reason),
 /// `locked`, `permission_denied`, `outcome_unknown`, and those of `to_error`.
@@ -32,12 +32,13 @@ class admin_client {
   admin_client& operator=(admin_client&&) = delete;
   ~admin_client();
 
-  /// For operations that have no function here. They throw.
+  /// The proxy, for operations that have no function here. Calls through it throw exceptions.
   [[nodiscard]] const std::shared_ptr<IceGrid::AdminPrx>& proxy() const { return admin_; }
 
   [[nodiscard]] result<std::vector<std::string>> application_names() const;
   [[nodiscard]] result<IceGrid::ApplicationInfo> application(const std::string& name) const;
-  /// All applications, the oldest first. As in the registry, the older of two keeps a name that both use.
+  /// All applications, the oldest first. As in the registry, the older application wins if two use the same server,
+  /// adapter or object name.
   [[nodiscard]] result<std::vector<IceGrid::ApplicationInfo>> applications() const;
   [[nodiscard]] result<IceGrid::ApplicationDescriptor> default_templates() const;
   [[nodiscard]] result<IceGrid::ServerState> server_state(const std::string& id) const;

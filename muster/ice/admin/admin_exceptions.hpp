@@ -41,8 +41,8 @@ template <typename Select, typename Response>
 /// An `IceGrid::PermissionDeniedException` with this reason.
 [[nodiscard]] std::exception_ptr to_permission_denied(const std::string& reason);
 
-/// Why an exception denies a session, in one line. Ice does not print the reason of such exceptions; for all others
-/// this is `to_text`.
+/// The reason in an exception that denies a session, in one line. `to_text` would omit it, because Ice does not print
+/// it. For all other exceptions this function returns `to_text`.
 [[nodiscard]] std::string to_denial_text(const std::exception_ptr& thrown);
 
 }  // namespace muster::ice

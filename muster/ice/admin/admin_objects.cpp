@@ -18,7 +18,7 @@ IceGrid::ObjectInfo to_info(const Ice::CommunicatorPtr& communicator, const loca
   return {proxy ? *proxy : nullptr, std::string{entry.type}};
 }
 
-// Runs on the shell, because converting a long list takes a while.
+// Runs on the background thread, because converting a long list takes a while.
 void answer_list(const session_host& host, const std::vector<locator::object_entry>& entries,
                  std::string_view operation, const std::function<void(const IceGrid::ObjectInfoSeq&)>& response) {
   std::size_t bytes = 0;
@@ -73,7 +73,7 @@ void admin_servant::getObjectInfoAsync(Ice::Identity id, reply<IceGrid::ObjectIn
 
 void admin_servant::getObjectInfosByTypeAsync(std::string type, reply<IceGrid::ObjectInfoSeq> response,
                                               failed exception, const Ice::Current&) const {
-  on_shell(
+  in_background(
       [host = host_, type = std::move(type), response = std::move(response)] {
         const auto at = host->service().current();
         answer_list(*host, locator::list_objects_of_type(at->view, type), "getObjectInfosByType", response);
@@ -83,7 +83,7 @@ void admin_servant::getObjectInfosByTypeAsync(std::string type, reply<IceGrid::O
 
 void admin_servant::getAllObjectInfosAsync(std::string expression, reply<IceGrid::ObjectInfoSeq> response,
                                            failed exception, const Ice::Current&) const {
-  on_shell(
+  in_background(
       [host = host_, expression = std::move(expression), response = std::move(response)] {
         const auto at = host->service().current();
         answer_list(*host, locator::list_objects(at->view, locator::pattern{expression}), "getAllObjectInfos",

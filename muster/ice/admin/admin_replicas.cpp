@@ -6,7 +6,8 @@
 #include "muster/ice/admin/admin_exceptions.hpp"
 #include "muster/ice/admin/admin_servant.hpp"
 
-// Answers about this replica and the other active ones. A slave knows them from its master.
+// The operations of `IceGrid::Admin` on this replica and the other active ones. A slave learns about the other replicas
+// from its master.
 namespace muster::ice {
 namespace {
 
@@ -50,10 +51,11 @@ void admin_servant::shutdownRegistryAsync(std::string name, done response, faile
         } else if (host->service().current()->replicas->find(name) == nullptr) {
           exception(no_such_registry(name));
         } else {
-          // The replica exists, but only the master can end it.
+          // The replica exists, but only the master can shut it down.
           exception(std::make_exception_ptr(IceGrid::RegistryUnreachableException{
-              name, fmt::format("replica '{}' is a slave and cannot end other replicas; send the request to the master",
-                                host->settings().replica_name)}));
+              name,
+              fmt::format("replica '{}' is a slave and cannot shut down other replicas; send the request to the master",
+                          host->settings().replica_name)}));
         }
       });
 }

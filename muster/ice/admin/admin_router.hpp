@@ -18,7 +18,8 @@ namespace muster::ice {
 [[nodiscard]] std::string admin_category(const std::string& instance, registry::process_kind kind);
 
 /// Passes requests on to the `Ice.Admin` objects of servers, nodes and replicas, for the owners of administrative
-/// sessions. As in IceGrid, every failure is an `Ice::ObjectNotExistException`. Any thread; never blocks.
+/// sessions. As in IceGrid, every failure is an `Ice::ObjectNotExistException`. Any thread may call it, and it never
+/// blocks.
 class admin_router final : public Ice::BlobjectArrayAsync {
  public:
   using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
@@ -36,11 +37,11 @@ class admin_router final : public Ice::BlobjectArrayAsync {
                        std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
 
  private:
-  /// The unanswered calls of one caller. A router is one caller for all its clients, so the calls to one process that
-  /// hangs must leave room for the others.
+  /// The unanswered calls of one caller. A Glacier2 router counts as one caller for all its clients. So there is also a
+  /// limit for each target: the calls to one process that hangs must not use up the caller's whole limit.
   class waiting_calls {
    public:
-    /// Throws `Ice::UnknownException` at a limit.
+    /// Throws `Ice::UnknownException` if a limit is reached.
     void add(const Ice::Identity& target);
     void remove(const Ice::Identity& target);
 
@@ -50,13 +51,13 @@ class admin_router final : public Ice::BlobjectArrayAsync {
     std::size_t total_{0};
   };
   struct caller {
-    std::map<session::session_id, registry::requester> sessions;  ///< under the mutex
+    std::map<session::session_id, registry::requester> sessions;  ///< guarded by the router's mutex
     waiting_calls waiting;
   };
-  /// A connection, or a router's certificate.
+  /// Identifies a caller: a client by its connection, a Glacier2 router by its certificate.
   using owner_key = std::pair<Ice::ConnectionPtr, std::string>;
 
-  /// The caller and its session. Throws `Ice::ObjectNotExistException` if it has none.
+  /// The caller and its session. Throws `Ice::ObjectNotExistException` if the caller has no session.
   [[nodiscard]] std::pair<std::shared_ptr<caller>, registry::requester> identify(const Ice::Current& current) const;
 
   const config::registry_settings& settings_;

@@ -14,8 +14,8 @@ void admin_servant::answer_admin(const registry::process_name& process, const pr
   known ? response(access_->admin_of(process)) : exception(to_admin_exception(known.error()));
 }
 
-void admin_servant::on_shell(task work, const failed& exception) const {
-  if (auto posted = host_->shell().try_post(std::move(work)); !posted) {
+void admin_servant::in_background(task work, const failed& exception) const {
+  if (auto posted = host_->background().try_post(std::move(work)); !posted) {
     exception(std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, posted.error().message}));
   }
 }

@@ -12,7 +12,7 @@
 namespace muster::ice {
 
 /// Serves `IceGrid::Admin` to one session. It answers reads from the published state: short ones within the dispatch,
-/// long lists on the shell. It passes all other requests to `registry::administration`.
+/// long lists on the background thread. It passes all other requests to `registry::administration`.
 ///
 /// The sources are split by subject: admin_objects.cpp, admin_adapters.cpp, admin_applications.cpp, admin_servers.cpp
 /// (with nodes) and admin_replicas.cpp; admin_servant.cpp has their common parts.
@@ -133,9 +133,9 @@ class admin_servant final : public IceGrid::Admin, public std::enable_shared_fro
 
   /// Answers within the call, with the proxy of the `Ice.Admin` object if the process is known.
   void answer_admin(const registry::process_name& process, const proxy_reply& response, const failed& exception) const;
-  /// Runs work that may take a while on the shell, so that other requests need not wait for it. Calls `exception` at
-  /// once if the shell refuses the work.
-  void on_shell(task work, const failed& exception) const;
+  /// Runs slow work on the background thread, so that other requests need not wait for it. Calls `exception`
+  /// immediately if that thread refuses the work.
+  void in_background(task work, const failed& exception) const;
   static void answer_names(const session_host& host, const Ice::StringSeq& names, std::string_view operation,
                            const reply<Ice::StringSeq>& response);
 

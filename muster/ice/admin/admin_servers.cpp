@@ -70,7 +70,7 @@ void admin_servant::sendSignalAsync(std::string id, std::string signal, done res
 }
 
 void admin_servant::getAllServerIdsAsync(reply<Ice::StringSeq> response, failed exception, const Ice::Current&) const {
-  on_shell(
+  in_background(
       [host = host_, response = std::move(response)] {
         const auto at = host->service().current();
         Ice::StringSeq ids;

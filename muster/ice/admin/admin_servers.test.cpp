@@ -1,4 +1,4 @@
-// `IceGrid::Admin` over a real connection, with a node that the test plays.
+// `IceGrid::Admin` over a real connection, with a fake node.
 
 #include <future>
 #include <mutex>
@@ -22,7 +22,7 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 
 /// Answers pings, and keeps all other messages for the test.
-class played_node final : public registry::node_transport {
+class fake_node final : public registry::node_transport {
  public:
   void connect(registry::node_registry& replica) {
     replica_ = &replica;
@@ -111,7 +111,7 @@ class admin_servers : public ::testing::Test {
     return reason_of<Exception>([&] { call.get(); });
   }
 
-  played_node node_;
+  fake_node node_;
   administered_replica at_;
   administrator joe_{at_};
   std::shared_ptr<IceGrid::AdminPrx> admin_{joe_.admin()};
@@ -162,7 +162,7 @@ TEST_F(admin_servers, fail_with_the_exception_of_the_operation) {
   EXPECT_THROW(stopped.get(), IceGrid::NodeUnreachableException);
 }
 
-TEST_F(admin_servers, that_change_keep_the_answer_waiting_until_their_node_is_gone) {
+TEST_F(admin_servers, delay_the_answer_to_a_change_until_their_silent_node_disconnects) {
   servers()[0]->exe = "/bin/other";
   auto change = admin_->syncApplicationAsync(app_);
   (void)node_.next<protocol::assignment>();
@@ -205,7 +205,7 @@ TEST_F(admin_servers, are_removed_without_a_restart_only_if_they_are_known_to_be
 }
 
 TEST_F(admin_servers, are_not_restarted_by_a_change_without_restart_that_races_with_another) {
-  // The strand is held, so that it gets both changes before it commits the first.
+  // The test blocks the strand, so that it gets both changes before it commits the first.
   std::promise<void> sent;
   at_.replica.service().describe(
       [released = sent.get_future().share()](const replication::status&) { released.wait(); });

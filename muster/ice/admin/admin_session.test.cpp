@@ -1,4 +1,4 @@
-// Sessions over real connections: which users get one, which callers its objects answer, and how it ends.
+// Sessions over real connections: which users get a session, which callers may use its objects, and how it ends.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -107,7 +107,7 @@ TEST_F(admin_session, that_gets_the_lock_sees_the_changes_allowed_before) {
       },
       [](const session::access_denied&) { ADD_FAILURE(); });
   auto lock = session->startUpdateAsync();
-  (void)session->getReplicaName();  // Requests are dispatched in order, so the one before has arrived.
+  (void)session->getReplicaName();  // Requests are dispatched in order, so `startUpdate` has arrived.
   lock_asked.set_value();
   lock_acquired.get_future().wait();
   (void)session->getReplicaName();
@@ -189,7 +189,7 @@ std::size_t bytes_after(int count, Cycle&& cycle) {
   return mallinfo2().uordblks;
 }
 
-TEST_F(admin_session, leaks_no_memory_on_a_connection_that_makes_thousands) {
+TEST_F(admin_session, leaks_no_memory_over_thousands_of_sessions_on_one_connection) {
   const auto cycle = [&] {
     const auto session = joe_.session("a user name that is too long for a small string");
     (void)session->getAdmin()->getAllApplicationNames();
@@ -233,7 +233,7 @@ TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
       << "bytes in use grew with the number of past connections";
 }
 
-TEST(admin_session_of_a_second, ends_without_a_keep_alive) {
+TEST(admin_session_with_a_1_s_timeout, ends_without_a_keep_alive) {
   administered_replica at{
       accepts_all_users({{"IceGrid.Registry.SessionTimeout", "1"}, {"IceGrid.Registry.Client.ACM.Timeout", "60"}})};
   const administrator joe{at};
@@ -244,7 +244,7 @@ TEST(admin_session_of_a_second, ends_without_a_keep_alive) {
   EXPECT_FALSE(at.serves(session));
 }
 
-TEST(admin_session_of_two_seconds, lives_while_it_is_kept_alive_or_pinged) {
+TEST(admin_session_with_a_2_s_timeout, lives_while_it_is_kept_alive_or_pinged) {
   administered_replica at{
       accepts_all_users({{"IceGrid.Registry.SessionTimeout", "2"}, {"IceGrid.Registry.Client.ACM.Timeout", "60"}})};
   const administrator joe{at};

@@ -28,7 +28,7 @@ class missing_object_watch final : public Ice::ServantLocator {
   const std::shared_ptr<connection_watch> watch_;
 };
 
-// Requests to objects that belong to no session are signs of life, too.
+// A request to an object that belongs to no session also keeps the sessions of its connection alive.
 void watch_shared_objects(const open_adapters& open, const session_host& host) {
   const auto watch = [&](const Ice::ObjectAdapterPtr& adapter, const Ice::Identity& id) {
     adapter->add(host.watched(adapter->remove(id)), id);

@@ -73,7 +73,7 @@ class administrator {
   void break_connection() const { registry_->ice_getCachedConnection()->close(Ice::ConnectionClose::Forcefully); }
 
  private:
-  // With a timeout of 0 the run time forgets closed connections at once, not at its next search for idle ones.
+  // With a timeout of 0 the run time forgets closed connections immediately, not at its next search for idle ones.
   static Ice::InitializationData without_idle_connections() {
     Ice::InitializationData start;
     start.properties = Ice::createProperties();

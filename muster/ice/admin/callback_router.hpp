@@ -11,8 +11,8 @@
 namespace muster::ice {
 
 /// A servant that passes requests on to an administrator's own objects, over the connection of the session. Servers
-/// send their logs this way. If the administrator is gone or 16 MiB behind, they get `Ice::ObjectNotExistException`,
-/// and stop sending.
+/// send their logs this way. If the administrator is gone or has more than 16 MiB of unanswered requests, the servers
+/// get `Ice::ObjectNotExistException`, and stop sending.
 class callback_router final : public Ice::BlobjectArrayAsync, public std::enable_shared_from_this<callback_router> {
  public:
   using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
@@ -22,7 +22,8 @@ class callback_router final : public Ice::BlobjectArrayAsync, public std::enable
 
   void ice_invokeAsync(byte_range parameters, std::function<void(bool, const byte_range&)> response,
                        std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
-  /// Breaks the connection if callbacks are unanswered. An orderly close would wait until the administrator reads them.
+  /// Closes the connection forcefully if callbacks are unanswered. A graceful close would wait until the administrator
+  /// reads them.
   void abandon();
 
  private:

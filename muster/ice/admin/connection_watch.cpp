@@ -24,7 +24,7 @@ void connection_watch::add_client(const Ice::ConnectionPtr& connection, session:
   answer_heartbeats(connection);
   if (timeout_ == duration::zero()) return;
   // The run time would close an idle connection before the session's time is up. By default it would also send
-  // heartbeats by a timer while a request waits, for example for an allocation.
+  // heartbeats on a timer while a request waits, for example for an allocation.
   const auto configured = connection->getACM();
   const bool is_default = configured.heartbeat == Ice::ACMHeartbeat::HeartbeatOnDispatch;
   connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff,
@@ -72,7 +72,7 @@ void connection_watch::handle_request(const Ice::Current& current) {
   if (!current.con) return;
   // A client of Ice 3.8 expects signs of life also on a connection without a session.
   if (current.requestId == 1) answer_heartbeats(current.con);
-  // The request may be oneway, or its answer may take long.
+  // The client cannot rely on the reply as a sign of life: the request may be oneway, or its answer may take long.
   if (renew(current.con)) send_heartbeat(current.con);
 }
 
@@ -91,7 +91,7 @@ bool connection_watch::renew(const Ice::ConnectionPtr& connection) {
     if (found == connections_.end()) return false;
     const auto now = sessions_.strand().now();
     if (now < found->second.next_renewal) return false;
-    // A session's grace is longer than this interval, so the signs that are skipped do not matter.
+    // A session's grace period is longer than this interval, so skipping renewals within the interval does no harm.
     found->second.next_renewal =
         now + (timeout_ == duration::zero() ? renewal_interval_max : std::min(timeout_ / 8, renewal_interval_max));
     for (const auto& [id, callback] : found->second.on_closed) alive.push_back(id);

@@ -12,14 +12,15 @@
 
 namespace muster::ice {
 
-/// Exchanges signs of life with clients, and knows which sessions use which connection. Ice has room for one close
-/// callback and one heartbeat callback on a connection, which may carry many sessions. This class owns both.
+/// Keeps sessions alive while their clients are active, and tracks which sessions use which connection. Ice allows only
+/// one close callback and one heartbeat callback on a connection, which may carry many sessions. This class owns both
+/// callbacks.
 ///
-/// Each request or heartbeat on a client's connection keeps all of its sessions alive, and heartbeats go back in
-/// return. Heartbeats by a timer would not do: they keep a client with `HeartbeatOnIdle` from sending its own.
+/// Each request or heartbeat on a client's connection keeps all of its sessions alive, and the replica answers with
+/// heartbeats. It must not send them on a timer: a client with `HeartbeatOnIdle` would then never send its own.
 class connection_watch : public std::enable_shared_from_this<connection_watch> {
  public:
-  /// `sessions` outlives the run time's last callback. A zero `timeout` means that sessions have none.
+  /// `sessions` outlives the run time's last callback. A zero `timeout` means that sessions do not time out.
   connection_watch(registry::session_registry& sessions, duration timeout) : sessions_{sessions}, timeout_{timeout} {}
 
   // Only the strand adds and removes sessions.
@@ -29,22 +30,24 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
   void add_router(const Ice::ConnectionPtr& connection, session::session_id id, std::function<void()> on_closed);
   void remove(const Ice::ConnectionPtr& connection, session::session_id id);
 
-  /// Counts a client's request as a sign of life. Any thread.
+  /// Counts a client's request as a sign of life. Any thread may call it.
   void handle_request(const Ice::Current& current);
-  /// The same for its answer to a callback, which delays its next heartbeat just as a request does.
+  /// Counts a client's answer to a callback as a sign of life. Like a request, the answer delays the client's next
+  /// heartbeat.
   void handle_answer(const Ice::ConnectionPtr& connection) { renew(connection); }
 
  private:
   struct watched {
     std::map<session::session_id, std::function<void()>> on_closed;
-    std::optional<Ice::ACM> configured_acm;  ///< set while it is overridden
+    std::optional<Ice::ACM> configured_acm;  ///< the original settings, while this class overrides them
     instant next_renewal{};
   };
 
-  /// Returns whether this is the connection's only session.
+  /// Adds a session. Returns whether it is the connection's only session.
   bool add(const Ice::ConnectionPtr& connection, session::session_id id, std::function<void()> on_closed);
   void answer_heartbeats(const Ice::ConnectionPtr& connection);
-  /// Returns false if the connection has no sessions, or if they were renewed a moment ago.
+  /// Restarts the timeouts of the connection's sessions. Returns false if the connection has no sessions, or if they
+  /// were renewed a moment ago.
   bool renew(const Ice::ConnectionPtr& connection);
   void handle_closed(const Ice::ConnectionPtr& connection);
 

@@ -8,7 +8,7 @@
 
 namespace muster::ice {
 
-/// An incoming request, as data.
+/// Copies an incoming request into a value that can be forwarded.
 [[nodiscard]] node_protocol::facet_call to_facet_call(byte_view parameters, const Ice::Current& current);
 
 /// Sends the request to a facet of the object, and does not wait. `done` gets a `facet_reply` or an error within

@@ -6,7 +6,8 @@
 namespace muster::ice {
 namespace {
 
-/// The last element is an unfinished line, perhaps an empty one. The first element of the next chunk continues it.
+/// Splits a chunk into lines. The last element is an unfinished line, perhaps an empty one. The first element of the
+/// next chunk continues it.
 Ice::StringSeq to_chunk_lines(std::string_view text) {
   Ice::StringSeq lines;
   if (text.empty()) return lines;
@@ -18,7 +19,7 @@ Ice::StringSeq to_chunk_lines(std::string_view text) {
   return lines;
 }
 
-/// Clients ask for as much as their Ice.MessageSizeMax, and leave it to the registry to make room for the headers.
+/// Clients ask for as many bytes as their Ice.MessageSizeMax allows, so the registry must leave room for the headers.
 std::uint32_t chunk_bytes_for(int size) {
   constexpr std::uint32_t least_message_bytes = 1024;
   constexpr std::uint32_t header_bytes = 64;
@@ -38,7 +39,8 @@ void file_iterator::readAsync(int size, std::function<void(bool, const Ice::Stri
     exception(std::make_exception_ptr(IceGrid::FileNotAvailableException{reason}));
   };
   if (std::cmp_less(size, node_protocol::chunk_bytes_min)) {
-    return refuse(fmt::format("cannot read {} bytes; allowed are {} or more", size, node_protocol::chunk_bytes_min));
+    return refuse(
+        fmt::format("cannot read {} bytes; the size must be at least {}", size, node_protocol::chunk_bytes_min));
   }
   if (is_reading_.exchange(true)) return refuse("this iterator is still reading; wait for the answer to each read");
   next_.bytes_max = chunk_bytes_for(size);

@@ -10,8 +10,8 @@
 
 namespace muster::ice {
 
-/// Reads a file of a server, node or replica, chunk by chunk. It holds only a position, so it outlasts a failed read
-/// and a restart of the file's owner. It takes one `read` at a time.
+/// Reads a file of a server, node or replica, chunk by chunk. It holds only a position, so it still works after a
+/// failed read or a restart of the file's owner. It accepts one `read` at a time.
 class file_iterator final : public IceGrid::FileIterator, public std::enable_shared_from_this<file_iterator> {
  public:
   /// `next` has the position of the first read.
@@ -28,7 +28,7 @@ class file_iterator final : public IceGrid::FileIterator, public std::enable_sha
   const registry::process_name owner_;
   const std::function<void()> on_destroy_;
   std::atomic<bool> is_reading_{false};
-  node_protocol::file_read next_;  ///< belongs to the read in progress
+  node_protocol::file_read next_;  ///< only the read in progress uses it
 };
 
 }  // namespace muster::ice

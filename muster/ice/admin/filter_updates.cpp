@@ -33,7 +33,7 @@ void filter_updates::advance() {
     const auto& call = calls_.front();
     const auto set = sets_.find(call.kind);
     if (set == sets_.end()) return fetch_set(call.kind);
-    if (!set->second) return fail_all("it offers none");
+    if (!set->second) return fail_all("the router offers no filters");
     send(call, set->second->ice_locator(ports_.control->ice_getLocator())
                    ->ice_invocationTimeout(ports_.control->ice_getInvocationTimeout()));
   } catch (const Ice::LocalException&) {
@@ -56,7 +56,7 @@ void filter_updates::fetch_set(session::filter_kind kind) {
 }
 
 void filter_updates::send(const session::filter_call& call, const std::shared_ptr<Ice::ObjectPrx>& set) {
-  const std::function<void()> go_on = [self = shared_from_this()] {
+  const std::function<void()> on_done = [self = shared_from_this()] {
     self->ports_.strand.post([self] {
       self->calls_.erase(self->calls_.begin());
       self->advance();
@@ -64,7 +64,7 @@ void filter_updates::send(const session::filter_call& call, const std::shared_pt
   };
   const auto on_failed = failure_handler();
   const auto invoke = [&](const auto& typed, const auto& items) {
-    call.adds ? typed->addAsync(items, go_on, on_failed) : typed->removeAsync(items, go_on, on_failed);
+    call.adds ? typed->addAsync(items, on_done, on_failed) : typed->removeAsync(items, on_done, on_failed);
   };
   if (call.kind == session::filter_kind::identity) {
     Ice::IdentitySeq identities;

@@ -14,8 +14,9 @@
 
 namespace muster::ice {
 
-/// Keeps the filters of one session at its Glacier2 router up to date. One call is under way at a time, and changes
-/// that come meanwhile form the next round. It lives on the strand and never waits for the router.
+/// Keeps the filters of one session at its Glacier2 router up to date. One call is in progress at a time, and changes
+/// that arrive meanwhile form the next round of calls. Only the strand uses this object, and it never waits for the
+/// router.
 class filter_updates : public std::enable_shared_from_this<filter_updates> {
  public:
   using updated = std::function<void(const result<void>&)>;
@@ -31,7 +32,7 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
   filter_updates(ports used, session::filter_entries permanent)
       : ports_{std::move(used)}, filter_{std::move(permanent)} {}
 
-  /// Calls `done`, which may be empty, once the router has the session's present allocations.
+  /// Calls `done`, which may be empty, once the router's filters match the session's current allocations.
   void update(updated done);
 
  private:
@@ -45,7 +46,7 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
   const ports ports_;
   session::router_filter filter_;
   std::map<session::filter_kind, std::shared_ptr<Ice::ObjectPrx>> sets_;
-  std::vector<session::filter_call> calls_;  ///< the rest of this round; the first one is under way
+  std::vector<session::filter_call> calls_;  ///< the rest of this round; the first call is in progress
   std::vector<updated> this_round_;
   std::vector<updated> next_round_;
   bool is_outdated_{false};

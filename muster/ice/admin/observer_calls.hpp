@@ -10,8 +10,8 @@
 
 namespace muster::ice {
 
-/// Starts the operation of IceGrid's observer interfaces that stands for a notification. It may take a while to convert
-/// a first picture, but it never waits for the observer. One of the two callbacks runs once.
+/// Starts the call to an IceGrid observer that corresponds to a notification. Converting a `first_picture` may take a
+/// while, but this function never waits for the observer. Exactly one of the two callbacks is called.
 void call_observer(const std::shared_ptr<Ice::ObjectPrx>& observer, const observation::notification& notification,
                    const std::function<void()>& on_returned, const std::function<void(std::exception_ptr)>& on_failed);
 

@@ -9,15 +9,15 @@
 namespace muster::ice {
 namespace {
 
-/// Starts each call on the shell, so that neither the strand nor a dispatch thread converts a large state.
+/// Starts each call on the background thread, so that neither the strand nor a dispatch thread converts a large state.
 class proxy_observer_link final : public registry::observer_link,
                                   public std::enable_shared_from_this<proxy_observer_link> {
  public:
   proxy_observer_link(const session_host& host, const std::shared_ptr<Ice::ObjectPrx>& observer,
-                      Ice::ConnectionPtr of_session = nullptr)
-      : shell_{host.shell()},
+                      Ice::ConnectionPtr session_connection = nullptr)
+      : background_{host.background()},
         connections_{host.connections()},
-        of_session_{std::move(of_session)},
+        session_connection_{std::move(session_connection)},
         observer_{observer->ice_twoway()->ice_invocationTimeout(
             static_cast<int>(host.settings().sessions.observer_timeout.count()))} {}
 
@@ -36,7 +36,7 @@ class proxy_observer_link final : public registry::observer_link,
 
   void proceed(const std::shared_ptr<progress>& delivery) {
     if (delivery->next == delivery->notifications.size()) return delivery->finished({});
-    shell_.post([self = shared_from_this(), delivery] { self->call_next(delivery); });
+    background_.post([self = shared_from_this(), delivery] { self->call_next(delivery); });
   }
 
   void call_next(const std::shared_ptr<progress>& delivery) {
@@ -45,17 +45,17 @@ class proxy_observer_link final : public registry::observer_link,
     call_observer(
         observer_, *notification,
         [self = shared_from_this(), delivery] {
-          self->connections_->handle_answer(self->of_session_);
+          self->connections_->handle_answer(self->session_connection_);
           self->proceed(delivery);
         },
         [delivery](const std::exception_ptr& why) {
-          delivery->finished(fail(errc::unavailable, "a call to it failed: {}", to_text(why)));
+          delivery->finished(fail(errc::unavailable, "a call to the observer failed: {}", to_text(why)));
         });
   }
 
-  executor& shell_;
+  executor& background_;
   const std::shared_ptr<connection_watch> connections_;
-  const Ice::ConnectionPtr of_session_;  // null unless the calls use the session's connection
+  const Ice::ConnectionPtr session_connection_;  // null unless the calls use the session's connection
   const std::shared_ptr<Ice::ObjectPrx> observer_;
   std::atomic<bool> is_closed_{false};
 };

@@ -12,18 +12,19 @@
 
 namespace muster::ice {
 
-/// Who may call the objects of a session.
+/// Identifies the caller that may use the objects of a session.
 ///
 /// A session made by `Registry` belongs to the connection that asked for it. One made by a session manager belongs to
 /// the Glacier2 router that asked. A router closes idle connections and opens others, perhaps from another address, so
 /// it is recognised by its certificate.
 ///
 /// If the router sent no certificate, every caller that knows the object's identity and reaches the session manager's
-/// endpoints is answered. This gives nothing away: such a caller could ask the manager for a session under any name.
+/// endpoints is answered. This grants no extra access: such a caller could ask the manager for a session under any
+/// name.
 struct session_owner {
   Ice::ConnectionPtr connection;  ///< null if the owner is a router
-  std::string certificate;        ///< the router's, as PEM; empty if it sent none
-  std::string route{};            ///< the router's address, with its client's if that is known
+  std::string certificate;        ///< the router's certificate, as PEM; empty if it sent none
+  std::string route{};            ///< the router's address, and its client's address if that is known
 
   [[nodiscard]] std::string address() const { return connection ? remote_address(connection) : route; }
 

@@ -17,11 +17,11 @@ struct verdict {
   std::string reason;  ///< the verifier's reason for a refusal; may be empty
 };
 
-/// Called once, on any thread, within the timeout of the settings. An error means that the verifier gave no answer. Its
+/// Called once, on any thread, within the configured timeout. An error means that the verifier gave no answer. Its
 /// message is for the log; the user is told "internal server error".
 using verdict_done = std::function<void(result<verdict>)>;
 
-/// Checks a user by name and password. Any thread; does not block.
+/// Checks a user by name and password. Any thread may call it, and it does not block.
 class permissions_verifier {
  public:
   permissions_verifier() = default;
@@ -34,7 +34,7 @@ class permissions_verifier {
                      verdict_done done) = 0;
 };
 
-/// Checks a user by the properties of the TLS connection. Any thread; does not block.
+/// Checks a user by the properties of the TLS connection. Any thread may call it, and it does not block.
 class ssl_permissions_verifier {
  public:
   ssl_permissions_verifier() = default;

@@ -12,12 +12,13 @@ namespace muster::ice {
 /// for `shutdown`. The run time's own facet would destroy the communicator and leave a process that serves nothing.
 ///
 /// The communicator must have been made with `Ice.Admin.DelayCreation`. `on_shutdown` is called on the adapter's
-/// thread, perhaps more than once, and must not block. `unavailable` names the property in one line.
+/// thread, perhaps more than once, and must not block. If the adapter cannot be opened, the error is `unavailable`, and
+/// its message names the property.
 [[nodiscard]] result<void> open_process_administration(const Ice::CommunicatorPtr& communicator,
                                                        std::function<void()> on_shutdown);
 
-/// Serves the communicator's administrative facets within this process alone, and returns their object. Its
-/// `Process::shutdown` does nothing: the caller ends the process when it has passed the answer on.
+/// Serves the communicator's administrative facets only within this process, and returns their object. Its
+/// `Process::shutdown` does nothing: the caller ends the process after it has forwarded the answer.
 [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> serve_facets_locally(const Ice::CommunicatorPtr& communicator);
 
 }  // namespace muster::ice

@@ -36,18 +36,19 @@ class change_maker {
     try {
       std::string before = present(change);
       std::visit(
-          overloaded{[&](const catalog::add_object& one) { admin_->addObjectWithType(proxy_of(one.proxy), one.type); },
-                     [&](const catalog::update_object& one) { admin_->updateObject(proxy_of(one.proxy)); },
-                     [&](const catalog::remove_object& one) { admin_->removeObject(one.id); },
-                     [&](const catalog::set_adapter& one) {
-                       registry_->setReplicatedAdapterDirectProxy(one.id, one.replica_group, proxy_of(one.proxy));
-                     },
-                     [&](const catalog::unset_adapter& one) { registry_->setAdapterDirectProxy(one.id, nullptr); },
-                     [&](const catalog::remove_adapter& one) { admin_->removeAdapter(one.id); },
-                     [&](const catalog::add_application& one) { admin_->addApplication(*one.descriptor); },
-                     [&](const catalog::sync_application& one) { admin_->syncApplication(*one.descriptor); },
-                     [&](const catalog::update_application& one) { admin_->updateApplication(*one.update); },
-                     [&](const catalog::remove_application& one) { admin_->removeApplication(one.name); }},
+          overloaded{
+              [&](const catalog::add_object& entry) { admin_->addObjectWithType(proxy_of(entry.proxy), entry.type); },
+              [&](const catalog::update_object& entry) { admin_->updateObject(proxy_of(entry.proxy)); },
+              [&](const catalog::remove_object& entry) { admin_->removeObject(entry.id); },
+              [&](const catalog::set_adapter& entry) {
+                registry_->setReplicatedAdapterDirectProxy(entry.id, entry.replica_group, proxy_of(entry.proxy));
+              },
+              [&](const catalog::unset_adapter& entry) { registry_->setAdapterDirectProxy(entry.id, nullptr); },
+              [&](const catalog::remove_adapter& entry) { admin_->removeAdapter(entry.id); },
+              [&](const catalog::add_application& entry) { admin_->addApplication(*entry.descriptor); },
+              [&](const catalog::sync_application& entry) { admin_->syncApplication(*entry.descriptor); },
+              [&](const catalog::update_application& entry) { admin_->updateApplication(*entry.update); },
+              [&](const catalog::remove_application& entry) { admin_->removeApplication(entry.name); }},
           change);
       return before;
     } catch (const IceGrid::DeploymentException& refused) {
@@ -60,22 +61,23 @@ class change_maker {
  private:
   [[nodiscard]] std::string present(const catalog::change& change) const {
     return std::visit(
-        overloaded{[&](const catalog::update_object& one) {
-                     return different_object(proxy_of(one.proxy)->ice_getIdentity(), proxy_of(one.proxy));
-                   },
-                   [&](const catalog::remove_object& one) { return different_object(one.id, nullptr); },
-                   [&](const catalog::set_adapter& one) { return different_adapter(one.id, proxy_of(one.proxy)); },
-                   [&](const catalog::unset_adapter& one) { return different_adapter(one.id, nullptr); },
-                   [&](const catalog::remove_adapter& one) { return different_adapter(one.id, nullptr); },
-                   [](const auto&) { return std::string{}; }},
+        overloaded{
+            [&](const catalog::update_object& entry) {
+              return different_object(proxy_of(entry.proxy)->ice_getIdentity(), proxy_of(entry.proxy));
+            },
+            [&](const catalog::remove_object& entry) { return different_object(entry.id, nullptr); },
+            [&](const catalog::set_adapter& entry) { return different_adapter(entry.id, proxy_of(entry.proxy)); },
+            [&](const catalog::unset_adapter& entry) { return different_adapter(entry.id, nullptr); },
+            [&](const catalog::remove_adapter& entry) { return different_adapter(entry.id, nullptr); },
+            [](const auto&) { return std::string{}; }},
         change);
   }
 
   [[nodiscard]] std::string different_object(const Ice::Identity& id,
                                              const std::shared_ptr<Ice::ObjectPrx>& wanted) const {
     try {
-      const auto there = admin_->getObjectInfo(id).proxy;
-      return Ice::targetEqualTo(there, wanted) ? std::string{} : there->ice_toString();
+      const auto existing = admin_->getObjectInfo(id).proxy;
+      return Ice::targetEqualTo(existing, wanted) ? std::string{} : existing->ice_toString();
     } catch (const IceGrid::ObjectNotRegisteredException&) {
       return {};
     }
@@ -84,8 +86,8 @@ class change_maker {
   [[nodiscard]] std::string different_adapter(const std::string& id,
                                               const std::shared_ptr<Ice::ObjectPrx>& wanted) const {
     try {
-      for (const auto& one : admin_->getAdapterInfo(id)) {
-        if (one.id == id && one.proxy && !Ice::targetEqualTo(one.proxy, wanted)) return one.proxy->ice_toString();
+      for (const auto& info : admin_->getAdapterInfo(id)) {
+        if (info.id == id && info.proxy && !Ice::targetEqualTo(info.proxy, wanted)) return info.proxy->ice_toString();
       }
     } catch (const IceGrid::AdapterNotExistException&) {
       // There is no adapter to replace.

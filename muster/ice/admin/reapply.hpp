@@ -13,15 +13,16 @@
 
 namespace muster::ice {
 
-/// Repeats changes at the master that a replica had to drop. It uses the interfaces of administrators and servers. The
-/// properties give the default locator and, for the session, `IceGridAdmin.Username` and `IceGridAdmin.Password`.
+/// Takes changes that a replica had to drop, and makes them again at the master. It uses the interfaces of
+/// administrators and servers. The properties give the default locator and, for the session, `IceGridAdmin.Username`
+/// and `IceGridAdmin.Password`.
 ///
-/// The changes are made one by one, in order. One that no longer fits, such as an object that exists by now, fails
-/// alone. `report` is called for each change with its index, and with its error or the content that it replaced or
-/// removed, which is empty if there was none.
+/// The changes are made one by one, in order. A change may fail, for example because its object already exists; the
+/// others are still tried. `report` is called for each change with its index and its outcome. The outcome is an error,
+/// or the content that the change replaced or removed (empty if there was none).
 ///
-/// Returns how many changes were made. An error means that the master gave no session, so none was tried. Blocks, so it
-/// is for programs that have nothing else to do meanwhile.
+/// Returns how many changes were made. An error means that the master gave no session, so no change was tried. The
+/// function blocks, so it is meant for command-line tools.
 [[nodiscard]] result<std::size_t> reapply(std::span<const catalog::change> changes,
                                           const config::property_map& properties,
                                           const std::function<void(std::size_t, const result<std::string>&)>& report);

@@ -10,9 +10,9 @@ namespace muster::ice {
 namespace {
 
 /// A router of Ice 3.8 closes a connection that it has not used for some minutes, although its clients are still there.
-constexpr duration patience_after_orderly_close = std::chrono::hours{24};
+constexpr duration timeout_after_graceful_close = std::chrono::hours{24};
 
-bool was_closed_in_order(const Ice::ConnectionPtr& connection) {
+bool was_closed_gracefully(const Ice::ConnectionPtr& connection) {
   try {
     connection->throwException();
   } catch (const Ice::LocalException& cause) {
@@ -42,7 +42,7 @@ routed_session::routed_session(ports used, session::session_id id, std::string u
 // --- The router's connection ---
 
 void routed_session::handle_request(const Ice::ConnectionPtr& connection) {
-  // A strand that is too busy for this notes a later request.
+  // If the strand's queue is full, this request is not recorded. A later one will be.
   (void)strand().try_post([self = shared_from_this(), connection] { self->follow(connection); });
 }
 
@@ -66,7 +66,7 @@ void routed_session::handle_closed(const Ice::ConnectionPtr& connection) {
   if (connection != connection_) return;
   ports_.watch->remove(std::exchange(connection_, nullptr), id_);
   if (control_) return ping();
-  give_up_at_ = strand().now() + (was_closed_in_order(connection) ? patience_after_orderly_close : check_interval_);
+  give_up_at_ = strand().now() + (was_closed_gracefully(connection) ? timeout_after_graceful_close : check_interval_);
   ports_.service.sessions().renew({id_});
 }
 
@@ -75,7 +75,8 @@ void routed_session::handle_closed(const Ice::ConnectionPtr& connection) {
 void routed_session::handle_silence() {
   if (control_) return ping();
   if (strand().now() >= give_up_at_) {
-    give_up(event{severity::warning, "router_lost"}, "the router's connection has closed, and it opened no other");
+    give_up(event{severity::warning, "router_lost"},
+            "the router's connection has closed, and the router did not reconnect");
   }
 }
 
@@ -112,7 +113,8 @@ void routed_session::give_up(event warning, const std::string& reason) {
 void routed_session::handle_ended() {
   has_ended_ = true;
   ports_.watch->remove(std::exchange(connection_, nullptr), id_);
-  // A client can destroy this session and keep the router's. It must not reach its former objects then.
+  // A client can destroy this session but keep its session with the router. It must then lose access to the objects
+  // that it had allocated.
   update_filters({});
 }
 

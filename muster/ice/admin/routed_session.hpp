@@ -16,14 +16,14 @@ struct session_router {
   duration check_interval{};
 };
 
-/// Ties a session to its router. Only the router sees all that the client sends, and it destroys the session when the
-/// client is gone. So the session lives as long as the router has it:
+/// Ties a session to its router. Only the router sees all of the client's requests, and it destroys the session when
+/// the client is gone. So the session lives as long as the router keeps it:
 ///
-/// - The router's control is pinged after each silent interval, and when the router's connection closes. Two failures
-///   in a row end the session.
+/// - The router's `SessionControl` (its control) is pinged after each `check_interval` without a request, and when the
+///   router's connection closes. Two failures in a row end the session.
 /// - Without a control, the session ends if the router's connection closes and no request comes on another one.
 ///
-/// It lives on the strand, and never waits for the router.
+/// Only the strand uses this object, except for `handle_request`. It never waits for the router.
 class routed_session : public std::enable_shared_from_this<routed_session> {
  public:
   /// The references outlive the run time's last callback.
@@ -35,16 +35,16 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
 
   routed_session(ports used, session::session_id id, std::string user, const session_router& router);
 
-  /// Notes a request from the router.
+  /// Records a request from the router: renews the session, and watches the request's connection.
   void follow(const Ice::ConnectionPtr& connection);
-  /// The same, from any thread.
+  /// Like `follow`, but any thread may call it.
   void handle_request(const Ice::ConnectionPtr& connection);
   void handle_silence();
   void handle_ended();
 
   /// From the next update on, the router passes only `permanent` and the session's allocations.
   void enable_filters(session::filter_entries permanent);
-  /// See `filter_updates::update`. Without filters it succeeds at once. A failure ends the session.
+  /// See `filter_updates::update`. Without filters it succeeds immediately. A failure ends the session.
   void update_filters(filter_updates::updated done);
 
  private:
@@ -60,8 +60,8 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   const std::shared_ptr<Glacier2::SessionControlPrx> control_;
   const duration check_interval_;
   std::shared_ptr<filter_updates> filters_;
-  Ice::ConnectionPtr connection_;      ///< of the router's last request; null once it has closed
-  instant give_up_at_{instant_never};  ///< only without a control
+  Ice::ConnectionPtr connection_;      ///< carried the router's last request; null once it has closed
+  instant give_up_at_{instant_never};  ///< used only without a control
   bool is_pinging_{false};
   bool has_missed_ping_{false};
   bool has_ended_{false};

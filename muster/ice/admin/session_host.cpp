@@ -30,7 +30,7 @@ struct session_host::session_objects {
   std::shared_ptr<admin_access> access;
   std::shared_ptr<routed_session> routed;  // null unless a router has made the session
 
-  // A router with filters passes these for as long as the session lasts.
+  // The filter entries that a router keeps for as long as the session lasts.
   [[nodiscard]] session::filter_entries permanent_filter(const std::string& instance) const {
     using registry::process_kind;
     using session::filter_kind;
@@ -75,7 +75,7 @@ session_host::session_host(const open_adapters& open, std::shared_ptr<registry::
       administration_{std::move(administration)},
       router_{admin_router::serve(open, administration_)},
       server_adapter_{open.server},
-      shell_{open.shell},
+      background_{open.background},
       locator_{open.locator},
       log_{open.log},
       watch_{std::make_shared<connection_watch>(sessions(), session_timeout())} {}
@@ -107,7 +107,7 @@ std::shared_ptr<Ice::Object> session_host::watched(std::shared_ptr<Ice::Object> 
 }
 
 void session_host::open(open_request request, opened on_opened, failed on_failed) {
-  // A master that has stepped down would end a client's session at once, and could not tell the client why.
+  // A master that has stepped down would end a client's session immediately, and could not tell the client why.
   if (const auto at = service_.current(); request.kind == session::session_kind::client && at->master_name.empty()) {
     return on_failed(
         to_permission_denied("client session creation is only allowed with the master registry: " + at->trouble));
@@ -115,7 +115,8 @@ void session_host::open(open_request request, opened on_opened, failed on_failed
   session_objects objects{request.adapter, fresh_identity(settings_.instance_name)};
   const auto state = std::make_shared<session_state>(session_state{std::move(request), {}, std::move(objects)});
   const auto self = shared_from_this();
-  // An idle client of Ice 3.8 sends a heartbeat after 30 s, which is just the default timeout. So there is some grace.
+  // An idle client of Ice 3.8 sends a heartbeat after 30 s, which equals the default timeout. So the session gets half
+  // the timeout as a grace period.
   registry::session_registry::request wanted{.kind = state->request.kind,
                                              .user = state->request.user,
                                              .timeout = session_timeout() * 3 / 2,

@@ -21,7 +21,7 @@ namespace muster::ice {
 class admin_router;
 
 /// Makes sessions and serves their objects. When a session ends, for whatever reason, its objects are removed. Any
-/// thread; never blocks.
+/// thread may call it, and it never blocks.
 class session_host : public std::enable_shared_from_this<session_host> {
  public:
   session_host(const open_adapters& open, std::shared_ptr<registry::administration> administration);
@@ -33,11 +33,11 @@ class session_host : public std::enable_shared_from_this<session_host> {
     session_owner owner;
     std::optional<session_router> router{};
   };
-  /// The one gets the session's proxy, the other the exception for the caller.
+  /// `opened` receives the session's proxy. `failed` receives the exception for the remote caller.
   using opened = std::function<void(const std::shared_ptr<Ice::ObjectPrx>& session)>;
   using failed = std::function<void(std::exception_ptr)>;
 
-  /// Makes a session. Calls one of the two once, on the strand or within this call.
+  /// Makes a session. Calls one of the two callbacks once, on the strand or within this call.
   void open(open_request request, opened on_opened, failed on_failed);
 
   /// A callback that calls `on_failed`. With `Trace.Session` it first logs that the user gets no session, and why.
@@ -54,7 +54,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   [[nodiscard]] const Ice::CommunicatorPtr& communicator() const noexcept { return communicator_; }
   [[nodiscard]] admin_router& router() const noexcept { return *router_; }
   [[nodiscard]] const Ice::ObjectAdapterPtr& server_adapter() const noexcept { return server_adapter_; }
-  [[nodiscard]] executor& shell() const noexcept { return shell_; }
+  [[nodiscard]] executor& background() const noexcept { return background_; }
   /// Resolves indirect proxies that this process calls.
   [[nodiscard]] const std::shared_ptr<Ice::LocatorPrx>& locator() const noexcept { return locator_; }
   [[nodiscard]] event_log& log() const noexcept { return log_; }
@@ -77,7 +77,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   const std::shared_ptr<registry::administration> administration_;
   const std::shared_ptr<admin_router> router_;
   const Ice::ObjectAdapterPtr server_adapter_;
-  executor& shell_;
+  executor& background_;
   const std::shared_ptr<Ice::LocatorPrx> locator_;
   event_log& log_;
   const std::shared_ptr<connection_watch> watch_;

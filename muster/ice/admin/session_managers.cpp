@@ -14,7 +14,7 @@ namespace {
 using given_session = std::function<void(const std::shared_ptr<Glacier2::SessionPrx>&)>;
 using refuse = std::function<void(std::exception_ptr)>;
 
-// For a registry whose sessions have no timeout.
+// Used if the registry's sessions have no timeout.
 constexpr duration default_check_interval = std::chrono::seconds{30};
 
 session_owner router_of(const Ice::Current& current) {
@@ -44,8 +44,8 @@ void open(const std::shared_ptr<session_host>& host, session_host::open_request 
       });
 }
 
-// The router is asked for its timeout while it waits for our answer, so this must not block. The answer also shows that
-// later checks can reach the control.
+// This function asks the router for its session timeout while the router waits for the session, so it must not block.
+// The router's answer also shows that later checks can reach the control.
 void create(const std::shared_ptr<session_host>& host, session_host::open_request request, session_router router,
             given_session response, refuse exception) {
   exception = host->traced(request.kind, request.user, std::move(exception));
@@ -67,7 +67,7 @@ void create(const std::shared_ptr<session_host>& host, session_host::open_reques
           open(host, std::move(request), std::move(response), *shared);
         },
         [shared](const std::exception_ptr& why) {
-          (*shared)(cannot_create("the router did not answer how long its session lasts: " + to_denial_text(why)));
+          (*shared)(cannot_create("the router did not report its session timeout: " + to_denial_text(why)));
         });
   } catch (const Ice::LocalException&) {
     (*shared)(cannot_create(to_denial_text(std::current_exception())));

@@ -23,7 +23,7 @@ config::property_map with_managers(const config::property_map& extra = {}) {
   return all;
 }
 
-/// The router's object. The test decides when it answers.
+/// A fake of the router's `SessionControl`. The test decides when it answers.
 class session_control final : public Glacier2::SessionControl {
  public:
   using answer = std::function<void(int)>;

@@ -88,13 +88,13 @@ class client_session_servant final : public IceGrid::Session,
  private:
   [[nodiscard]] std::function<void(const result<bytes>&)> answer_allocation(const Ice::Identity& id,
                                                                             object_reply response, failed exception);
-  /// Answers once the router's filters show the change. On the strand.
+  /// Answers once the router's filters include the change. Called on the strand.
   void confirm(event trace, const Ice::Identity& id, const done& response, const failed& exception) const;
 
   const std::shared_ptr<session_host> host_;
   const registry::requester session_;
   const std::shared_ptr<routed_session> routed_;
-  std::atomic<duration> allocation_timeout_{duration{-1}};  ///< negative: none
+  std::atomic<duration> allocation_timeout_{duration{-1}};  ///< negative means no timeout
 };
 
 }  // namespace muster::ice

@@ -18,8 +18,8 @@ namespace muster::ice {
 namespace {
 
 constexpr std::string_view hex_proxy_prefix = "bytes:";
-/// In Ice's encoding 1.1, a file of icegriddb has this string, the version of Ice, the lists of applications, adapters,
-/// objects and internal objects (of nodes and replicas), and a serial for each table.
+/// An icegriddb file is in Ice's encoding 1.1. It contains this string, the version of Ice, the lists of applications,
+/// adapters, objects and internal objects (of nodes and replicas), and a serial for each table.
 constexpr std::string_view icegriddb_mark = "IceGrid";
 using table_serials = std::map<std::string, long long>;
 
@@ -57,7 +57,8 @@ void add_registrations(transfer::registry_data& out, const IceGrid::ObjectInfoSe
   }
 }
 
-/// The stock registry stores its locator and its other objects among those of its users, in its reserved category.
+/// The stock registry stores its locator and its other objects together with the users' objects. Its own objects are
+/// those in its reserved category.
 void remove_own_objects(IceGrid::ObjectInfoSeq& objects) {
   std::set<std::string> instances;
   for (const auto& [proxy, type] : objects) {
@@ -74,7 +75,8 @@ IceGrid::AdapterInfoSeq dynamic_adapters(IceGrid::AdminPrx& admin, const catalog
   for (const auto& id : std::set<std::string>{listed.begin(), listed.end()}) {
     if (deployed.find_deployed_adapter(id) != nullptr || deployed.find_replica_group(id) != nullptr) continue;
     try {
-      // The id of a replica group gives its members, which are listed by themselves, too.
+      // For the id of a replica group, this call returns the members. They are skipped here, because each is also
+      // listed under its own id.
       for (auto& adapter : admin.getAdapterInfo(id)) {
         if (adapter.id == id) out.push_back(std::move(adapter));
       }
@@ -126,8 +128,8 @@ result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& 
     Ice::Int version = 0;
     in.readAll(mark, version);
     if (version / 100 != 306 && version / 100 != 307) {
-      return fail(errc::incompatible, "icegriddb {}.{} wrote it; allowed are 3.6 and 3.7", version / 10000,
-                  version / 100 % 100);
+      return fail(errc::incompatible, "icegriddb {}.{} wrote this file; only 3.6 and 3.7 are supported",
+                  version / 10000, version / 100 % 100);
     }
     transfer::registry_data out;
     IceGrid::AdapterInfoSeq adapters;

@@ -7,15 +7,15 @@
 
 namespace muster::ice {
 
-/// Proxies in Ice's notation, or as `bytes:HEX` if that would change them. The communicator must have no defaults for
-/// proxies, and must know the transport ssl.
+/// Converts proxies to and from text. A proxy is written in Ice's notation, or as `bytes:HEX` if reading that notation
+/// back would change the proxy. The communicator must have no defaults for proxies, and must know the transport ssl.
 [[nodiscard]] transfer::proxy_notation make_proxy_notation(const Ice::CommunicatorPtr& communicator);
 
-/// Reads a running registry, without the objects that it has for itself.
+/// Reads the data of a running registry, without the registry's own objects.
 [[nodiscard]] result<transfer::registry_data> read_registry(const admin_client& client,
                                                             const transfer::proxy_notation& proxies);
 
-/// The files of `icegriddb --export` and `--import`.
+/// These functions handle the files of `icegriddb --export` and `--import`.
 [[nodiscard]] bool is_icegriddb_file(byte_view content);
 [[nodiscard]] result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& communicator,
                                                                   byte_view content);

@@ -13,8 +13,8 @@
 
 namespace muster::ice {
 
-/// Port: checks a user against a password file. Does not block; calls `done` once, on any thread. Empty if no file is
-/// configured.
+/// Checks a user against a password file. It does not block, and calls `done` once, on any thread. The function is
+/// empty if no file is configured.
 using password_check =
     std::function<void(std::string user, std::string password, std::function<void(result<bool> accepted)> done)>;
 

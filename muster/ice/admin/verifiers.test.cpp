@@ -31,7 +31,7 @@ class scripted_verifier final : public Glacier2::PermissionsVerifier {
     }
   }
 
-  /// Answers the request that is still open. The communicator cannot be destroyed before.
+  /// Answers the request that is still open. The communicator cannot be destroyed until then.
   void answer_held() {
     if (const auto answer = held_.take()) answer(false, "");
   }
@@ -129,7 +129,7 @@ TEST_F(verifiers, pass_on_an_objects_answer) {
   EXPECT_FALSE(wrong->is_allowed);
   EXPECT_EQ(wrong->reason, "wrong password");
   EXPECT_EQ(ask(*made.client, "thrown", "")->reason, "thrown out");
-  EXPECT_TRUE(ask(*made.client, "of the blue tenant", "")->is_allowed) << "the request's context goes with it";
+  EXPECT_TRUE(ask(*made.client, "of the blue tenant", "")->is_allowed) << "the verifier gets the request's context";
   EXPECT_FALSE(ask(*made.client, "broken", ""));
 }
 

@@ -34,8 +34,8 @@ class object_types {
 /// Logs a reply that is too large for clients with the default limit.
 void check_reply_size(const bytes& reply, const Ice::Current& current);
 
-/// Returns the parameters that were read. Throws for unreadable ones what the run time's own skeletons throw:
-/// `MarshalException`, or `UnsupportedEncodingException` for an encoding that Ice 3.7 does not know.
+/// Returns the parameters that were read. If they are unreadable, throws the same exception as Ice's generated
+/// skeletons: `MarshalException`, or `UnsupportedEncodingException` for an encoding that Ice 3.7 does not know.
 template <typename Params>
 [[nodiscard]] locator::request<Params> unwrap(result<locator::request<Params>> read) {
   if (!read) throw_unreadable(read.error());

@@ -51,8 +51,8 @@ bool needs_tls(const config::registry_settings& settings) {
          has_secure_endpoint(endpoints.admin_session_manager) || has_secure_endpoint(settings.locator.default_locator);
 }
 
-// Replicas exchange messages of up to 320 KB. Slaves also forward registrations that they accepted under their own
-// bound, which may be above this replica's. There must be some bound: the run time allocates as much memory as the
+// Replicas exchange messages of up to 320 KB. Slaves also forward registrations that they accepted under their own size
+// limit, which may be higher than this replica's. Some limit is needed: the run time allocates as much memory as the
 // first bytes of a message ask for, even if the sender is unknown.
 std::string internal_message_size_max(const std::string& general_bound) {
   constexpr std::int64_t least_kb = 65536;
@@ -84,7 +84,7 @@ void fill_adapters(const config::registry_settings& settings, completion& to) {
   if (sessions.session_timeout) {
     to.fill("IceGrid.Registry.Client.ACM.Timeout", fmt::to_string(sessions.session_timeout->count()));
   }
-  // Heartbeats keep a router's connection open, so that its end tells of the router's end.
+  // Heartbeats keep a router's connection open, so a closed connection means that the router has stopped.
   for (const std::string_view name : {"SessionManager", "AdminSessionManager"}) {
     to.fill(fmt::format("IceGrid.Registry.{}.ACM.Heartbeat", name), "3");
   }
@@ -92,7 +92,7 @@ void fill_adapters(const config::registry_settings& settings, completion& to) {
   to.fill("IceGrid.Registry.Internal.ACM.Timeout", fmt::to_string(sessions.replica_session_timeout.count()));
 }
 
-// For replicas and nodes alike.
+// Sets the properties that replicas and nodes have in common.
 void fill_daemon(const config::locator_settings& locator, completion& to) {
   // Ice would open syslog again, with its default facility.
   to.force("Ice.UseSyslog", "");
@@ -103,7 +103,8 @@ void fill_daemon(const config::locator_settings& locator, completion& to) {
   to.force("Ice.Admin.DelayCreation", "1");
   // Administrators reach the facets through their sessions, so this opens no port.
   to.fill("Ice.Admin.Enabled", "1");
-  // The facet Logger sends with a communicator of its own. These bound its queue and its end if a follower is stuck.
+  // The facet Logger sends with a communicator of its own. These timeouts limit its queue and its shutdown time if a
+  // remote logger is stuck.
   to.fill("Ice.Admin.Logger.Properties", "Ice.Override.Timeout=5000 Ice.Override.CloseTimeout=500");
   // Replicas send their messages on the connections of slaves and nodes, which handle them in order.
   to.force("Ice.ThreadPool.Client.Serialize", "1");
@@ -130,7 +131,7 @@ config::property_map complete_node_properties(const config::node_settings& setti
   return properties;
 }
 
-// A refusal names the `configured` values, which the operator can find.
+// An error message names the `configured` values, not the `completed` ones, because the operator knows only those.
 result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, const config::property_map& completed,
                                         event_log& log) {
   try {

@@ -13,18 +13,18 @@
 namespace muster::ice {
 
 /// Adds the properties that a registry needs where the operator has not set them. Each adapter gets one dispatch
-/// thread, because dispatch never blocks and Ice 3.7 is slower with more threads. The bounds for idle connections and
-/// for closing are those of Ice 3.7's registry. Adapter ids are removed, because a registry is not located through
-/// another.
+/// thread, because dispatch never blocks and Ice 3.7 is slower with more threads. The timeouts for idle connections and
+/// for closing are those of Ice 3.7's registry. Adapter ids are removed, because a registry does not register its
+/// adapters with another registry.
 [[nodiscard]] config::property_map complete_properties(const config::registry_settings& settings,
                                                        config::property_map properties);
 
 /// Makes the replica's only communicator, with the plug-ins for TLS and discovery if they are configured. The run
-/// time's log messages become the events `ice_*` of `log`, which must outlive the communicator. Errors say in one line
-/// what Ice refused.
+/// time's log messages become the events `ice_*` of `log`, which must outlive the communicator. If Ice refuses the
+/// properties, the error gives the reason in one line.
 [[nodiscard]] result<Ice::CommunicatorPtr> make_communicator(const config::registry_settings& settings,
                                                              const config::property_map& properties, event_log& log);
-/// Likewise for a node.
+/// Makes a node's communicator in the same way.
 [[nodiscard]] result<Ice::CommunicatorPtr> make_communicator(const config::node_settings& settings,
                                                              const config::property_map& properties, event_log& log);
 

@@ -17,7 +17,7 @@ config::registry_settings settings_at(const std::string& client_endpoints) {
   return made;
 }
 
-TEST(communicator, gives_each_adapter_one_thread_of_its_own_unless_told_otherwise) {
+TEST(communicator, gives_each_adapter_one_thread_of_its_own_unless_configured_otherwise) {
   const auto completed =
       complete_properties(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Server.ThreadPool.Size", "3"}});
   EXPECT_EQ(completed.at("IceGrid.Registry.Client.ThreadPool.Size"), "1");
@@ -35,7 +35,7 @@ TEST(communicator, bounds_idle_connections_by_the_session_timeouts) {
   EXPECT_EQ(completed.at("IceGrid.Registry.Internal.ACM.Timeout"), "40");
 }
 
-TEST(communicator, is_not_located_through_another) {
+TEST(communicator, removes_the_adapter_ids_of_the_registry) {
   const auto completed =
       complete_properties(settings_at("tcp -h 127.0.0.1"), {{"IceGrid.Registry.Client.AdapterId", "Elsewhere"}});
   EXPECT_EQ(completed.at("IceGrid.Registry.Client.AdapterId"), "");
@@ -76,7 +76,7 @@ TEST(communicator, names_the_unusable_property_of_tls_but_shows_no_password) {
   EXPECT_EQ(
       refusal({{"IceSSL.CAs", "authorities"}, {"IceSSL.DefaultDir", "/nowhere"}}),
       "IceSSL.CAs=authorities, IceSSL.DefaultDir=/nowhere: CA certificate path not found: authorities; allowed is "
-      "a file with certificates of authorities (PEM), or a directory of such files; relative paths start at "
+      "a file of CA certificates (PEM), or a directory of such files; relative paths start at "
       "IceSSL.DefaultDir");
 }
 

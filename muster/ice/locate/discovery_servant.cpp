@@ -34,7 +34,7 @@ void discovery_servant::find_locator(std::string_view instance, const catalog::e
   if (!reply) return;
   const auto version = target.encoding.minor == 0 ? locator::encoding::v1_0 : locator::encoding::v1_1;
   bytes params;
-  locator::append_proxy_reply(version, own.locator().content(), params);  // a parameter looks like a reply
+  locator::append_proxy_reply(version, own.locator().content(), params);  // encoded like a reply
   try {
     (*reply)->ice_invokeAsync(
         "foundLocator", Ice::OperationMode::Normal, params, [](bool, const std::vector<Ice::Byte>&) {},

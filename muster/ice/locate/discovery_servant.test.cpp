@@ -1,4 +1,4 @@
-// The answer to the plug-in IceLocatorDiscovery, over datagrams on loopback.
+// Tests the answers to the plug-in IceLocatorDiscovery, over datagrams on loopback.
 
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@
 namespace muster::ice {
 namespace {
 
-/// Stands in for the plug-in's own object, which receives the answers.
+/// Replaces the plug-in's own object, and records the answers.
 class locator_recorder final : public byte_servant {
  public:
   locator_recorder() : byte_servant{object_types{"::IceLocatorDiscovery::LookupReply"}} {}
@@ -81,7 +81,7 @@ class discovery : public ::testing::Test {
   Ice::ObjectAdapterPtr answers_;
 };
 
-TEST_F(discovery, tells_a_client_of_the_locator) {
+TEST_F(discovery, sends_the_locator_to_a_client) {
   ask_for("T", "udp -h 127.0.0.1", "datagram");
   ASSERT_TRUE(recorder_->wait_for_answer());
   EXPECT_EQ(recorder_->locators().front(), replica_->service().current()->view.own->locator());
@@ -120,7 +120,7 @@ TEST_F(discovery, is_found_by_the_stock_plug_in) {
   EXPECT_NO_THROW(finder->stringToProxy("T/Query")->ice_ping());
 }
 
-TEST(discovery_without_its_port, is_a_warning_and_the_replica_serves) {
+TEST(discovery_without_its_port, logs_a_warning_and_the_replica_still_serves) {
   tests::running_replica replica{
       config::property_map{{"IceGrid.Registry.Discovery.Enabled", "1"},
                            {"IceGrid.Registry.Discovery.Endpoints", "udp -h 192.0.2.1 -p 4061"}}};

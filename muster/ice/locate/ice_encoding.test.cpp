@@ -107,7 +107,7 @@ RC_GTEST_PROP(ice_encoding, of_a_proxy_is_rewritten_as_the_runtime_writes_it, ()
   RC_ASSERT(out == without_header(written_by_ice(encoding::v1_1, understood)));
 }
 
-RC_GTEST_PROP(ice_encoding, of_replies_is_the_runtimes, ()) {
+RC_GTEST_PROP(ice_encoding, of_replies_equals_that_of_the_runtime, ()) {
   const auto proxy = proxy_of(*proxy_texts());
   const bytes stored = without_header(written_by_ice(encoding::v1_1, proxy));
   const auto count = *rc::gen::element<std::size_t>(0, 1, 3, 254, 255, 300);
@@ -121,7 +121,7 @@ RC_GTEST_PROP(ice_encoding, of_replies_is_the_runtimes, ()) {
   }
 }
 
-TEST(ice_encoding, of_null_and_void_replies_is_the_runtimes) {
+TEST(ice_encoding, of_null_and_void_replies_equals_that_of_the_runtime) {
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
     bytes reply;
     locator::append_null_reply(version, reply);
@@ -142,7 +142,7 @@ bytes exception_written_by_ice(encoding version) {
   return finished;
 }
 
-TEST(ice_encoding, of_exceptions_is_the_runtimes) {
+TEST(ice_encoding, of_exceptions_equals_that_of_the_runtime) {
   using locator::locator_exception;
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
     const auto ours = [version](locator_exception which) {
@@ -162,24 +162,24 @@ TEST(ice_encoding, of_exceptions_is_the_runtimes) {
   }
 }
 
-RC_GTEST_PROP(ice_encoding, of_requests_is_read_as_the_runtime_writes_it, (std::string one, std::string two)) {
-  if (*rc::gen::arbitrary<bool>()) one.append(300, 'x');
+RC_GTEST_PROP(ice_encoding, of_requests_is_read_as_the_runtime_writes_it, (std::string first, std::string second)) {
+  if (*rc::gen::arbitrary<bool>()) first.append(300, 'x');
   const auto proxy = proxy_of(*proxy_texts());
   for (const encoding version : {encoding::v1_0, encoding::v1_1}) {
-    const bytes identity = written_by_ice(version, Ice::Identity{one, two});
+    const bytes identity = written_by_ice(version, Ice::Identity{first, second});
     const auto read_id = locator::read_identity(identity);
     RC_ASSERT(read_id.has_value());
     RC_ASSERT(read_id->version == version);
-    RC_ASSERT(catalog::to_identity(read_id->params) == (Ice::Identity{one, two}));
+    RC_ASSERT(catalog::to_identity(read_id->params) == (Ice::Identity{first, second}));
 
-    const bytes text = written_by_ice(version, one);
-    RC_ASSERT(locator::read_string(text).value().params == one);
+    const bytes text = written_by_ice(version, first);
+    RC_ASSERT(locator::read_string(text).value().params == first);
 
-    const bytes registration = written_by_ice(version, one, two, proxy);
+    const bytes registration = written_by_ice(version, first, second, proxy);
     const auto read = locator::read_replicated_adapter_registration(registration);
     RC_ASSERT(read.has_value());
-    RC_ASSERT(read->params.adapter_id == one);
-    RC_ASSERT(read->params.replica_group_id == two);
+    RC_ASSERT(read->params.adapter_id == first);
+    RC_ASSERT(read->params.replica_group_id == second);
     const bytes as_sent = without_header(written_by_ice(version, proxy));
     Ice::InputStream in{communicator(), version_of(version), as_sent};
     std::shared_ptr<Ice::ObjectPrx> understood;

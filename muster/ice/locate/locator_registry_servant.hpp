@@ -13,11 +13,11 @@
 namespace muster::ice {
 
 /// Serves `<instance>/LocatorRegistry` (`Ice::LocatorRegistry`), where servers register their adapters. The strand puts
-/// the registrations in order. Each is answered once it is durable and every active replica has it, or with the reason
-/// for its refusal.
+/// the registrations in order. A registration is answered once it is durable and every active replica has it. A refused
+/// one is answered with the reason.
 class locator_registry_servant final : public Ice::BlobjectArrayAsync {
  public:
-  /// `logs_registrations`: log the registrations that were done. The service always logs the refused ones.
+  /// `logs_registrations`: whether to log successful registrations. The service always logs the refused ones.
   locator_registry_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
                            bool logs_registrations)
       : service_{service}, metrics_{metrics}, log_{log}, logs_registrations_{logs_registrations} {}
@@ -32,7 +32,7 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
   void set_adapter(const locator::request<locator::adapter_registration>& request, metrics::registration_kind kind,
                    const Ice::Current& current, respond response, refuse error);
   void set_process(const locator::request<locator::adapter_registration>& request, respond response, refuse error);
-  /// A callback that logs a registration that was done, and then calls `done`.
+  /// A callback that logs a successful registration, and then calls `done`.
   [[nodiscard]] registry::registration_done logged(const registry::adapter_registration& registration,
                                                    registry::registration_done done);
   /// A callback that counts the service's outcome and turns it into the answer to the server.

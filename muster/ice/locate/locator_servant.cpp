@@ -41,8 +41,8 @@ locator_servant::locator_servant(registry::service& service, metrics::registry_m
 
 locator_servant::scratch& locator_servant::scratch_of_this_thread() {
   static std::atomic<std::uint64_t> threads{0};
-  thread_local scratch mine{prng{options_.seed + threads.fetch_add(1, std::memory_order_relaxed)}, {}, {}};
-  return mine;
+  thread_local scratch reused{prng{options_.seed + threads.fetch_add(1, std::memory_order_relaxed)}, {}, {}};
+  return reused;
 }
 
 byte_servant::answered locator_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
@@ -86,8 +86,8 @@ bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::C
   const auto request = unwrap(locator::read_string({params, static_cast<std::size_t>(params_bytes)}));
 
   const auto now = service_.current();
-  auto& mine = scratch_of_this_thread();
-  auto found = resolver_.find_adapter(now->view, request.params, request.version, mine.random, mine.merged);
+  auto& reused = scratch_of_this_thread();
+  auto found = resolver_.find_adapter(now->view, request.params, request.version, reused.random, reused.merged);
   if (found.should_wait()) {
     answer_later(incoming, request, std::move(found.missing), current);
     return false;
@@ -104,12 +104,12 @@ void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapte
   auto finish = [this, id, version = request.version, current,
                  waiting = IceInternal::IncomingAsync::create(incoming)](const deployment::request_outcome& outcome) {
     try {
-      // Ice retries after this exception, and a stopping replica has closed its endpoints by then. So the client turns
-      // to another replica, which it would not do after a null proxy.
+      // Ice retries after this exception, and a stopping replica has closed its endpoints by then. So the client tries
+      // another replica. After a null proxy it would not.
       if (!outcome) throw Ice::UnknownException{__FILE__, __LINE__, outcome.error().cause.message};
       const auto now = service_.current();
-      auto& mine = scratch_of_this_thread();
-      const auto found = locator::resolver::find_adapter_again(now->view, id, version, mine.random, mine.merged);
+      auto& reused = scratch_of_this_thread();
+      const auto found = locator::resolver::find_adapter_again(now->view, id, version, reused.random, reused.merged);
       write_answer(*waiting, {version, id}, found, current);
     } catch (const Ice::Exception&) {
       waiting->completed(std::current_exception());

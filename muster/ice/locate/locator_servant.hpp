@@ -15,7 +15,7 @@ namespace muster::ice {
 
 struct locator_servant_options {
   /// This replica's proxy for other replicas, which `findObjectById` returns for `<instance>/MusterReplica`. Each
-  /// replica returns its own, so another replica can ask an endpoint of the locator who answers there.
+  /// replica returns its own, so another replica can find out which replica is behind an endpoint of the locator.
   catalog::encoded_proxy replica;
   std::uint64_t seed{};
   /// Log requests for unknown objects and adapters (IceGrid.Registry.Trace.Locator).
@@ -30,14 +30,15 @@ class locator_servant final : public byte_servant {
                   locator_servant_options options);
 
   /// Dispatches `findAdapterById` as generated skeletons do, but becomes asynchronous only for a request that waits for
-  /// a server. Ice's asynchronous base classes would cost every request several allocations. Returns false if it waits.
+  /// a server. Ice's asynchronous base classes would cost every request several allocations. Returns false if the
+  /// request waits.
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override;
 
  protected:
   [[nodiscard]] answered answer(const std::string& operation, byte_view params, bytes& reply) override;
 
  private:
-  // What a dispatch thread reuses from request to request.
+  // The random generator and the buffers that a dispatch thread reuses from request to request.
   struct scratch {
     prng random;
     bytes merged;

@@ -1,4 +1,4 @@
-// Locate requests and registrations that need a node, over real connections. The test plays the node.
+// Locate requests and registrations that need a node, over real connections. The test acts as the node.
 
 #include <gtest/gtest.h>
 

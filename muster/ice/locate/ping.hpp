@@ -20,8 +20,8 @@ struct ping_answer {
 };
 
 /// Asks every endpoint of a locator's proxy which replica answers there. Blocks for up to `timeout` at each endpoint,
-/// and uses a communicator of its own: it is for programs that have nothing else to do meanwhile. `invalid_argument` if
-/// the text is not a direct proxy, or if Ice refuses the properties.
+/// and uses a communicator of its own, so it is meant for command-line tools. `invalid_argument` if the text is not a
+/// direct proxy, or if Ice refuses the properties.
 [[nodiscard]] result<std::vector<ping_answer>> ping_locator(const std::string& proxy_text, duration timeout,
                                                             const std::function<instant()>& now,
                                                             const config::property_map& properties = {});

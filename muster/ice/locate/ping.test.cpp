@@ -23,7 +23,7 @@ TEST(ping, names_the_replica_that_answers_and_the_endpoint_that_does_not) {
 
 TEST(ping, gives_up_on_a_silent_endpoint_after_the_timeout) {
   const Ice::CommunicatorHolder holder{Ice::InitializationData{}};
-  // Listens and never takes a request.
+  // This adapter listens, but never dispatches a request.
   const auto silent = holder->createObjectAdapterWithEndpoints("", "tcp -h 127.0.0.1");
   const auto text = holder->proxyToString(silent->createProxy({"Locator", "T"}));
   const auto began = os::now();

@@ -17,8 +17,8 @@ using metrics::query_kind;
 
 prng& random_of_this_thread(std::uint64_t seed) {
   static std::atomic<std::uint64_t> threads{0};
-  thread_local prng mine{seed + threads.fetch_add(1, std::memory_order_relaxed)};
-  return mine;
+  thread_local prng random{seed + threads.fetch_add(1, std::memory_order_relaxed)};
+  return random;
 }
 
 }  // namespace

@@ -13,8 +13,8 @@ namespace muster::ice {
 [[nodiscard]] std::optional<locator::locator_exception> to_locator_exception(
     registry::registration_failure why) noexcept;
 
-/// The same as a C++ exception: that of the interface, or `Ice::UnknownException` with the reason. The server's run
-/// time throws it to the code that activates the adapter.
+/// The refusal as a C++ exception: the interface's exception if there is one, otherwise `Ice::UnknownException` with
+/// the reason. The server's run time throws it to the code that activates the adapter.
 [[nodiscard]] std::exception_ptr to_exception(const registry::registration_refusal& refusal);
 
 }  // namespace muster::ice

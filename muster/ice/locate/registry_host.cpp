@@ -29,7 +29,7 @@ void deactivate(const Ice::ObjectAdapterPtr& adapter) {
   }
 }
 
-// For an adapter that never took requests.
+// Destroys an adapter that never took requests.
 void destroy(const Ice::ObjectAdapterPtr& adapter) {
   if (adapter) adapter->destroy();
 }
@@ -40,7 +40,7 @@ registry_host::registry_host(Ice::CommunicatorPtr communicator, registry_host_op
                              callbacks handlers)
     : communicator_{std::move(communicator)},
       options_{std::move(options)},
-      shell_{environment.shell},
+      background_{environment.shell},
       log_{environment.log},
       metrics_{environment.metrics},
       callbacks_{std::move(handlers)} {}
@@ -117,7 +117,7 @@ bool registry_host::is_closed() const {
 }
 
 void registry_host::on_serving() {
-  shell_.post([this] { open(); });
+  background_.post([this] { open(); });
 }
 
 void registry_host::on_must_end(std::string sentence) {
@@ -134,8 +134,8 @@ void registry_host::open() {
     const auto& settings = options_.settings;
     const auto locator =
         Ice::uncheckedCast<Ice::LocatorPrx>(client_->createDirectProxy({"Locator", settings.instance_name}));
-    const open_adapters opened{settings,         communicator_,          *service_, client_, server_, internal_,
-                               session_manager_, admin_session_manager_, locator,   shell_,  log_};
+    const open_adapters opened{settings,         communicator_,          *service_, client_,     server_, internal_,
+                               session_manager_, admin_session_manager_, locator,   background_, log_};
     for (const auto& add : callbacks_.add_servants) {
       if (const auto added = add(opened); !added) {
         on_must_end(added.error().message);
@@ -149,7 +149,7 @@ void registry_host::open() {
   // The first client must already find this replica among the well-known objects. So the adapters take requests only
   // after the service has published the new endpoints.
   service_->set_endpoints(endpoints());
-  service_->describe([this](const replication::status&) { shell_.post([this] { activate_adapters(); }); });
+  service_->describe([this](const replication::status&) { background_.post([this] { activate_adapters(); }); });
 }
 
 void registry_host::end_unless_closed() {
@@ -191,7 +191,7 @@ result<void> registry_host::make_adapters() {
   const std::lock_guard lock{mutex_};
   if (closed_) {
     for (const auto& unused : {*client, *server, *sessions, *admin_sessions}) destroy(unused);
-    return fail(errc::unavailable, "the replica was closed while it opened");
+    return fail(errc::unavailable, "the replica was closed while it was opening its adapters");
   }
   client_ = *std::move(client);
   server_ = *std::move(server);

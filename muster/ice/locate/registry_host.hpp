@@ -24,7 +24,7 @@ namespace muster::ice {
 struct registry_host_options {
   config::registry_settings settings;
   std::string host_name;  ///< the machine's name, which administrators see
-  std::uint64_t seed{};   ///< of the random choices among replicas of equal rank
+  std::uint64_t seed{};   ///< for the random choices in load balancing and in queries
   /// The accounts of IceGrid.Registry.UserAccounts, by user. Without them there is no `RegistryUserAccountMapper`.
   std::optional<std::map<std::string, std::string, std::less<>>> user_accounts;
 };
@@ -42,8 +42,8 @@ struct open_adapters {
   Ice::ObjectAdapterPtr admin_session_manager;  ///< null where not configured
   /// This replica's own locator. It resolves indirect proxies that clients pass in.
   std::shared_ptr<Ice::LocatorPrx> locator;
-  /// For work that may take a while: its thread is neither a dispatch thread nor the service's strand.
-  executor& shell;
+  /// Runs slow work on a background thread, which is neither a dispatch thread nor the service's strand.
+  executor& background;
   event_log& log;
 };
 
@@ -52,28 +52,31 @@ struct open_adapters {
 ///     make -> attach(service) -> start -> on_serving (from the service) -> open -> … -> close
 ///
 /// The internal adapter binds its port in `make` and takes requests after `start`. The adapters for clients, servers
-/// and session managers are made once the service has something to serve. Until then a client is refused its connection
-/// and tries the next replica. Making adapters resolves names and binds ports, so it happens on the shell's executor.
+/// and session managers are made once the service has something to serve. Until then a client's connection is refused,
+/// and the client tries the next replica. Making adapters resolves names and binds ports, so it happens on the
+/// background thread.
 class registry_host final : public registry::listener {
  public:
   struct ports {
-    /// Makes the adapters. That may take a while, so this is not the service's strand.
+    /// The background thread. It makes the adapters, which is too slow for the service's strand.
     executor& shell;
     event_log& log;
     metrics::registry_metrics& metrics;
   };
 
   struct callbacks {
-    /// Add further servants before the adapters take requests. An error ends the process. Called on the shell.
+    /// These functions add more servants before the adapters take requests. An error ends the process. Called on the
+    /// background thread.
     std::vector<std::function<result<void>(const open_adapters&)>> add_servants;
-    /// The replica serves clients now. Called on the shell.
+    /// Called on the background thread once the replica serves clients.
     std::function<void()> on_ready;
-    /// The process has to end. An empty sentence means a clean end; else it names the failure. Called on any thread,
-    /// perhaps more than once; must not block.
+    /// Called when the process must end. `sentence` describes the failure, and is empty for a clean shutdown. It is
+    /// called on any thread, perhaps more than once, and must not block.
     std::function<void(std::string sentence)> on_end;
   };
 
-  /// Binds the port of the internal adapter. `unavailable` names the property in one line.
+  /// Binds the port of the internal adapter. If that fails, the error is `unavailable`, and its message names the
+  /// property.
   [[nodiscard]] static result<std::unique_ptr<registry_host>> make(Ice::CommunicatorPtr communicator,
                                                                    registry_host_options options, ports environment,
                                                                    callbacks handlers);
@@ -81,19 +84,21 @@ class registry_host final : public registry::listener {
 
   /// The transport adds its servant to this adapter before `start`.
   [[nodiscard]] const Ice::ObjectAdapterPtr& internal_adapter() const noexcept { return internal_; }
-  /// Where this replica can be reached now, for `service_options::own`. At first only at its internal endpoints.
+  /// Where this replica can be reached now, for `service_options::own`. Until the other adapters are made, only the
+  /// internal endpoints are set.
   [[nodiscard]] registry::replica_endpoints endpoints() const;
 
-  /// Once, before `start`.
+  /// To be called once, before `start`.
   void attach(registry::service& service) noexcept { service_ = &service; }
-  /// Takes requests of other replicas.
+  /// Starts to accept requests from other replicas.
   void start();
-  /// Closes the adapters for clients and servers, which then turn to other replicas. Does not wait for requests in
+  /// Closes the adapters for clients and servers, which then try other replicas. Does not wait for requests in
   /// progress: the service answers them when it stops. Other replicas stay connected until the communicator is
-  /// destroyed, so that the service can end its sessions with them cleanly. Any thread; safe to repeat.
+  /// destroyed, so that the service can end its sessions with them cleanly. Any thread may call it, also more than
+  /// once.
   void close();
 
-  /// Whether the replica takes requests of clients. Any thread.
+  /// Whether the replica accepts requests from clients. Any thread may call it.
   [[nodiscard]] bool is_open() const noexcept { return open_; }
 
   void on_serving() override;
@@ -117,7 +122,7 @@ class registry_host final : public registry::listener {
   const Ice::CommunicatorPtr communicator_;
   const registry_host_options options_;
   std::atomic<bool> open_{false};
-  executor& shell_;
+  executor& background_;
   event_log& log_;
   metrics::registry_metrics& metrics_;
   const callbacks callbacks_;
@@ -125,7 +130,7 @@ class registry_host final : public registry::listener {
 
   Ice::ObjectAdapterPtr internal_;
 
-  // Guards the adapters, which `close` reads while the shell makes them. No other lock is taken under it.
+  // Guards the adapters, which `close` reads while the background thread makes them. No other lock is taken under it.
   mutable std::mutex mutex_;
   bool closed_{false};
   Ice::ObjectAdapterPtr client_;

@@ -114,7 +114,7 @@ TEST_F(registry_host, keeps_an_adapter_that_is_registered_again_while_it_is_bein
   EXPECT_EQ(text(locator()->findAdapterById("A")), "dummy -t -e 1.1:tcp -h 127.0.0.1 -p 1 -t 60000");
 }
 
-TEST_F(registry_host, commits_nothing_for_an_adapter_that_is_registered_again_behind_another) {
+TEST_F(registry_host, commits_nothing_for_an_adapter_that_is_registered_again_while_another_change_is_queued) {
   const auto adapter = encoded("dummy:tcp -h 127.0.0.1 -p 1");
   const auto before = replica_.propose(catalog::set_adapter{"A", "", adapter});
   register_in_one_turn({"B", "", adapter}, {"A", "", adapter});
@@ -151,7 +151,7 @@ TEST_F(registry_host, lets_a_stock_server_register_and_a_stock_client_resolve_it
   EXPECT_NO_THROW(client->stringToProxy("hello")->ice_ping());
 }
 
-TEST_F(registry_host, answers_requests_in_encoding_1_0_in_1_0) {
+TEST_F(registry_host, answers_in_encoding_1_0_if_the_request_uses_it) {
   add_object("old:tcp -h 127.0.0.1 -p 1", "::T");
   const auto old = locator()->ice_encodingVersion(Ice::Encoding_1_0);
   const auto asks_in_1_0 = Ice::uncheckedCast<IceGrid::LocatorPrx>(old);
@@ -243,7 +243,7 @@ TEST_F(registry_host, answers_queries_by_type) {
   EXPECT_TRUE(query()->findAllReplicas(nullptr).empty());
 }
 
-TEST_F(registry_host, answers_a_change_that_arrives_after_its_end) {
+TEST_F(registry_host, refuses_a_change_that_arrives_after_it_has_stopped) {
   std::promise<void> ended;
   replica_.service().stop([&] { ended.set_value(); });
   ended.get_future().wait();
@@ -267,7 +267,7 @@ TEST_F(registry_host, keeps_dynamic_adapters_out_of_deployed_groups) {
   EXPECT_EQ(locator()->findAdapterById("Deployed"), nullptr);
 }
 
-TEST_F(registry_host, knows_no_server_that_no_application_describes) {
+TEST_F(registry_host, refuses_the_process_of_a_server_that_no_application_describes) {
   EXPECT_THROW(registry()->setServerProcessProxy("nobody", nullptr), Ice::ServerNotFoundException);
 }
 
@@ -277,8 +277,8 @@ TEST_F(registry_host, refuses_nodes_and_replicas_of_icegrid_with_an_explanation)
   EXPECT_FALSE(internal->ice_invoke("registerNode", Ice::OperationMode::Normal, std::vector<Ice::Byte>{}, out));
   const std::string reply{out.begin(), out.end()};
   EXPECT_NE(reply.find("::IceGrid::PermissionDeniedException"), std::string::npos);
-  EXPECT_NE(reply.find("run 'muster registry' in place of icegridregistry"), std::string::npos);
-  EXPECT_NE(reply.find("'muster node' in place of icegridnode"), std::string::npos);
+  EXPECT_NE(reply.find("run 'muster registry' instead of icegridregistry"), std::string::npos);
+  EXPECT_NE(reply.find("'muster node' instead of icegridnode"), std::string::npos);
   EXPECT_TRUE(replica_.log.wait_for("stock_peer_refused", "registerNode"));
 }
 

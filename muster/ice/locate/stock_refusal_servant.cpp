@@ -5,16 +5,15 @@
 namespace muster::ice {
 
 byte_servant::answered stock_refusal_servant::answer(const std::string& operation, byte_view, bytes&) {
-  if (operation.starts_with("ice_")) return answered::no_such_operation;  // every object answers those
+  if (operation.starts_with("ice_")) return answered::no_such_operation;  // the base class answers these
   log_.write(event{severity::warning, "stock_peer_refused"}
                  .with("operation", operation)
                  .with("message",
                        "an icegridnode or icegridregistry asked for a session and was refused; this registry works "
                        "only with 'muster registry' and 'muster node'"));
   throw IceGrid::PermissionDeniedException{
-      "this registry is Muster, whose replicas and nodes speak protocols of their own: run 'muster registry' in place "
-      "of "
-      "icegridregistry, and 'muster node' in place of icegridnode"};
+      "this registry is Muster, whose replicas and nodes speak protocols of their own: run 'muster registry' instead "
+      "of icegridregistry, and 'muster node' instead of icegridnode"};
 }
 
 }  // namespace muster::ice
