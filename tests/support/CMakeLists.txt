@@ -4,7 +4,7 @@ add_library(muster_test_support STATIC child_process.cpp)
 target_include_directories(muster_test_support PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(muster_test_support PRIVATE muster_warnings)
 
-# Programs preload this library whether they are sanitized or not, so it is never sanitized itself.
+# Both sanitized and unsanitized programs preload this library, so it is always built without sanitizers.
 add_library(muster_power_cut MODULE power_cut.cpp durable_shadow.cpp)
 target_include_directories(muster_power_cut PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(muster_power_cut PRIVATE muster_warnings)
@@ -18,7 +18,7 @@ add_executable(store_writer store_writer.cpp)
 target_link_libraries(store_writer PRIVATE muster_os_store muster_warnings)
 set_target_properties(store_writer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 
-# Slice types for the tests of messages. They stand for those of a user's program.
+# Slice types for the tests of messages. They represent the types of a user's program.
 set(slice_out ${PROJECT_BINARY_DIR}/test-slice)
 file(MAKE_DIRECTORY ${slice_out}/MusterTest)
 add_custom_command(

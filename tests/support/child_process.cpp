@@ -12,7 +12,7 @@
 #include <stdexcept>
 #include <utility>
 
-extern char** environ;  // NOLINT(readability-redundant-declaration): some headers have it, POSIX asks for this
+extern char** environ;  // NOLINT(readability-redundant-declaration): POSIX requires this declaration
 
 namespace muster::tests {
 namespace {
@@ -74,7 +74,8 @@ child_process::child_process(std::vector<std::string> command, const std::map<st
     ::close(output_);
     throw std::runtime_error{"cannot run " + command.front()};
   }
-  // If the program has ended, `write_line` returns false instead of a signal that would end the test.
+  // With SIGPIPE ignored, `write_line` returns false if the program has ended. Otherwise the signal would kill the
+  // test.
   ::signal(SIGPIPE, SIG_IGN);
 }
 

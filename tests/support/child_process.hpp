@@ -11,14 +11,14 @@
 
 namespace muster::tests {
 
-/// A program that a test runs and controls by lines of text. The destructor kills it if it has not ended.
+/// A program that a test runs, and controls with lines of text. The destructor kills the program if it still runs.
 class child_process {
  public:
-  /// Longer than any answer takes, even on a busy machine.
+  /// This is longer than any answer takes, even on a busy machine.
   static constexpr std::chrono::seconds answer_timeout{60};
 
-  /// Starts `command` (a path and its arguments) with `environment` added to the test's. It shares the test's standard
-  /// error.
+  /// Starts `command` (a path and its arguments). The program gets the test's environment plus `environment`, and
+  /// shares the test's standard error.
   explicit child_process(std::vector<std::string> command, const std::map<std::string, std::string>& environment = {});
   child_process(const child_process&) = delete;
   child_process& operator=(const child_process&) = delete;
@@ -26,11 +26,12 @@ class child_process {
 
   [[nodiscard]] pid_t id() const noexcept { return id_; }
 
-  /// Writes a line to the program's input. False if the program no longer reads.
+  /// Writes a line to the program's input. Returns false if the program has closed its input or has ended.
   bool write_line(std::string_view line);
-  /// Ends the program's input.
+  /// Closes the program's input.
   void close_input();
-  /// The next line of the program's output, or nothing at its end. Throws if no line comes within `timeout`.
+  /// Returns the next line of the program's output, or nullopt at the end of the output. Throws if no line arrives
+  /// within `timeout`.
   std::optional<std::string> read_line(std::chrono::milliseconds timeout = answer_timeout);
   /// All remaining lines of the program's output.
   std::vector<std::string> read_all_lines();

@@ -31,7 +31,7 @@ class random_bits {
   std::uint64_t state_;
 };
 
-// Direct system calls, because this library replaces the functions open, read and write.
+// These two functions use direct system calls, because this library replaces functions such as open and write.
 
 std::vector<std::uint8_t> read_file(const std::string& path) {
   std::vector<std::uint8_t> out;
@@ -80,8 +80,8 @@ void shadow_file::write(std::uint64_t offset, std::span<const std::uint8_t> cont
 }
 
 void shadow_file::write_durably(std::uint64_t offset, std::span<const std::uint8_t> content) {
-  // The write is also added to the pending ones. Otherwise an earlier write to the same place, which is synced later,
-  // would overwrite it.
+  // The write is also added to the pending writes. Otherwise the next sync would overwrite it with an earlier pending
+  // write to the same place.
   write(offset, content);
   apply(pending_.back(), durable_);
 }
@@ -177,14 +177,14 @@ void shadow_directory::change(name_change entry) {
 }
 
 std::shared_ptr<shadow_file> shadow_directory::create(const std::string& name) {
-  auto made = std::make_shared<shadow_file>(std::vector<std::uint8_t>{});
-  change({name, made});
-  return made;
+  auto file = std::make_shared<shadow_file>(std::vector<std::uint8_t>{});
+  change({name, file});
+  return file;
 }
 
 void shadow_directory::rename(const std::string& from, const std::string& to) {
-  // In the file system's journal this is one step, so after a power cut both changes are there or neither is. In this
-  // order a prefix of the changes may have both names.
+  // A real file system renames in one atomic step, but this simulation records two changes. The new name comes first,
+  // so a power cut between the two leaves the file with both names instead of none.
   change({to, find(from)});
   change({from, nullptr});
 }

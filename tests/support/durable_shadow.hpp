@@ -10,7 +10,7 @@
 
 namespace muster::tests {
 
-/// Knows which content of a file survives a power cut: that of the last sync, and possibly some of the later writes.
+/// Tracks which content of a file survives a power cut: the content at the last sync, and possibly some later writes.
 class shadow_file {
  public:
   explicit shadow_file(std::vector<std::uint8_t> durable);
@@ -27,7 +27,8 @@ class shadow_file {
   /// of the later writes has reached the disk as well, in whole sectors.
   [[nodiscard]] std::vector<std::uint8_t> after_cut(std::uint64_t seed) const;
 
-  /// The disk space of the file, in blocks that were written or allocated, and how many more blocks a write would need.
+  /// `blocks` counts the blocks that were written or allocated. `new_blocks` counts the extra blocks that a write
+  /// needs.
   [[nodiscard]] std::uint64_t blocks() const noexcept { return blocks_taken_; }
   [[nodiscard]] std::uint64_t new_blocks(std::uint64_t offset, std::uint64_t length) const noexcept;
 
@@ -49,11 +50,11 @@ class shadow_file {
   std::uint64_t blocks_taken_ = 0;
 };
 
-/// Knows which names of a directory survive a power cut, and their files. A name that was created, changed or removed
-/// is durable after the directory was synced.
+/// Tracks which entries of a directory survive a power cut. The creation, change or removal of an entry becomes durable
+/// when the directory is synced.
 class shadow_directory {
  public:
-  /// The present content of the directory counts as durable. A missing directory counts as empty.
+  /// The existing content of the directory counts as durable. A missing directory counts as empty.
   explicit shadow_directory(std::string path);
 
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
@@ -64,7 +65,7 @@ class shadow_directory {
   void sync();
   [[nodiscard]] std::uint64_t blocks() const noexcept;
 
-  /// Creates the directory `to` and writes everything into it that survives a power cut.
+  /// Creates the directory `to`, and writes into it all files as they would be after a power cut.
   void write_after_cut(const std::string& to, std::uint64_t seed) const;
 
  private:

@@ -11,7 +11,7 @@
 
 namespace muster::tests {
 
-/// A log that keeps its lines in memory, and lets a test wait for one.
+/// A log that keeps its lines in memory, and lets a test wait for a line.
 class event_recorder final : public event_log {
  public:
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
@@ -24,7 +24,7 @@ class event_recorder final : public event_log {
     written_.notify_all();
   }
 
-  /// Waits for a line that contains all of `parts`. False if none comes within 20 s.
+  /// Waits for a line that contains all of `parts`. Returns false if no such line arrives within 20 s.
   template <typename... Parts>
   [[nodiscard]] bool wait_for(const Parts&... parts) const {
     const auto contains_all = [&](const std::string& line) {

@@ -6,8 +6,8 @@
 
 namespace muster::tests {
 
-/// Checks a condition repeatedly until it holds or the time is up. For changes that real threads and processes make
-/// without a notification. The bound is generous, because only a failed test waits for it.
+/// Checks a condition repeatedly until it holds or the time is up. Use it for changes that real threads and processes
+/// make without a notification. The default time limit is long, because only a failing test waits that long.
 template <typename Condition>
 [[nodiscard]] bool eventually(const Condition& holds, std::chrono::milliseconds bound = std::chrono::seconds{30}) {
   using clock = std::chrono::steady_clock;

@@ -13,11 +13,11 @@
 
 namespace muster::tests {
 
-/// A port that is free for TCP and UDP on the loopback address, for servers that a test starts later or restarts. It is
-/// below the range from which the kernel picks ports for outgoing connections (ip(7), ip_local_port_range).
+/// Returns a port that is free for TCP and UDP on loopback, for a server that a test starts later or restarts. The port
+/// is below the range from which the kernel picks ports for outgoing connections (ip(7), ip_local_port_range).
 ///
-/// No other test gets the port while this process lives, because it holds an abstract socket (unix(7)) with the port's
-/// name. tests/integration/support/ports.py uses the same names.
+/// No other test gets the port while this process lives, because the process holds an abstract socket (unix(7)) that is
+/// named after the port. tests/integration/support/ports.py uses the same socket names.
 inline int free_port() {
   const auto binds = [](int socket, const auto& at, std::size_t size) {
     return ::bind(socket, reinterpret_cast<const sockaddr*>(&at), static_cast<socklen_t>(size)) == 0;

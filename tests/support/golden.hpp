@@ -18,8 +18,8 @@ namespace muster::tests {
 [[nodiscard]] inline std::string as_hex(byte_view content) { return fmt::format("{:02x}", fmt::join(content, " ")); }
 
 /// Reads tests/golden/NAME.hex, which has the encoded messages of one version of a protocol. All later versions of the
-/// program must be able to read them. A line `[name]` begins a message, pairs of hexadecimal digits are its bytes, and
-/// comments begin with #.
+/// program must be able to read them. A line `[name]` begins a message, whose bytes follow as pairs of hexadecimal
+/// digits. Comments begin with #.
 [[nodiscard]] inline std::map<std::string, bytes> golden(const std::string& name) {
   std::map<std::string, bytes> out;
   std::ifstream file{MUSTER_GOLDEN "/" + name + ".hex"};
@@ -44,7 +44,8 @@ namespace muster::tests {
   return out;
 }
 
-/// Expects the file to have exactly these messages, and each of them to encode to its bytes and decode from them.
+/// Expects that the file has exactly these messages. Each message must encode to the file's bytes, and those bytes must
+/// decode to the message.
 template <typename Message, typename Encode, typename Decode>
 void expect_golden(const std::string& name, const std::map<std::string, Message>& all, Encode&& encode,
                    Decode&& decode) {

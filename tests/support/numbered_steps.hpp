@@ -9,9 +9,9 @@
 
 namespace muster::tests {
 
-/// A fixed sequence of steps of all kinds for a store. Most steps are one commit; every ninth consists of the commits
-/// that build a replacement and swap it in. Step n writes `state <n>` to meta, so a store's content shows how many
-/// steps it has taken.
+/// Returns the commits of one step in a fixed sequence that uses every operation of a store. Most steps are one commit.
+/// Every ninth step has three commits, which build a replacement and swap it in. Step n writes `state <n>` to meta, so
+/// a store's content shows how many steps were applied.
 inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
   using replication::commit;
   const auto content = [number](std::uint64_t key) {
@@ -61,7 +61,7 @@ inline store_content content_after(std::uint64_t last) {
   return out;
 }
 
-/// The number of the last step in a store's content, or 0 if it has taken none.
+/// The number of the last step that was applied to this content, or 0 if there was none.
 inline std::uint64_t last_step_in(const store_content& content) {
   const std::string meta{content.meta.begin(), content.meta.end()};
   return meta.empty() ? 0 : std::stoull(meta.substr(meta.find(' ') + 1));

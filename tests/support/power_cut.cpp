@@ -1,15 +1,16 @@
 // A library for LD_PRELOAD that simulates a disk which loses power, is full or fails. It affects the files of one
 // directory in the program that loads it, and needs no privileges. The program sees its files as usual. The library
-// tracks which content would survive a power cut, and writes that to another directory when it happens.
+// tracks which content would survive a power cut. At the cut it writes that content to another directory. Below, an
+// "event" is a write, a sync, or a change of a file's name or length.
 //
 // Environment:
 //   POWER_CUT_DIR      the directory; only files directly in it are affected (required)
 //   POWER_CUT_SHADOW   the directory for the surviving content, written at the cut or when the program ends (required)
-//   POWER_CUT_AT       cut before the n-th write, sync or change of a name; the process gets SIGKILL
+//   POWER_CUT_AT       cut before the n-th event; the process gets SIGKILL
 //   POWER_CUT_TRIGGER  a path; cut at the first event after this file exists
 //   POWER_CUT_SEED     if not 0, a random part of the unsynced content survives as well
 //   POWER_CUT_COUNT    a path; the number of events is written to this file when the program ends
-//   POWER_CUT_SPACE    a path to a file with a number: the files may take this many bytes (ENOSPC, short writes)
+//   POWER_CUT_SPACE    a path; this file holds the disk's size in bytes (a full disk causes ENOSPC and short writes)
 //   POWER_CUT_NO_FALLOCATE  the file system cannot reserve space
 //   POWER_CUT_SPARSE   reserving space reports success but reserves none, as on some file systems
 //   POWER_CUT_LIES     syncs report success but do nothing (to prove that a test would notice)
@@ -101,7 +102,7 @@ class disk {
 
   [[nodiscard]] bool is_active() const noexcept { return !names_.path().empty() && !shadow_.empty(); }
 
-  /// The name of a file in the watched directory, or nothing for other paths.
+  /// Returns the name of a file in the watched directory, or nullopt for other paths.
   [[nodiscard]] std::optional<std::string> name_of(const char* path) const {
     if (!is_active() || path == nullptr) return std::nullopt;
     const std::string text = path;
@@ -121,7 +122,7 @@ class disk {
            names_.path() == resolved.data();
   }
 
-  /// Counts an event, and cuts the power if it is time. Returns whether the event has to fail.
+  /// Counts an event, and cuts the power if the time has come. Returns true if the event must fail with EIO.
   [[nodiscard]] bool event() {
     if (is_time_to_cut()) {
       names_.write_after_cut(shadow_, seed_);
@@ -179,10 +180,10 @@ class disk {
   std::uint64_t events_ = 0;
 };
 
-/// The disk is never destroyed, because the program closes files until its very end.
+/// The disk is never destroyed, because the program may still close files after static destructors have run.
 disk& instance() {
-  static disk& made = *new disk;
-  return made;
+  static disk& the_disk = *new disk;
+  return the_disk;
 }
 
 /// Reads the directory before the program starts.
@@ -218,7 +219,7 @@ int open_path(int folder, const char* path, int flags, unsigned mode) {
   return fd;
 }
 
-/// Performs a write if the file is watched; returns nothing for other files.
+/// Performs a write if the file is watched. Returns nullopt for other files.
 std::optional<ssize_t> watched_write(int fd, const void* content, std::size_t length, std::optional<off_t> offset) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
@@ -362,7 +363,7 @@ unsigned mode_of(int flags, va_list more) {
 
 // ------------------------------------------------------------------------------------------- the interposed functions
 
-using namespace muster::tests;  // NOLINT(google-build-using-namespace): these are C names of the whole process
+using namespace muster::tests;  // NOLINT(google-build-using-namespace): the functions below must be global
 
 extern "C" {
 
@@ -460,7 +461,7 @@ int unlink(const char* path) noexcept {
 }
 
 int fstatvfs(int fd, struct statvfs* out) noexcept {
-  // There is no system call of this name. This calls `statvfs` with the descriptor's path.
+  // Linux has no system call `fstatvfs`, so this calls `statvfs` with the descriptor's path.
   struct stat found {};
   std::array<char, 64> path{};
   std::snprintf(path.data(), path.size(), "/proc/self/fd/%d", fd);

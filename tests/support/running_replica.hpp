@@ -24,7 +24,7 @@
 
 namespace muster::tests {
 
-/// A store in memory. A test may pass its content on to the next replica, as if the first one had restarted.
+/// A store in memory. To simulate a restart, a test passes the same content to a new replica.
 class memory_store final : public replication::store {
  public:
   explicit memory_store(std::shared_ptr<store_content> content) : content_{std::move(content)} {}
@@ -178,8 +178,8 @@ class running_replica {
     return answered.get_future().get();
   }
 
-  /// The text of a proxy to an object at the replica's client endpoints, for use with any communicator. The next two
-  /// functions do the same for the other endpoints.
+  /// Returns the text of a proxy to an object at the replica's client endpoints, for use with any communicator. The
+  /// next two functions do the same for the server endpoints and the internal endpoints.
   [[nodiscard]] std::string at_client(const std::string& identity) const {
     return text(identity, host_->endpoints().objects.client);
   }

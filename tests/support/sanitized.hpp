@@ -14,12 +14,12 @@
 
 namespace muster::tests {
 
-/// Whether this is a build with a sanitizer. It is many times slower, and a few runs of a random test find the same
-/// errors as many. So such tests make fewer runs then. cmake/testing.cmake sets the number of runs for properties.
+/// Whether this is a build with a sanitizer. Such a build is many times slower, and the sanitizer finds its errors
+/// within a few runs, so randomized tests make fewer runs. For property tests, cmake/testing.cmake sets the number.
 inline constexpr bool sanitized = MUSTER_SANITIZED;
 
-/// Whether the sanitizer is ThreadSanitizer, the slowest one. The cores have a single thread, so one run of their tests
-/// is enough for it.
+/// Whether the sanitizer is ThreadSanitizer, which is the slowest. The cores are single-threaded, so their randomized
+/// tests need only one run under it.
 #ifdef MUSTER_THREADS_SANITIZED
 inline constexpr bool threads_sanitized = true;
 #else

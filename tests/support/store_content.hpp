@@ -11,7 +11,8 @@
 
 namespace muster::tests {
 
-/// The content of a store as plain values. It comes from `store::load`, or from applying steps as a store should.
+/// The content of a store as plain values. A test either loads it from a store, or computes the expected content by
+/// applying commits to it.
 struct store_content {
   bytes meta;
   std::map<std::pair<std::uint8_t, std::uint64_t>, bytes> rows;
@@ -44,7 +45,7 @@ struct store_content {
   }
 };
 
-/// Reads a store into a `store_content`. Fails if the records come in an order that the port forbids.
+/// Reads a store into a `store_content`. Fails if the records arrive in an order that `replication::store` forbids.
 class content_reader final : public replication::load_visitor {
  public:
   [[nodiscard]] const store_content& content() const noexcept { return content_; }

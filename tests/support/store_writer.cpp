@@ -3,12 +3,12 @@
 //
 //   store_writer DIRECTORY [MAP_LIMIT_MIB]
 //
-//   steps N   the next N numbered steps         -> "ack NUMBER" each
-//   fill B    rows of B bytes until refused     -> "full ROWS CODE SENTENCE"
-//   erase N   N of those rows, one by one       -> "erased N"
-//   add N B   N more rows of B bytes            -> "added N"
+//   steps N   applies the next N numbered steps             -> "ack NUMBER" for each, then "done N"
+//   fill B    adds rows of B bytes until one is refused     -> "full ROWS CODE MESSAGE"
+//   erase N   erases N of the added rows, one per commit    -> "erased N"
+//   add N B   adds N rows of B bytes                        -> "added N"
 //
-// A refused command ends with "refused CODE SENTENCE". At the end of the input the program ends.
+// A command that fails prints "refused CODE MESSAGE". The program exits at the end of its input.
 
 #include <charconv>
 #include <cstdint>
@@ -30,7 +30,7 @@
 
 namespace {
 
-using namespace muster;  // NOLINT(google-build-using-namespace): a program of its own
+using namespace muster;  // NOLINT(google-build-using-namespace): this file is a standalone program
 
 /// The table for the rows of `fill` and `add`. The numbered steps do not use it.
 constexpr std::uint8_t fill_table = 9;
