@@ -1,5 +1,5 @@
-# Tests with real processes. All *.cpp here are one test program. Each clients/<name>.cpp is a program
-# bin/<name>_client, which is built with the *stock* headers and libraries, like a user's client.
+# Tests with real processes. The *.cpp files in this folder form one test program. Each clients/<name>.cpp becomes a
+# program bin/<name>_client, which is built with the *stock* headers and libraries, like a user's client.
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 file(GLOB tests CONFIGURE_DEPENDS *.test.cpp)
 file(GLOB clients CONFIGURE_DEPENDS clients/*.cpp)
@@ -15,8 +15,8 @@ foreach(file IN LISTS clients)
   list(APPEND client_targets ${name}_client)
 endforeach()
 
-# The server and the IceBox service that nodes run. They have no sanitizer: tests start the server a thousand times, and
-# the stock icebox loads the service.
+# The server and the IceBox service that nodes run. They are built without sanitizers, because tests start the server a
+# thousand times, and because the stock icebox loads the service.
 find_library(STOCK_ICEBOX_LIBRARY IceBox++11 REQUIRED)
 add_executable(test_server servers/test_server.cpp)
 add_library(test_service MODULE servers/test_service.cpp)
@@ -48,12 +48,13 @@ if(tests AND TARGET muster)
 endif()
 
 # Each test_*.py is one test, which starts real processes. The scripts use the stock Python run time of Ice, which
-# belongs to Debian's own interpreter. MUSTER_CLIENTS is the folder of the programs from clients/ and servers/,
-# MUSTER_BUILD the build to install, and MUSTER_CXX a compiler for programs that use the installed library.
+# belongs to Debian's own interpreter. MUSTER_CLIENTS is the folder of the programs from clients/ and servers/.
+# MUSTER_BUILD is the build directory that tests install from. MUSTER_CXX compiles programs that use the library.
 #
-# Packages are made only of a release, and ./dev run is a script, so other builds leave their tests out. Sanitizer
-# builds also leave out tests of installed files and of refused settings: the tests of muster/config cover the latter.
-# IceStorm uses no part of muster that the other tests of nodes do not.
+# Only a release build without sanitizers runs the tests of packages, of ./dev run and of Muster as a subproject.
+# Packages are made only from such a build, and ./dev run is a script. Sanitizer builds also leave out the tests of
+# compiler errors, installed files, refused settings and IceStorm. The tests of muster/config cover refused settings,
+# and the other tests of nodes cover all code that IceStorm uses.
 if(TARGET muster)
   file(GLOB scripts CONFIGURE_DEPENDS test_*.py)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR MUSTER_SANITIZE)

@@ -63,7 +63,7 @@ class AdminTest(unittest.TestCase):
         self.admin("object remove hello")
         self.assertIn("couldn't find object `hello'", self.on_slave("object describe hello", succeeds=False))
 
-    def test_without_a_master_it_uses_a_slave(self):
+    def test_icegridadmin_uses_a_slave_when_the_master_is_down(self):
         self.admin('object add "hello:tcp -h 127.0.0.1 -p 10000" ::Demo::Hello')
         self.master.kill()
         self.slave.wait_phase("searching")
@@ -145,15 +145,15 @@ class AdminTest(unittest.TestCase):
             self.admin("adapter remove HelloAdapter")
             self.assertEqual(self.on_slave("adapter list"), "")
 
-    def test_a_wrong_name_of_a_replica_is_reported(self):
+    def test_an_unknown_replica_name_is_reported(self):
         self.assertIn("no active registry replica named `zz'",
                       self.admin("registry list", "--replica", "zz", succeeds=False))
 
-    def test_the_master_is_shut_down_by_its_administrator(self):
+    def test_an_administrator_can_shut_down_the_master(self):
         self.admin("registry shutdown Master")
         self.assertEqual(self.master.wait_end(), 0)
 
-    def test_the_instance_owns_its_category(self):
+    def test_objects_in_the_category_of_the_instance_are_refused(self):
         said = self.admin(f'object add "{INSTANCE}/mine:tcp -h 127.0.0.1 -p 1" ::Mine', succeeds=False)
         self.assertIn("managed by", said)
 

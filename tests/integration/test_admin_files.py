@@ -56,7 +56,7 @@ class FileTest(NodeTest):
         self.node.start()
         self.assertEqual(rest_of(log), "5\n")
 
-    def test_a_big_file_takes_little_memory_and_leaves_no_thread(self) -> None:
+    def test_reading_a_big_file_takes_little_memory_and_leaks_no_thread(self) -> None:
         before = {member: status_of(member, "VmHWM") for member in (self.node, self.slave)}
         os.truncate(self.file, 5 << 30)
         with self.file.open("a") as end:
@@ -81,7 +81,7 @@ class FileTest(NodeTest):
         os.mkfifo(self.file)
         self.assertIn("not a regular file", self.refusal(self.open_log))
 
-    def test_a_link_shows_no_file_that_the_server_cannot_read(self) -> None:
+    def test_a_symlink_exposes_no_file_that_the_server_cannot_read(self) -> None:
         private = self.file.rename(self.grid.scratch / "private")
         self.file.symlink_to(private)
         self.assertEqual(rest_of(self.open_log(1)), "3\n")
@@ -112,7 +112,7 @@ class FileTest(NodeTest):
         self.session.destroy()
         self.assertRaises(Ice.ObjectNotExistException, log.read, 100)
 
-    def test_daemons_offer_their_standard_error_and_a_slave_not_that_of_its_master(self) -> None:
+    def test_daemons_offer_their_stderr_but_a_slave_cannot_read_the_stderr_of_its_master(self) -> None:
         self.assertRaises(IceGrid.RegistryUnreachableException, self.session.openRegistryStdErr, "Master", 1)
         session = self.grid.session(self.master)
         for member, open_file in (self.slave, session.openRegistryStdErr), (self.node, session.openNodeStdErr):

@@ -97,10 +97,10 @@ class AdminObjectTest(FacetTest):
 
     def test_logs_and_files_pass_a_router_with_filters(self) -> None:
         with Router(self.grid, "AdminSessionManager") as router, \
-                communicator(Ice__Default__Router=router.proxy) as made:
-            entrance = Glacier2.RouterPrx.uncheckedCast(made.getDefaultRouter())
+                communicator(Ice__Default__Router=router.proxy) as client:
+            entrance = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
             session = IceGrid.AdminSessionPrx.uncheckedCast(entrance.createSession("alice", "any"))
-            adapter, follower = made.createObjectAdapterWithRouter("", entrance), Follower()
+            adapter, follower = client.createObjectAdapterWithRouter("", entrance), Follower()
             callback = adapter.add(follower, Ice.Identity("follower", entrance.getCategoryForClient()))
             self.check_following(session.getAdmin(), follower, Ice.RemoteLoggerPrx.uncheckedCast(callback))
             Ice.ProcessPrx.uncheckedCast(session.getAdmin().getNodeAdmin("node1"), "Process").writeMessage("hello", 1)
@@ -108,7 +108,7 @@ class AdminObjectTest(FacetTest):
             stranger = self.admin.getNodeAdmin("node1").ice_connectionId("another")
             self.assertRaises(Ice.ObjectNotExistException, properties(stranger).ice_ping)
 
-    def test_a_follower_that_falls_behind_is_refused_more_and_does_not_keep_the_replica_from_ending(self) -> None:
+    def test_a_slow_log_follower_is_refused_further_messages_and_does_not_block_shutdown(self) -> None:
         follower = Follower()
         callback = self.callback(self.grid.session(self.slave), follower)
         follower.keeps_up.clear()
@@ -119,7 +119,7 @@ class AdminObjectTest(FacetTest):
         with self.takes(at_most_s=30):
             self.assertEqual(self.slave.stop(), 0)
 
-    def test_a_node_ends_although_the_replica_that_follows_its_log_is_stopped(self) -> None:
+    def test_a_node_shuts_down_although_the_replica_that_follows_its_log_is_suspended(self) -> None:
         session, follower = self.grid.session(self.master), Follower()
         self.check_following(session.getAdmin(), follower, self.callback(session, follower))
         self.admin.stopServer("a")
@@ -136,7 +136,7 @@ class AdminObjectTest(FacetTest):
         for each in admins:
             self.assertRaises(Ice.ObjectNotExistException, properties(each).ice_ping)
 
-    def test_a_slave_reaches_all_but_its_master_and_answers_no_other_peer(self) -> None:
+    def test_a_slave_reaches_every_process_except_its_master_and_only_the_master_may_inspect_it(self) -> None:
         *reached, master = self.all_admins(self.grid.admin(self.slave))
         self.assertRaises(Ice.ObjectNotExistException, properties(master).ice_ping)
         self.master.kill()
@@ -148,10 +148,10 @@ class AdminObjectTest(FacetTest):
         self.assertIn(b"answers only its master",
                       internal.ice_invoke("inspect", Ice.OperationMode.Normal, read_of_standard_output)[1])
 
-    def test_a_stopped_server_delays_only_the_calls_to_it_and_they_are_limited(self) -> None:
+    def test_calls_to_a_suspended_server_are_limited_and_delay_no_other_calls(self) -> None:
         self.check_stopped_server(self.grid.session(self.master).getAdmin(), self.admin)
 
-    def test_calls_to_a_stopped_server_do_not_lock_out_the_other_clients_of_a_router(self) -> None:
+    def test_calls_to_a_suspended_server_do_not_lock_out_the_other_clients_of_a_router(self) -> None:
         with Router(self.grid, "AdminSessionManager") as router, router.session(IceGrid.AdminSessionPrx) as busy, \
                 router.session(IceGrid.AdminSessionPrx) as other:
             self.check_stopped_server(busy.getAdmin(), other.getAdmin())

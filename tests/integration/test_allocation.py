@@ -23,7 +23,7 @@ class LikeStockTest(AllocationTest):
         self.start_grid()
         self.ann, self.bob, self.eve = self.sessions("ann", "bob", "eve")
 
-    def test_mistakes_get_their_exceptions(self) -> None:
+    def test_invalid_requests_raise_the_right_exceptions(self) -> None:
         self.deploy(lender("a", SEAT))
         for call in (self.ann.allocateObjectById, self.ann.releaseObject):
             with self.assertRaises(IceGrid.ObjectNotRegisteredException) as unknown:
@@ -38,7 +38,7 @@ class LikeStockTest(AllocationTest):
             with self.takes(timeout_ms / 1000), self.assertRaises(IceGrid.AllocationTimeoutException):
                 self.bob.allocateObjectByType(TYPE)
 
-    def test_an_object_goes_to_the_next_waiter_however_its_holder_lets_go(self) -> None:
+    def test_an_object_goes_to_the_next_waiter_after_release_session_end_or_disconnect(self) -> None:
         self.deploy(lender("a", SEAT))
         self.ann.allocateObjectById(SEAT)
         first, second = self.waiting(self.bob, SEAT), self.waiting(self.eve, TYPE)
@@ -64,7 +64,7 @@ class LikeStockTest(AllocationTest):
 
 
 class ChangeTest(AllocationTest):
-    def test_an_update_keeps_serves_or_fails_each_waiter(self) -> None:
+    def test_an_update_keeps_grants_or_fails_each_waiting_request(self) -> None:
         self.start_grid()
         self.ann, self.bob = self.sessions("ann", "bob")
         self.deploy(lender("a", SEAT))
@@ -76,7 +76,7 @@ class ChangeTest(AllocationTest):
         self.assertRaises(IceGrid.ObjectNotRegisteredException, granted, by_id)
         self.assert_refused(by_type, "registered")
 
-    def test_a_type_passes_over_disabled_and_unreachable_servers(self) -> None:
+    def test_allocation_by_type_skips_disabled_and_unreachable_servers(self) -> None:
         self.start_grid()
         far = Ice.stringToIdentity("far")
         self.admin.addApplication(application(node1=[lender("a", SEAT), lender("b", DESK)], node2=[lender("c", far)]))
@@ -86,7 +86,7 @@ class ChangeTest(AllocationTest):
         first, second = self.waiting(ann, TYPE), self.waiting(ann, TYPE)
         self.admin.enableServer("b", True)
         self.assertEqual(granted(first), DESK)
-        self.wait_figure("muster_allocations_waiting", 1)
+        self.wait_metric("muster_allocations_waiting", 1)
         self.grid.add_node("node2").start()
         self.assertEqual(granted(second), far)
         for name in "abc":
@@ -106,7 +106,7 @@ class ChangeTest(AllocationTest):
 
 class SessionActivationTest(AllocationTest):
     def allocate(self, has_slave: bool = False) -> None:
-        """Ann holds the server, which runs as `self.pid`. Bob waits for it with `self.next`."""
+        """Ann allocates the server, whose process id is `self.pid`. Bob's request for it, `self.next`, is waiting."""
         self.start_grid(has_slave)
         self.deploy(PER_SESSION)
         self.ann, self.bob = self.sessions("ann", "bob")
@@ -149,12 +149,12 @@ class SessionActivationTest(AllocationTest):
         self.assertEqual(owner_at(self.seat), "dear ann")
         self.bob.destroy()
 
-    def test_a_silent_node_does_not_leave_the_next_session_with_the_previous_process(self) -> None:
+    def test_the_next_session_never_gets_the_previous_process_from_a_suspended_node(self) -> None:
         self.allocate()
         self.node.suspend()
         self.ann.destroy()
         self.assert_refused(self.next, "may still run for another session")
-        self.wait_figure("muster_allocated_objects", 0)
+        self.wait_metric("muster_allocated_objects", 0)
         self.node.resume()
         self.wait_stopped()
 
@@ -184,11 +184,11 @@ class SessionActivationTest(AllocationTest):
         self.grid.properties["IceGrid.Registry.SessionTimeout"] = "600"
         self.start_grid(has_slave=True)
         self.registry(self.master).createSession("eve", "")
-        self.wait_figure('muster_sessions{kind="client"}', 1)
+        self.wait_metric('muster_sessions{kind="client"}', 1)
         self.promote_slave()
-        self.wait_figure('muster_sessions{kind="client"}', 0)
+        self.wait_metric('muster_sessions{kind="client"}', 0)
 
-    def test_a_replaced_master_says_why_it_gives_no_session(self) -> None:
+    def test_a_replaced_master_refuses_sessions_with_a_reason(self) -> None:
         self.start_grid(has_slave=True)
         self.promote_slave()
         self.master.wait_phase("stepped_down")
@@ -203,7 +203,7 @@ class SessionActivationTest(AllocationTest):
         self.wait_stopped()
         self.assertEqual(owner_at(self.registry(self.slave).createSession("eve", "").allocateObjectById(SEAT)), "eve")
         self.assert_refused(self.next, "not the master any more")
-        self.wait_figure('muster_sessions{kind="client"}', 0)
+        self.wait_metric('muster_sessions{kind="client"}', 0)
         self.assertEqual(self.grid.journal("a"), ["started", "shutdown", "ended", "started"])
 
 

@@ -11,12 +11,12 @@ from support.grid import suspend
 from support.ice_client import IceGrid
 from support.node_test import IS_SANITIZED
 
-# Holds `desk`, and waits for a second object.
+# A client that allocates `desk`, and then waits for `lamp`.
 VANISHING_CLIENT = """
 import sys, Ice
 from support.ice_client import IceGrid, communicator
-with communicator(sys.argv[1]) as made:
-    session = IceGrid.LocatorPrx.uncheckedCast(made.getDefaultLocator()).getLocalRegistry().createSession("gone", "")
+with communicator(sys.argv[1]) as client:
+    session = IceGrid.LocatorPrx.uncheckedCast(client.getDefaultLocator()).getLocalRegistry().createSession("gone", "")
     session.allocateObjectById(Ice.stringToIdentity("desk"))
     session.allocateObjectById(Ice.stringToIdentity("lamp"))
 """
@@ -40,8 +40,8 @@ class ScaleTest(AllocationTest):
         sessions = create_sessions(self.registry(), 10001)
         calls = [each.allocateObjectByIdAsync(SEAT) if number % 3 else each.allocateObjectByTypeAsync(TYPE)
                  for number, each in enumerate(sessions)]
-        self.wait_figure("muster_allocations_waiting", 10000)
-        # Each release fails unless it is that session's turn.
+        self.wait_metric("muster_allocations_waiting", 10000)
+        # A release fails unless its session holds the object, so this loop checks the order.
         for release in [each.releaseObjectAsync(SEAT) for each in sessions]:
             release.result()
         self.assertEqual({granted(call).name for call in calls}, {"seat"})
@@ -54,13 +54,13 @@ class ScaleTest(AllocationTest):
         others[0].allocateObjectById(LAMP)
         vanishing = self.enterContext(subprocess.Popen([sys.executable, "-c", VANISHING_CLIENT, self.grid.locator]))
         self.addCleanup(vanishing.kill)
-        self.wait_figure("muster_allocations_waiting", 1)
+        self.wait_metric("muster_allocations_waiting", 1)
         suspend(vanishing)
         others[0].releaseObject(LAMP)
         for each in others:
             with self.takes():
                 each.releaseObject(each.allocateObjectByType(TYPE).ice_getIdentity())
-        self.wait_figure('muster_sessions{kind="client"}', 1000)
+        self.wait_metric('muster_sessions{kind="client"}', 1000)
         waiters = [self.waiting(others[1], held) for held in (DESK, LAMP)]
         vanishing.kill()
         self.assertEqual([granted(call) for call in waiters], [DESK, LAMP])
@@ -77,7 +77,7 @@ class ScaleTest(AllocationTest):
                     call.result()
 
         cycles(5000)
-        # A sanitizer keeps freed memory, and reports leaks itself at the end.
+        # A sanitizer keeps freed memory, so the size proves nothing. The sanitizer itself reports leaks at exit.
         if not IS_SANITIZED:
             before = self.master.anonymous_kb()
             cycles(100000)

@@ -22,11 +22,11 @@ def server(name: str, exe: str = "run", colour: str = "red", content: str = "") 
 
 
 def plain(value: Any) -> Any:
-    """A descriptor as lists and dictionaries, because Ice compares instances of classes by their identity."""
+    """Converts a descriptor to lists and dictionaries. Ice compares class instances by identity, not by value."""
     if isinstance(value, list):
-        return [plain(one) for one in value]
+        return [plain(element) for element in value]
     if isinstance(value, dict):
-        return {key: plain(one) for key, one in value.items()}
+        return {key: plain(element) for key, element in value.items()}
     return {type(value).__name__: plain(vars(value))} if hasattr(value, "__dict__") else value
 
 
@@ -68,8 +68,8 @@ class WithoutARegistry(AppTest):
         self.assertRegex(done.stderr, r"\Amuster app validate: error: Typo.xml:2:1: .*<sever>.*\n"
                                       r".*Undefined.xml:2:1: .*where.*\n.*missing.xml.*\n\Z")
         whole = json.loads(self.app("validate", "--json", *files, status=1).stdout)
-        self.assertEqual([one["file"] for one in whole["applications"]], ["Good.xml"])
-        self.assertEqual([one["code"] for one in whole["errors"]], ["invalid_argument"] * 2 + ["not_found"])
+        self.assertEqual([entry["file"] for entry in whole["applications"]], ["Good.xml"])
+        self.assertEqual([entry["code"] for entry in whole["errors"]], ["invalid_argument"] * 2 + ["not_found"])
 
     def test_errors_of_the_expansion_have_file_line_and_column(self) -> None:
         Path(self.grid.directory, "A.xml").write_text(
@@ -100,7 +100,7 @@ class WithoutARegistry(AppTest):
             self.assertRegex(done.stderr, f"warning: A.xml: .*{cause}")
         self.assertEqual(len(json.loads(done.stdout)["warnings"]), 3)
 
-    def test_a_cycle_of_includes_is_found_through_a_link(self) -> None:
+    def test_a_cycle_of_includes_is_detected_through_a_symlink(self) -> None:
         os.symlink(self.write("A", '<include file="./link.xml"/>'), Path(self.grid.directory, "link.xml"))
         self.assertIn("A.xml:2:1: the includes form a cycle: A.xml -> ./link.xml", self.refusal("validate", "A.xml"))
 
@@ -116,7 +116,7 @@ class WithoutARegistry(AppTest):
             self.assertLess(len(said), 1000)
             self.assertIn("replica group `G': invalid proxy options", said)
 
-    def test_a_byte_order_mark_below_a_pasted_header_is_named(self) -> None:
+    def test_a_byte_order_mark_in_the_middle_of_a_file_is_reported(self) -> None:
         file = Path(self.grid.directory, self.write("A"))
         file.write_bytes(b"<!-- header -->\n\xef\xbb\xbf" + file.read_bytes())
         self.assertIn("A.xml:2:1: a byte order mark", self.refusal("validate", file.name))
@@ -135,7 +135,7 @@ class WithARegistry(AppTest):
         self.master = self.grid.add("Master").start()
 
     def revisions(self, *options: str) -> dict[str, int]:
-        return {one["name"]: one["revision"] for one in self.results("list", *options)}
+        return {entry["name"]: entry["revision"] for entry in self.results("list", *options)}
 
     def test_an_application_is_added_updated_and_removed(self) -> None:
         file = self.write("A", server("a"))
@@ -147,7 +147,7 @@ class WithARegistry(AppTest):
         self.assertEqual([described[key] for key in ("created_by", "updated_by", "problems")], ["ada", "bob", []])
         self.assertEqual(self.grid.admin().getServerInfo("a").descriptor.exe, "new")
         self.assertRegex(self.app("list").stdout, r"\AA  revision 2 of \S+Z by bob: 1 server on 1 node")
-        self.assertEqual([one["outcome"] for one in self.results("sync", file, self.write("B"))],
+        self.assertEqual([entry["outcome"] for entry in self.results("sync", file, self.write("B"))],
                          ["unchanged", "added"])
         self.app("remove", "A", "B")
         self.assertEqual(self.revisions(), {})
@@ -190,7 +190,7 @@ class WithARegistry(AppTest):
         self.assertEqual(shown["servers"]["restarted"], ["a"])
         self.assertEqual(shown["changes"], [{"path": ["servers", "a", "user"], "before": "", "after": "${session.id}"}])
 
-    def test_no_file_is_sent_if_one_clashes(self) -> None:
+    def test_no_file_is_sent_if_one_of_them_has_a_conflict(self) -> None:
         self.app("add", self.write("A", server("taken")))
         files = self.write("B", server("b")), self.write("C", server("taken"))
         for verb in ("diff", "add"):
@@ -198,7 +198,7 @@ class WithARegistry(AppTest):
         self.assertIn("more than once", self.refusal("sync", "B.xml", "B.xml"))
         self.assertEqual(self.revisions(), {"A": 1})
 
-    def test_a_clash_names_both_applications_and_the_node_server_and_adapter(self) -> None:
+    def test_a_conflict_names_both_applications_and_the_node_server_and_adapter(self) -> None:
         adapter = '<adapter name="H" id="taken" endpoints="tcp"/>'
         self.app("add", self.write("A", server("a", content=adapter)))
         self.assertIn(
@@ -227,7 +227,7 @@ class WithARegistry(AppTest):
         self.app("add", EVERYTHING)
         self.assertIn("Clock", self.grid.admin().getAllServerIds())
 
-    def test_a_slave_answers_but_takes_no_change(self) -> None:
+    def test_a_slave_answers_queries_but_refuses_changes(self) -> None:
         self.grid.add("Slave").start()
         self.app("add", self.write("A"))
         self.assertEqual(self.revisions("--replica", "Slave"), {"A": 1})
@@ -239,7 +239,7 @@ class WithARegistry(AppTest):
 
 
 class LoggingIn(AppTest):
-    def test_a_wrong_password_is_not_refused_with_an_empty_reason(self) -> None:
+    def test_a_wrong_password_is_refused_with_a_helpful_reason(self) -> None:
         passwords = Path(self.grid.directory, "passwords")
         passwords.write_bytes(b"ada " + subprocess.check_output(["openssl", "passwd", "-6", "secret"]))
         self.grid.add("Master", IceGrid__Registry__AdminPermissionsVerifier=None,
@@ -282,7 +282,7 @@ class WithAStockRegistry(AppTest):
                 self.app("add", EVERYTHING, *words)
                 self.assertEqual(self.take_library(), expected)
 
-    def test_a_stored_application_says_what_is_wrong_with_it(self) -> None:
+    def test_list_and_describe_show_the_problems_of_a_stored_application(self) -> None:
         # A stock registry does not notice a cycle of variables that are never used.
         file = self.write("A", head='<variable name="loop" value="${loop}"/>')
         self.grid.icegridadmin(f"application add '{self.grid.directory}/{file}'")

@@ -1,4 +1,4 @@
-"""A `cluster_key` compiles only for messages that can be sent to other nodes. Errors explain the problem."""
+"""A `cluster_key` compiles only for messages that can be sent to other nodes. The compiler's errors say why."""
 
 import os
 import pathlib
@@ -16,7 +16,7 @@ inline const muster::cluster_key<message> key{{"service"}};
 
 
 def compile_key(message_type):
-    """The compiler's messages; empty if the program compiles."""
+    """Returns the compiler's messages, which are empty if the program compiles."""
     with tempfile.TemporaryDirectory() as folder:
         program = pathlib.Path(folder, "program.cpp")
         program.write_text(PROGRAM.format(type=message_type))
@@ -30,7 +30,7 @@ def compile_key(message_type):
 
 
 class ClusterKey(unittest.TestCase):
-    def test_takes_a_message_with_a_name_and_members_that_can_be_sent(self):
+    def test_a_named_message_with_sendable_members_compiles(self):
         said = compile_key(
             """struct message {
                  static constexpr std::string_view message_name = "shop.api";
@@ -40,7 +40,7 @@ class ClusterKey(unittest.TestCase):
         )
         self.assertEqual(said, "")
 
-    def test_names_the_member_that_cannot_be_sent(self):
+    def test_the_error_names_the_member_that_cannot_be_sent(self):
         said = compile_key(
             """struct message {
                  static constexpr std::string_view message_name = "shop.api";
@@ -51,7 +51,7 @@ class ClusterKey(unittest.TestCase):
         self.assertIn("this member cannot be sent to another node", said)
         self.assertIn("message::buffer", said)
 
-    def test_asks_for_a_name(self):
+    def test_a_message_without_a_name_does_not_compile(self):
         self.assertIn("a message to other nodes needs a name", compile_key("struct message { int number; };"))
 
 

@@ -18,7 +18,7 @@ STOCK = "icegridregistry"
 
 
 def run(*arguments, program=(MUSTER, "registry"), cwd=None):
-    """Runs the program until it ends by itself."""
+    """Runs the program, and waits until it exits."""
     environment = {name: value for name, value in os.environ.items() if name != "ICE_CONFIG"}
     return subprocess.run([*program, *arguments], capture_output=True, text=True, timeout=PATIENCE_S, check=False,
                           cwd=cwd, env=environment)
@@ -81,7 +81,7 @@ class BadValuesTest(DirectoryTest):
             self.assert_refused(run(*self.settings(**{name: value})), name, *parts)
             self.assertFalse(os.path.exists(self.path("db")), "the database was opened too early")
 
-    def test_each_is_one_line_that_names_the_property(self):
+    def test_each_bad_value_gets_one_error_line_that_names_the_property(self):
         registry = "IceGrid.Registry"
         for adapter in ("Client", "Server", "Internal"):
             self.refused(f"{registry}.{adapter}.Endpoints", None)
@@ -111,25 +111,25 @@ class BadValuesTest(DirectoryTest):
         self.assert_refused(run(*self.settings(IceGrid__Registry__LMDB__Path=self.path("no/such/parent"))),
                             "IceGrid.Registry.LMDB.Path", self.path("no/such"))
 
-    def test_a_file_of_properties_that_cannot_be_read_is_named(self):
+    def test_an_unreadable_configuration_file_is_named_in_the_error(self):
         self.assert_refused(run(f"--Ice.Config={self.path('nowhere')}"), self.path("nowhere"))
 
     def test_an_unknown_option_is_named(self):
         self.assert_refused(run("--bogus", *self.settings()), "--bogus")
 
-    def test_a_file_of_passwords_that_is_missing_or_broken_is_refused_before_anything_opens(self):
+    def test_a_missing_or_broken_password_file_is_refused_before_anything_opens(self):
         broken = write(self.path("passwords"), "alice $5$abc$def\nbob\n")
         for name in ("IceGrid.Registry.CryptPasswords", "IceGrid.Registry.AdminCryptPasswords"):
             self.refused(name, broken, broken, "line 2", "allowed is")
             self.refused(name, self.path("nowhere"), self.path("nowhere"), "allowed is")
 
-    def test_a_file_of_accounts_that_is_missing_or_broken_is_refused_before_anything_opens(self):
+    def test_a_missing_or_broken_account_file_is_refused_before_anything_opens(self):
         broken = write(self.path("accounts"), "web alice\njobs\n")
         self.refused("IceGrid.Registry.UserAccounts", broken, broken, "line 2", "allowed is")
         self.refused("IceGrid.Registry.UserAccounts", self.path("nowhere"), self.path("nowhere"), "allowed is")
 
-    def test_a_host_that_is_not_known_is_refused_before_anything_opens(self):
-        unknown = "nowhere..invalid"  # cannot be a name, so no name server is asked
+    def test_an_unknown_host_is_refused_before_anything_opens(self):
+        unknown = "nowhere..invalid"  # This is not a valid host name, so no DNS query is sent.
         self.refused("Muster.Registry.Http.Endpoint", f"{unknown}:9000", unknown, "allowed is")
         self.refused("IceGrid.Registry.Client.Endpoints", f"tcp -h {unknown}", unknown, "allowed is")
         self.refused("IceGrid.Registry.Discovery.Address", "not an address", "allowed is")
@@ -200,10 +200,10 @@ class BadValuesTest(DirectoryTest):
 
 
 class SlaveTest(DirectoryTest):
-    def test_without_a_locator_it_is_refused(self):
+    def test_a_slave_without_a_locator_is_refused(self):
         self.assert_refused(run(*self.settings(IceGrid__Registry__ReplicaName="Replica1")), "Ice.Default.Locator")
 
-    def test_with_a_locator_of_another_instance_it_is_refused(self):
+    def test_a_slave_with_the_locator_of_another_instance_is_refused(self):
         self.assert_refused(run(*self.settings(IceGrid__Registry__ReplicaName="Replica1",
                                                Ice__Default__Locator="Other/Locator:tcp -h 127.0.0.1 -p 1")),
                             "ConfigGrid", "Other")
@@ -244,9 +244,9 @@ class SampleConfigurationTest(DirectoryTest):
         return self.enterContext(Started(f"--Ice.Config={path}", "--nowarn", *more, cwd=self.directory))
 
     def answers(self, port, replica):
-        with communicator(f"DemoIceGrid/Locator:tcp -h 127.0.0.1 -p {port}") as made:
+        with communicator(f"DemoIceGrid/Locator:tcp -h 127.0.0.1 -p {port}") as client:
             suffix = "" if replica == "Master" else f"-{replica}"
-            found = made.stringToProxy(f"DemoIceGrid/Registry{suffix}")
+            found = client.stringToProxy(f"DemoIceGrid/Registry{suffix}")
             found.ice_ping()
             return IceGrid.RegistryPrx.checkedCast(found)
 
@@ -263,12 +263,12 @@ class SampleConfigurationTest(DirectoryTest):
         wait_until(lambda: self.answers(ports["12001"], "Replica1"), "the slave answers")
         self.assertEqual(sorted(os.listdir(self.path("db"))), ["master", "replica1"])
 
-        with communicator(f"DemoIceGrid/Locator:tcp -h 127.0.0.1 -p {ports['12001']}") as made:
+        with communicator(f"DemoIceGrid/Locator:tcp -h 127.0.0.1 -p {ports['12001']}") as client:
             def all_endpoints():
-                locator = made.getDefaultLocator().findObjectById(Ice.stringToIdentity("DemoIceGrid/Locator"))
+                locator = client.getDefaultLocator().findObjectById(Ice.stringToIdentity("DemoIceGrid/Locator"))
                 found = {endpoint.getInfo().port for endpoint in locator.ice_getEndpoints()}
                 return found == {int(port) for port in ports.values()}
-            wait_until(all_endpoints, "the slave tells of both replicas")
+            wait_until(all_endpoints, "the slave's locator has the endpoints of both replicas")
 
     def test_both_work_with_endpoints_without_a_host(self):
         self.check_both(MASTER_SAMPLE, SLAVE_SAMPLE)
@@ -284,11 +284,11 @@ class UserAccountsTest(DirectoryTest):
         master = grid.add("Master").start(**{"IceGrid.Registry.UserAccounts": accounts})
         slave = grid.add("slave1").start(**{"IceGrid.Registry.UserAccounts": write(self.path("others"), "web carol\n")})
         wait_active_slaves(master, 1)
-        made = self.enterContext(communicator(grid.locator))
+        client = self.enterContext(communicator(grid.locator))
         for name, known, unknown in (
                 ("RegistryUserAccountMapper", {"alice": "web", "CN=Bob Doe, O=Shop": "jobs"}, ("web", "carol", "")),
                 ("RegistryUserAccountMapper-slave1", {"carol": "web"}, ("alice",))):
-            mapper = IceGrid.UserAccountMapperPrx.checkedCast(made.stringToProxy(f"{INSTANCE}/{name}"))
+            mapper = IceGrid.UserAccountMapperPrx.checkedCast(client.stringToProxy(f"{INSTANCE}/{name}"))
             self.assertEqual({user: mapper.getUserAccount(user) for user in known}, known)
             for user in unknown:
                 with self.assertRaises(IceGrid.UserAccountNotFoundException):
@@ -297,9 +297,9 @@ class UserAccountsTest(DirectoryTest):
 
     def test_without_a_file_there_is_no_such_object(self):
         master = self.enterContext(Grid()).add("Master").start()
-        made = self.enterContext(communicator(master.grid.locator))
+        client = self.enterContext(communicator(master.grid.locator))
         with self.assertRaises(Ice.NotRegisteredException):
-            made.stringToProxy(f"{INSTANCE}/RegistryUserAccountMapper").ice_ping()
+            client.stringToProxy(f"{INSTANCE}/RegistryUserAccountMapper").ice_ping()
 
 
 class TraceReplicaTest(unittest.TestCase):
@@ -316,7 +316,7 @@ class TraceReplicaTest(unittest.TestCase):
 
 
 class CommandLineTest(DirectoryTest):
-    def test_help_and_version_end_well(self):
+    def test_help_and_version_succeed(self):
         for option in ("-h", "--help"):
             done = run(option)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
@@ -331,7 +331,7 @@ class CommandLineTest(DirectoryTest):
         for verb in ("registry", "db"):
             self.assertIn(verb, done.stdout)
 
-    def test_called_by_the_name_of_the_stock_program_it_is_the_registry(self):
+    def test_a_link_named_icegridregistry_is_the_registry(self):
         link = self.path(STOCK)
         os.symlink(MUSTER, link)
         self.assertEqual(run("--version", program=(link,)).stdout, run("--version").stdout)
@@ -343,7 +343,7 @@ class CommandLineTest(DirectoryTest):
             wait_until(lambda: made.getDefaultLocator().ice_ids(), "it answers")
             self.assertIn("::IceGrid::Locator", made.getDefaultLocator().ice_ids())
 
-    def test_as_a_daemon_it_serves_when_the_command_returns_and_its_pid_file_goes_with_it(self):
+    def test_a_daemon_serves_when_the_command_returns_and_removes_its_pid_file_at_exit(self):
         port = free_port()
         pid_file = self.path("pid")
         done = run("--daemon", "--pidfile", pid_file,
@@ -353,8 +353,8 @@ class CommandLineTest(DirectoryTest):
         with open(pid_file, encoding="utf-8") as file:
             pid = int(file.read())
         try:
-            with communicator(f"ConfigGrid/Locator:tcp -h 127.0.0.1 -p {port}", Ice__RetryIntervals="-1") as made:
-                made.getDefaultLocator().ice_ping()
+            with communicator(f"ConfigGrid/Locator:tcp -h 127.0.0.1 -p {port}", Ice__RetryIntervals="-1") as client:
+                client.getDefaultLocator().ice_ping()
         finally:
             os.kill(pid, signal.SIGTERM)
         wait_until(lambda: not os.path.exists(pid_file), "the pid file is removed")
@@ -382,7 +382,7 @@ class CommandLineTest(DirectoryTest):
             os.kill(pid, signal.SIGTERM)
         wait_until(lambda: not os.path.exists(pid_file), "the pid file is removed")
 
-    def test_a_daemon_that_cannot_start_tells_the_caller(self):
+    def test_a_daemon_that_cannot_start_reports_the_error_to_the_caller(self):
         done = run("--daemon", *self.settings(IceGrid__Registry__Client__Endpoints="tcp -h 127.0.0.1 -p abc"))
         self.assert_refused(done, "IceGrid.Registry.Client.Endpoints")
         taken = self.enterContext(Grid()).add("Master").start()
@@ -409,7 +409,7 @@ class ExitStatusTest(DirectoryTest):
                 self.assertTrue(done.stderr.startswith("muster"), done.stderr)
             self.assertIn(says, done.stderr)
 
-    def test_wrong_usage_of_a_tool(self):
+    def test_wrong_usage_of_a_tool_exits_with_2(self):
         ping = ["ping", "--locator", f"X/Locator:tcp -h 127.0.0.1 -p {free_port()}"]
         for arguments in (["nope"], ["--bogus"], ["db", "nope"], ["db", "backup", "a"], ["db", "stat"],
                           ["db", "stat", "a", "b"], ["db", "check", "--bogus", "a"], ["db", "diverged"], ["ping"],
@@ -443,12 +443,12 @@ class ExitStatusTest(DirectoryTest):
             self.ends_with(1, verb, "odd", says="odd")
             self.ends_with(1, verb, says="not set")
 
-    def test_help_of_all_kinds(self):
+    def test_every_kind_of_help_exits_with_0(self):
         for arguments in ([], ["--help"], ["--version"], ["db"], ["db", "stat", "--help"], ["ping", "--help"],
                           ["registry", "--list-properties"], ["receptionist", "--help"]):
             self.ends_with(0, *arguments)
 
-    def test_a_ping_with_an_endpoint_that_is_silent(self):
+    def test_ping_reports_each_endpoint_and_fails_if_one_does_not_answer(self):
         replica = self.enterContext(Grid()).add("Master").start()
         locator = replica.grid.locator_of(replica)
 
@@ -474,12 +474,12 @@ class StockDatabaseTest(DirectoryTest):
         arguments = self.settings(IceGrid__Registry__LMDB__Path=self.path("stock"),
                                   IceGrid__Registry__Client__Endpoints=f"tcp -h 127.0.0.1 -p {port}")
         with Started(*arguments, program=(STOCK,), cwd=self.directory), \
-                communicator(f"ConfigGrid/Locator:tcp -h 127.0.0.1 -p {port}") as made:
-            wait_until(lambda: made.getDefaultLocator().ice_ids(), "the stock registry answers")
+                communicator(f"ConfigGrid/Locator:tcp -h 127.0.0.1 -p {port}") as client:
+            wait_until(lambda: client.getDefaultLocator().ice_ids(), "the stock registry answers")
         with open(os.path.join(self.path("stock"), "data.mdb"), "rb") as file:
             return file.read()
 
-    def test_it_is_refused_with_a_reason_and_unchanged(self):
+    def test_a_stock_database_is_refused_with_a_reason_and_stays_unchanged(self):
         before = self.make_stock_database()
         done = run(*self.settings(IceGrid__Registry__LMDB__Path=self.path("stock")))
         self.assertEqual(done.returncode, 1)

@@ -1,4 +1,4 @@
-"""What registry and node have in common: configuration files, log, output, user and pid file."""
+"""Features that the registry and the node share: configuration files, log, output, user and pid file."""
 
 import contextlib
 import os
@@ -15,11 +15,11 @@ from support.nodes import NodeGrid, is_alive, processes_configured_in
 
 
 class DaemonCases:
-    """Both programs pass these."""
+    """The tests that run against both the registry and the node."""
 
     verb: str
-    endpoints: str  # the name of a property
-    data: str  # likewise
+    endpoints: str  # the name of the program's property for its endpoints
+    data: str  # the name of the program's property for its data directory
     member: Member
 
     def setUp(self) -> None:
@@ -36,7 +36,7 @@ class DaemonCases:
                 os.kill(pid, signal.SIGKILL)
 
     def command(self, *lines: str) -> list[str]:
-        """The member's command, with these lines in a second file."""
+        """Returns the command that starts `self.member`, with these lines in a second configuration file."""
         self.file.write_text("\r\n".join(lines), encoding="utf-8-sig")
         return [self.verb, f"--Ice.Config={self.member.write_configuration(self.member.configuration())},{self.file}"]
 
@@ -49,7 +49,7 @@ class DaemonCases:
         os.kill(pid, by)
         wait_until(lambda: not is_alive(pid), "the daemon has ended")
 
-    def test_each_line_without_effect_is_named_with_its_place(self) -> None:
+    def test_each_line_without_effect_gets_a_warning_with_its_file_and_line(self) -> None:
         lines = {
             "IceGrid.Registry.RequireReplicaCertCN 1": "has no '='",
             "IceSSL.Password secret # =": "has no '='",
@@ -76,7 +76,7 @@ class DaemonCases:
             self.assertIn(cause, "".join(line for line in warnings if any(place in line for place in places)))
         self.assertNotIn("secret", self.errors.read_text())
 
-    def test_a_line_without_effect_in_a_pipe_is_named_too(self) -> None:
+    def test_a_line_without_effect_gets_a_warning_even_if_the_file_is_a_pipe(self) -> None:
         script = f'exec "$@" --Ice.Config=<(cat $0; echo Ice.Override.Secure 1) --daemon --Ice.StdErr={self.errors}'
         file = self.member.write_configuration(self.member.configuration())
         done = run("bash", "-c", script, file, MUSTER, self.verb, "--pidfile", self.pid_file)
@@ -84,7 +84,7 @@ class DaemonCases:
         self.end()
         self.assertRegex(self.errors.read_text(), r"/dev/fd/\d+ line \d+: .*Ice.Override.Secure.* has no '='")
 
-    def test_a_refusal_names_cause_and_place(self) -> None:
+    def test_a_refusal_names_the_cause_the_file_and_the_line(self) -> None:
         for line, cause in (
                 (f'{self.endpoints}="tcp -h 127.0.0.1"', "takes the quotes literally"),
                 (f"Ice.LogFile='{self.errors}'", "takes the quotes literally"),
@@ -101,12 +101,12 @@ class DaemonCases:
                 self.assertIn(cause, refusal)
                 self.assertIn(f"({self.file} line 1)", refusal)
 
-    def test_a_directory_or_a_file_in_utf16_is_no_configuration(self) -> None:
+    def test_a_directory_or_a_utf16_file_is_refused_as_configuration(self) -> None:
         self.assertIn("is a directory", muster(self.verb, f"--Ice.Config={self.grid.directory}", status=1))
         self.file.write_text("Ice.Trace.Retry=0\n", encoding="utf-16")
         self.assertIn("save it as UTF-8", muster(self.verb, f"--Ice.Config={self.file}", status=1))
 
-    def test_a_file_with_cr_alone_does_not_pass_for_one_comment(self) -> None:
+    def test_a_file_with_cr_line_endings_is_not_mistaken_for_one_comment(self) -> None:
         self.assertIn("end with CR alone", self.start("# a comment\rIce.Override.Secure=1\r", status=1))
 
     def test_a_daemon_keeps_writing_to_its_output_files_and_may_end_on_hangup(self) -> None:
@@ -154,7 +154,7 @@ class RegistryTest(DaemonCases, unittest.TestCase):
         wait_until(lambda: not processes_configured_in(self.member.directory), "the second daemon has ended")
         self.assertEqual(self.pid_file.read_text(), pid)
 
-    def test_properties_of_a_part_that_is_off_are_named(self) -> None:
+    def test_properties_of_a_disabled_feature_get_a_warning(self) -> None:
         self.start("IceGrid.Registry.SessionFilters=1", "IceGrid.Registry.Discovery.Port=1")
         for cause, line in ((".SessionManager.Endpoints is not set", 1), (".Discovery.Enabled is 0", 2)):
             self.assertIn(f"{cause} ({self.file} line {line})", self.errors.read_text())
@@ -170,9 +170,9 @@ class RegistryTest(DaemonCases, unittest.TestCase):
             (logs / "r-other.log").touch()
             replica.start(**{"Ice.LogFile": logs / "r.log", "Ice.LogFile.SizeMax": 500, "Muster.Log.ArchivesMax": 3,
                              "IceGrid.Registry.Trace.Object": 1})
-            with objects.administration(replica) as (made, admin):
+            with objects.administration(replica) as (client, admin):
                 for number in range(50):
-                    admin.addObjectWithType(objects.target(made, f"object{number}"), "::T")
+                    admin.addObjectWithType(objects.target(client, f"object{number}"), "::T")
             replica.stop()
             (logs / "r-other.log").unlink()
             for file in logs.iterdir():

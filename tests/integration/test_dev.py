@@ -36,7 +36,7 @@ class Run(Program):
 
     def __init__(self, *options):
         keyboard, terminal = pty.openpty()
-        # If this test runs in the background, SIGINT is ignored, and a shell cannot undo that. So `env` does.
+        # If this test runs in the background, it inherits an ignored SIGINT. A shell cannot reset that, but `env` can.
         super().__init__("env", "--default-signal=INT", os.path.join(SOURCES, "dev"), "run", *options, stdin=terminal,
                          start_new_session=True, env=ENVIRONMENT)
         os.close(terminal)
@@ -53,10 +53,10 @@ class Run(Program):
         self.wait_line(r"^  3\. ")
         return self
 
-    def things_to_try(self):
+    def suggestions(self):
         return [found[1] for line in self.lines if (found := re.match(r"  (\d)\. ", line))]
 
-    def try_thing(self, number: int) -> str:
+    def run_suggestion(self, number: int) -> str:
         """Runs the commands of one suggestion in a shell, and returns their output."""
         commands = re.search(rf"^  {number}\. .*\n((?: {{7}}.*\n)+)", "\n".join(self.lines), re.MULTILINE)[1]
         return subprocess.check_output(["bash", "-ec", commands], stdin=subprocess.DEVNULL, text=True,
@@ -85,8 +85,8 @@ class DevTest(unittest.TestCase):
 
 class RunTest(DevTest):
     def add(self, locator, name):
-        with communicator(locator) as made, admin_session(made, "MusterGrid") as admin:
-            admin.addObjectWithType(made.stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Test::Object")
+        with communicator(locator) as client, admin_session(client, "MusterGrid") as admin:
+            admin.addObjectWithType(client.stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Test::Object")
 
     def find(self, port, name):
         with communicator(f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {port}") as client:
@@ -99,7 +99,7 @@ class RunTest(DevTest):
         with Run(*options) as run:
             run.wait_ready()
             self.assertEqual(run.locators(), [locator])
-            self.assertEqual(run.things_to_try(), ["1", "2", "3"])
+            self.assertEqual(run.suggestions(), ["1", "2", "3"])
             self.add(locator, "kept")
             for port in (first, first + 1):
                 self.assertIsNotNone(self.find(port, "kept"))
@@ -119,8 +119,8 @@ class RunTest(DevTest):
             run.wait_ready()
             self.add(run.locators()[0], "kept")
             greeting = r"Hello, world! This is hello-1, process (\d+)\.\n"
-            old_pid = re.fullmatch(greeting + r"active \(pid = \1, enabled\)\n", run.try_thing(1))[1]
-            new_pid = re.fullmatch(greeting, run.try_thing(2))[1]
+            old_pid = re.fullmatch(greeting + r"active \(pid = \1, enabled\)\n", run.run_suggestion(1))[1]
+            new_pid = re.fullmatch(greeting, run.run_suggestion(2))[1]
             self.assertNotEqual(new_pid, old_pid)
             run.wait_error("master has ended (exit code 137)")
             self.assertFalse([line for line in run.errors if "Killed" in line], "bash must not report it either")
@@ -128,12 +128,12 @@ class RunTest(DevTest):
             self.assertEqual(run.press_ctrl_c(), 130)
         self.assertFalse(is_alive(int(new_pid)))
 
-    def test_with_one_replica_the_hints_mention_no_slave(self):
+    def test_with_one_replica_the_suggestions_mention_no_slave(self):
         first = free_ports(1)
         with Run("--replicas", "1", "--data", self.data, "--port", str(first)) as run:
             run.wait_ready()
             self.assertEqual(run.locators(), [f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first}"])
-            self.assertEqual(run.things_to_try(), ["1", "2", "3"])
+            self.assertEqual(run.suggestions(), ["1", "2", "3"])
             self.assertFalse([line for line in run.lines if "slave" in line or "kill" in line])
             self.assertEqual(run.press_ctrl_c(), 130)
         self.assertFalse(answers(first))
@@ -144,7 +144,7 @@ class ClusterTest(DevTest):
         first = free_ports(3)
         with Run("--cluster", "--data", self.data, "--port", str(first)) as run:
             run.wait_ready()
-            self.assertEqual(run.things_to_try(), ["1", "2", "3"])
+            self.assertEqual(run.suggestions(), ["1", "2", "3"])
             for node in "abc":
                 run.wait_line(rf"^\[{node}\] .* refs=\[a/user/till-a\S* b/user/till-b\S* c/user/till-c\S*\] ")
                 run.wait_line(rf"^\[{node}\] .* refs=\[a/user/till-a\S* c/user/till-c\S*\] ")
@@ -169,7 +169,7 @@ class RefusalTest(DevTest):
             self.assertIn(word, done.stderr)
         self.assertEqual(os.listdir(self.data), [])
 
-    def test_a_wrong_option_is_one_line_that_names_it(self):
+    def test_a_wrong_option_gets_one_error_line_that_names_it(self):
         for options in (["--replicas", "0"], ["--replicas", "10"], ["--replicas", "two"], ["--replicas"],
                         ["--port", "65001"], ["--port", ""], ["--data", ""], ["--nodes", "3"],
                         ["--cluster", "--nodes", "1"], ["--cluster", "--replicas", "2"], ["--wrong"]):
@@ -194,7 +194,7 @@ class RefusalTest(DevTest):
 
 
 class HelpTest(unittest.TestCase):
-    def test_each_verb_that_is_listed_explains_itself(self):
+    def test_each_listed_verb_has_its_own_help(self):
         verbs = re.findall(r"^  ([a-z]+) ", dev("help").stdout, re.MULTILINE)
         self.assertIn("run", verbs)
         for verb in verbs:

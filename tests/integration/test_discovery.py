@@ -1,5 +1,5 @@
-"""Clients and slaves without a configured locator. They find one by the stock plug-in IceLocatorDiscovery, or by
-asking `Ice/LocatorFinder` at the address of some registry."""
+"""Clients and slaves without a configured locator. They find the locator with the stock plug-in IceLocatorDiscovery, or
+by asking `Ice/LocatorFinder` at the address of any replica."""
 
 import os
 import subprocess
@@ -38,10 +38,10 @@ class DiscoveryTest(unittest.TestCase):
     def searching(self, **more):
         return communicator(**{name.replace(".", "__"): value for name, value in self.plug_in(**more).items()})
 
-    def query(self, made):
-        return IceGrid.QueryPrx.checkedCast(made.stringToProxy(f"{INSTANCE}/Query").ice_locatorCacheTimeout(0))
+    def query(self, client):
+        return IceGrid.QueryPrx.checkedCast(client.stringToProxy(f"{INSTANCE}/Query").ice_locatorCacheTimeout(0))
 
-    def test_a_stock_client_finds_the_grid_and_outlives_its_master(self):
+    def test_a_stock_client_finds_the_grid_and_keeps_working_without_the_master(self):
         master, slave = self.grid.add("Master").start(), self.grid.add("slave1").start()
         wait_active_slaves(master, 1)
         with hello_server(self.grid.locator), self.searching() as client:
@@ -52,7 +52,7 @@ class DiscoveryTest(unittest.TestCase):
         with self.searching() as client:
             self.assertTrue(ping(client, f"{INSTANCE}/Registry-{slave.name}"))
 
-    def test_a_client_that_names_its_instance_gets_no_other(self):
+    def test_a_client_that_names_its_instance_ignores_other_instances(self):
         self.grid.add("Master").start()
         with self.searching(IceLocatorDiscovery__InstanceName=INSTANCE) as client:
             self.assertTrue(self.query(client))
@@ -78,8 +78,8 @@ class DiscoveryTest(unittest.TestCase):
         slave = self.grid.add("slave1")
         slave.start(**{"Ice.Default.Locator": None, **self.plug_in(**more)})
         wait_active_slaves(master, 1)
-        with communicator(self.grid.locator_of(slave)) as made:
-            self.assertTrue(locator_of(made).findObjectById(Ice.Identity(name="before")))
+        with communicator(self.grid.locator_of(slave)) as client:
+            self.assertTrue(locator_of(client).findObjectById(Ice.Identity(name="before")))
 
         # The slave finds the master again after a restart.
         master.kill()
@@ -93,7 +93,7 @@ class DiscoveryTest(unittest.TestCase):
     def test_a_slave_finds_its_master_by_the_name_in_the_plug_in(self):
         self.check_slave_finds_its_master(IceLocatorDiscovery__InstanceName=INSTANCE, IceGrid__InstanceName=None)
 
-    def test_a_slave_without_a_copy_waits_for_its_own_grid_beside_another(self):
+    def test_a_slave_without_a_copy_ignores_another_grid_and_waits_for_its_own(self):
         other = self.enterContext(Grid(instance="Other", properties=self.grid.properties))
         other.add("Master").start()
         slave = self.grid.add("slave1")
@@ -113,7 +113,7 @@ class DiscoveryTest(unittest.TestCase):
         wait_active_slaves(master, 1)
         master.kill()
         slave.wait_phase("searching")
-        # The slave's plug-in finds only the slave itself. The slave learns the new ports when the master asks it.
+        # The slave's plug-in finds only the slave itself. The slave learns the new ports when the master contacts it.
         master.client_port = free_port()
         master.start()
         wait_active_slaves(master, 1)
@@ -128,11 +128,11 @@ class DiscoveryTest(unittest.TestCase):
 
 class FinderTest(unittest.TestCase):
     def test_the_finder_of_each_replica_gives_a_locator_with_all_replicas(self):
-        with Grid() as grid, communicator() as made:
+        with Grid() as grid, communicator() as client:
             replicas = [grid.add("Master").start(), grid.add("slave1").start()]
             for replica in replicas:
                 finder = Ice.LocatorFinderPrx.uncheckedCast(
-                    made.stringToProxy(f"Ice/LocatorFinder:{replica.client_endpoint}"))
+                    client.stringToProxy(f"Ice/LocatorFinder:{replica.client_endpoint}"))
 
                 def with_both(asked=finder):
                     locator = asked.getLocator()

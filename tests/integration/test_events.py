@@ -89,7 +89,7 @@ class EventLogTest(NodeTest):
             [(each["event"], each["subject"], each["user"], each["detail"]) for each in events(self.master)],
             [("call_facet", "node1", "ann", detail) for detail in ("Properties.setProperties", "Process.shutdown")])
 
-    def test_a_file_that_cannot_be_read_does_not_pass_for_an_empty_one(self) -> None:
+    def test_an_unreadable_file_is_not_mistaken_for_an_empty_one(self) -> None:
         Path(self.grid.directory, "events-1.log").mkdir()
         done = run_events(str(self.grid.directory))
         self.assertEqual(done.returncode, 1)
@@ -142,7 +142,7 @@ class EventLogTest(NodeTest):
         self.assertGreater(len(kept), 700)
         self.assertEqual(kept, names[-len(kept):])
 
-    def test_follow_does_not_fall_silent_after_the_log_was_truncated_or_deleted(self) -> None:
+    def test_follow_continues_after_the_log_was_truncated_or_deleted(self) -> None:
         master = self.grid.add("Master").start()
         file = Path(master.database, "events-3.log")
         file.touch()
@@ -161,7 +161,7 @@ class EventLogTest(NodeTest):
                 record(name)
             self.assertEqual((len(follower.lines), follower.errors), (4, []))
 
-    def test_since_selects_by_time_and_a_torn_line_spoils_no_other(self) -> None:
+    def test_since_selects_by_time_and_an_incomplete_line_damages_no_other(self) -> None:
         master = self.grid.add("Master").start()
         Path(master.database, "events-1.log").write_text(
             '{"time":"2020-02-29T10:30:00.000Z","event":"add_object","subject":"old"}\n{"time":"20')
@@ -192,7 +192,7 @@ class EventLogTest(NodeTest):
         master.stop()
         self.assertEqual(events(master), [])
 
-    def test_wrong_usage_gets_one_sentence(self) -> None:
+    def test_wrong_usage_gets_one_error_line(self) -> None:
         bad_times = ("yesterday", "42", "2021-02-29", "2021-01-01T24:00", "2021-01-01T10:00+02:00")
         for arguments, code, text in [((), 2, "no database is named"), (("a", "b"), 2, "one directory"),
                                       ((self.grid.directory,), 1, "has no database"), (("/nonexistent",), 1, "No such"),

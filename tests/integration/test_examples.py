@@ -15,7 +15,7 @@ PROGRAMS = os.environ["MUSTER_CLIENTS"]
 
 class ExampleTest(unittest.TestCase):
     def start(self, example, *words, name, seed=None):
-        """Starts a node and waits until it listens. Its attribute `address` is its endpoint."""
+        """Starts a node and waits until it listens. The result's attribute `address` is the node's endpoint."""
         command = [os.path.join(PROGRAMS, f"example-{example}"), *words, "--name", name]
         program = self.enterContext(Program(*command, *(["--seed", seed] if seed else [])))
         program.address = program.wait_line(f"^{name} listens: (.+)$")[1]
@@ -81,7 +81,7 @@ class WorkersTest(ExampleTest):
     def test_the_jobs_of_a_lost_worker_are_done_by_others(self):
         anna = self.start("workers", "work", name="anna")
         bert = self.start("workers", "work", name="bert", seed=anna.address)
-        # There are enough jobs for the worker to be lost in the middle of them.
+        # There are so many jobs that the worker is killed before all are done.
         boss = self.start("workers", "boss", "2", "5000", name="carl", seed=anna.address)
         boss.wait_line(" by bert$")
         bert.kill()
@@ -109,7 +109,7 @@ class CoordinatorTest(ExampleTest):
             self.assertGreater(first, max(before), "the successor continues the numbers of its predecessor")
         self.end(bert, carl)
 
-    def test_a_leader_that_stops_by_itself_is_followed_at_once(self):
+    def test_another_node_takes_over_immediately_when_the_coordinator_leaves(self):
         anna = self.start("coordinator", name="anna")
         bert = self.start("coordinator", name="bert", seed=anna.address)
         bert.wait_line("^ticket .* from anna$")
@@ -150,7 +150,7 @@ class CartsTest(ExampleTest):
 
 
 class OperatorTest(ExampleTest):
-    """An operator inspects the cluster of the examples with the console, which does not know their messages."""
+    """An operator inspects the examples' cluster with the console, which does not know their message types."""
 
     def test_a_console_shows_the_services_of_programs_and_when_they_end(self):
         anna = self.start("hello", "offer", name="anna")

@@ -1,4 +1,4 @@
-"""One application on a stock grid and on ours: the same expanded descriptors, and the same files for its servers."""
+"""A stock grid and a Muster grid expand one application to the same descriptors and configuration files."""
 
 import re
 import unittest

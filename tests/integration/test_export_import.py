@@ -1,4 +1,4 @@
-"""muster db export and import: as text, from the stock registry, and back to it."""
+"""`muster db export` and `muster db import`: transfers as text, from the stock registry, and back to it."""
 
 import json
 import unittest
@@ -18,7 +18,7 @@ EXAMPLE = PAGE.read_text(encoding="utf-8").split("```json\n")[1].split("```")[0]
 
 
 def content(replica: Replica) -> list[Any]:
-    """What an administrator sees, without the registry's own objects."""
+    """The applications, objects and adapters that an administrator sees, without the registry's own objects."""
     admin = replica.grid.admin(replica)
     return [[plain(admin.getApplicationInfo(name)) for name in sorted(admin.getAllApplicationNames())],
             {(str(each.proxy), each.type) for each in admin.getAllObjectInfos("")
@@ -47,16 +47,16 @@ class StockTest(TransferTest):
         self.old = self.enterContext(NodeGrid(is_stock=True))
         self.stock = self.old.add("Master").start(**{"IceGrid.Registry.DefaultTemplates": DEFAULTS})
         self.old.icegridadmin(f"application add -n {EVERYTHING}")
-        made, admin = self.old.client(), self.old.admin()
-        # The application with the group comes after its user in an export.
+        client, admin = self.old.client(), self.old.admin()
+        # An export is sorted by name, so application "a", which uses the group, comes before "z", which defines it.
         admin.addApplication(descriptors.application("z", [descriptors.group()]))
         admin.addApplication(descriptors.application("a", node=[descriptors.member("moved")]))
         for proxy in ('"é/a b" -f x -o -e 1.0:udp -h "::1" -p 1', "b@single", "c:opaque -t 99 -v AAAA",
                       'd:tcp -h "two words" -p 1'):
-            admin.addObjectWithType(made.stringToProxy(proxy), "::T")
+            admin.addObjectWithType(client.stringToProxy(proxy), "::T")
         for name, group in (("one", "pool"), ("two", "pool"), ("single", "")):
-            made.getDefaultLocator().getRegistry().setReplicatedAdapterDirectProxy(
-                name, group, objects.target(made, name))
+            client.getDefaultLocator().getRegistry().setReplicatedAdapterDirectProxy(
+                name, group, objects.target(client, name))
 
     def import_stock(self, *options: str, status: int = 0) -> str:
         return muster("db", "import", "--from-icegrid", self.old.locator, self.master.database, *options, status=status)
@@ -83,7 +83,7 @@ class StockTest(TransferTest):
         muster("db", "export", "--icegriddb", self.master.database, self.file)
         self.stock.database = str(self.old.scratch)
         run("icegriddb", "--import", self.file, "--dbpath", self.stock.database).check_returncode()
-        # icegriddb builds no index of replica groups. A copy from a slave has one.
+        # icegriddb builds no index of replica groups. The master gets that index when it copies a slave's database.
         self.stock.start()
         slave = self.old.add("slave").start()
         self.assertEqual(content(slave), before)
@@ -91,14 +91,14 @@ class StockTest(TransferTest):
         self.stock.start("--initdb-from-replica", "slave", **{"Ice.Default.Locator": self.old.locator_of(slave)})
         self.assertEqual(content(self.stock), before)
 
-    def test_a_file_of_icegriddb_does_not_bring_the_objects_of_the_former_replicas(self) -> None:
+    def test_importing_a_file_of_icegriddb_skips_the_objects_of_the_former_replicas(self) -> None:
         self.old.add("former").start()
         self.import_stock()
         self.stock.stop()
         run("icegriddb", "--export", self.file, "--dbpath", self.stock.database).check_returncode()
         self.assertIn("the same data", muster("db", "import", self.file, self.master.database))
 
-    def test_each_member_has_its_name_from_slice(self) -> None:
+    def test_exported_members_have_their_slice_names(self) -> None:
         def compare(written: Any, value: Any) -> None:
             if isinstance(written, list):
                 for pair in zip(written, value, strict=True):
@@ -148,7 +148,7 @@ class TextTest(TransferTest):
         slave.replica_name = "Master"
         self.assertEqual(self.grid.admin(slave.start()).getApplicationInfo("Shop").revision, 3)
 
-    def test_a_bad_file_is_refused_with_the_place_and_replaces_nothing(self) -> None:
+    def test_a_bad_file_is_refused_with_the_position_of_the_error_and_replaces_nothing(self) -> None:
         self.import_text(EXAMPLE)
         before = self.export()
         for old, new, cause in (
@@ -172,7 +172,7 @@ class TextTest(TransferTest):
         muster("db", "export", self.master.database, Path(self.master.database, "data.mdb"), status=1)
         self.assertEqual(self.export(), before)
 
-    def test_a_wrong_size_in_a_file_of_icegriddb_neither_crashes_the_import_nor_passes(self) -> None:
+    def test_a_wrong_size_in_a_file_of_icegriddb_is_refused_without_a_crash(self) -> None:
         start = b"\x07IceGrid" + (30708).to_bytes(4, "little")
         self.file.write_bytes(start + bytes(5) + b"more")
         self.assertIn("is damaged", muster("db", "import", self.file, self.master.database, status=1))
@@ -183,12 +183,12 @@ class TextTest(TransferTest):
             self.assertEqual(done.returncode, 1)
             self.assertIn("is damaged", done.stderr)
 
-    def test_a_locator_that_is_no_proxy_is_refused_with_its_form(self) -> None:
+    def test_a_locator_that_is_not_a_proxy_is_refused_with_the_expected_syntax(self) -> None:
         for locator, cause in (("127.0.0.1:1", "<instance>/Locator"), ("tcp -h 127.0.0.1 -p 1", "<instance>/Locator"),
                                ("G/Locator:tcp -h ::1 -p 1", 'in quotes: -h "::1"')):
             self.assertIn(cause, muster("db", "import", "--from-icegrid", locator, self.master.database, status=1))
 
-    def test_a_null_does_not_pass_for_zero_or_an_empty_value(self) -> None:
+    def test_a_null_is_not_mistaken_for_zero_or_an_empty_value(self) -> None:
         for value, cause in ((": 3", ".revision: allowed is a whole"), (': "2"', ".nReplicas: allowed is a string")):
             self.assertIn(cause, self.import_text(EXAMPLE.replace(value, ": null"), status=1))
 

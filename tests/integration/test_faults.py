@@ -1,4 +1,7 @@
-"""Replicas that are suspended, killed, full, alone or have the name of another, and the effect on the others."""
+"""Faults of a replica, and their effect on the other replicas.
+
+A replica is suspended, is killed, runs out of space, loses its master, or has the same name as another.
+"""
 
 import os
 import shutil
@@ -14,8 +17,8 @@ from support.ice_client import IceGrid, communicator, locator_of
 from support.objects import (TYPE, Stream, add, administration, duration_s, locate, names, target, wait_active_slaves)
 from test_stock_cpp import Pinger
 
-# The master waits for a slave for at most Muster.Registry.ReplicationTimeout, 2 s. A call without a wait takes
-# milliseconds.
+# The master waits for a slave for at most Muster.Registry.ReplicationTimeout, which is 2 s. The first time limit is for
+# a call that waits for one such timeout. The second is for a call that waits for none, and takes milliseconds.
 ONE_WAIT_S = 4
 NO_WAIT_S = 1
 
@@ -29,12 +32,12 @@ class StoppedSlaveTest(unittest.TestCase):
         wait_active_slaves(self.master, 2)
         add(self.master, "before")
 
-    def test_it_delays_only_one_change_and_no_locate_request(self):
-        with administration(self.master) as (made, admin):
+    def test_a_suspended_slave_delays_only_one_change_and_no_locate_request(self):
+        with administration(self.master) as (client, admin):
             self.stopped.suspend()
             begun = time.monotonic()
             waited_s = []
-            first = admin.addObjectWithTypeAsync(target(made, "first"), TYPE)
+            first = admin.addObjectWithTypeAsync(target(client, "first"), TYPE)
             first.add_done_callback(lambda _: waited_s.append(time.monotonic() - begun))
             for replica in (self.master, self.other):
                 self.assertLess(duration_s(lambda asked=replica: locate(asked, "before")), NO_WAIT_S, replica.name)
@@ -43,28 +46,28 @@ class StoppedSlaveTest(unittest.TestCase):
             self.assertGreater(waited_s[0], 1, "the change did not wait for an active slave")
             self.assertLess(waited_s[0], ONE_WAIT_S)
 
-            later = duration_s(lambda: admin.addObjectWithType(target(made, "second"), TYPE))
+            later = duration_s(lambda: admin.addObjectWithType(target(client, "second"), TYPE))
             self.assertLess(later, NO_WAIT_S)
-            figures = self.master.metrics()
-            self.assertEqual(figures["muster_active_slaves"], 1)
-            self.assertEqual(figures['muster_slaves_dropped_total{reason="timed_out"}'], 1)
+            metrics = self.master.metrics()
+            self.assertEqual(metrics["muster_active_slaves"], 1)
+            self.assertEqual(metrics['muster_slaves_dropped_total{reason="timed_out"}'], 1)
             self.assertEqual(names(self.other), {"before", "first", "second"})
         self.assertIn("slave1", self.master.log())
 
-    def test_two_at_once_delay_many_changes_by_one_timeout(self):
-        # The other slave keeps answering.
+    def test_two_suspended_slaves_delay_many_changes_by_only_one_timeout(self):
+        # `self.other` keeps answering.
         third = self.grid.add("slave3").start()
         wait_active_slaves(self.master, 3)
-        with administration(self.master) as (made, admin):
+        with administration(self.master) as (client, admin):
             for slave in (self.stopped, third):
                 slave.suspend()
             begun = time.monotonic()
-            for change in [admin.addObjectWithTypeAsync(target(made, f"at-once-{n}"), TYPE) for n in range(12)]:
+            for change in [admin.addObjectWithTypeAsync(target(client, f"at-once-{n}"), TYPE) for n in range(12)]:
                 change.result()
             waited_s = time.monotonic() - begun
             self.assertGreater(waited_s, 1, "the changes did not wait for active slaves")
             self.assertLess(waited_s, ONE_WAIT_S)
-            self.assertLess(duration_s(lambda: admin.addObjectWithType(target(made, "later"), TYPE)), NO_WAIT_S)
+            self.assertLess(duration_s(lambda: admin.addObjectWithType(target(client, "later"), TYPE)), NO_WAIT_S)
         self.assertEqual(self.master.metrics()['muster_slaves_dropped_total{reason="timed_out"}'], 2)
         for slave in (self.stopped, third):
             slave.resume()
@@ -72,7 +75,7 @@ class StoppedSlaveTest(unittest.TestCase):
         for slave in (self.stopped, self.other, third):
             self.assertEqual(len(names(slave)), 14)
 
-    def test_it_catches_up_when_it_goes_on(self):
+    def test_a_suspended_slave_catches_up_when_it_resumes(self):
         self.stopped.suspend()
         add(self.master, "missed")
         wait_active_slaves(self.master, 1)
@@ -97,14 +100,14 @@ class KilledSlaveTest(unittest.TestCase):
             wait_active_slaves(master, 1)
             self.assertEqual(names(slave), {"alone"})
 
-    def test_a_new_slave_becomes_active_and_stays_so(self):
+    def test_a_new_slave_becomes_active_and_stays_active(self):
         with Grid() as grid:
             master = grid.add("Master").start()
             slave = grid.add("slave1").start()
             wait_active_slaves(master, 1)
-            with communicator(grid.locator_of(master)) as made:
+            with communicator(grid.locator_of(master)) as client:
                 well_known = Ice.Identity("Query", grid.instance)
-                wait_until(lambda: f"-p {slave.client_port}" in str(locator_of(made).findObjectById(well_known)),
+                wait_until(lambda: f"-p {slave.client_port}" in str(locator_of(client).findObjectById(well_known)),
                            "the well-known objects lead to the slave as well")
             self.assertNotIn("slave_dropped", master.log())
             self.assertEqual(master.metrics()["muster_snapshots_sent_total"], 1)
@@ -148,13 +151,13 @@ class SilentPeersTest(unittest.TestCase):
             master, slave = grid.add("Master").start(), grid.add("slave1").start()
             wait_active_slaves(master, 1)
             with Pinger(grid.locator_of(master), f"{grid.instance}/Query") as client, \
-                    administration(master) as (made, admin):
+                    administration(master) as (admin_client, admin):
                 self.assertEqual(client.ping(1), (1, 0))
                 slave.suspend()
                 suspend(client.program.process)
                 try:
-                    waiting = admin.addObjectWithTypeAsync(target(made, "waiting"), TYPE)
-                    wait_until(lambda: locate(master, "waiting"), "the change waits for the slave alone")
+                    waiting = admin.addObjectWithTypeAsync(target(admin_client, "waiting"), TYPE)
+                    wait_until(lambda: locate(master, "waiting"), "the change waits only for the slave")
                     self.assertLess(duration_s(master.stop), self.END_S)
                 finally:
                     client.program.process.send_signal(signal.SIGCONT)
@@ -196,15 +199,15 @@ class FullMapTest(unittest.TestCase):
     ENOUGH = 400
 
     @staticmethod
-    def big(made, number):
+    def big(client, number):
         """A proxy whose adapter has a very long id."""
-        return made.stringToProxy(f"big{number}@" + "a" * 20000)
+        return client.stringToProxy(f"big{number}@" + "a" * 20000)
 
-    def fill(self, made, admin):
-        """Adds objects until one is refused. Returns their number and the reason of the refusal."""
+    def fill(self, client, admin):
+        """Adds objects until one is refused. Returns the number of added objects and the reason for the refusal."""
         for number in range(self.ENOUGH):
             try:
-                admin.addObjectWithType(self.big(made, number), TYPE)
+                admin.addObjectWithType(self.big(client, number), TYPE)
             except IceGrid.DeploymentException as refused:
                 return number, refused.reason
         return self.fail("the map never got full")
@@ -213,8 +216,8 @@ class FullMapTest(unittest.TestCase):
         with Grid(properties=self.SETTINGS) as grid:
             master, slave = grid.add("Master").start(), grid.add("slave1").start()
             wait_active_slaves(master, 1)
-            with administration(master) as (made, admin):
-                count, reason = self.fill(made, admin)
+            with administration(master) as (client, admin):
+                count, reason = self.fill(client, admin)
                 self.assertGreater(count, 50)
                 self.assertIn("full", reason)
                 self.assertIn("4 MiB", reason)
@@ -227,7 +230,7 @@ class FullMapTest(unittest.TestCase):
                     admin.removeObject(Ice.Identity(name=f"big{number}"))
                 self.assertEqual(names(slave), set())
                 for number in range(count // 2):
-                    admin.addObjectWithType(self.big(made, number), TYPE)
+                    admin.addObjectWithType(self.big(client, number), TYPE)
                 self.assertEqual(len(names(slave)), count // 2)
 
     def test_a_log_line_and_a_metric_warn_in_advance(self):
@@ -235,34 +238,34 @@ class FullMapTest(unittest.TestCase):
             master = grid.add("Master").start()
 
             def share():
-                figures = master.metrics()
-                return figures["muster_database_used_bytes"] / figures["muster_database_map_limit_bytes"]
+                metrics = master.metrics()
+                return metrics["muster_database_used_bytes"] / metrics["muster_database_map_limit_bytes"]
 
-            with administration(master) as (made, admin):
+            with administration(master) as (client, admin):
                 number = 0
                 while share() < 0.6:
-                    admin.addObjectWithType(self.big(made, number), TYPE)
+                    admin.addObjectWithType(self.big(client, number), TYPE)
                     number += 1
 
                 def warned_at_the_next_change():
                     for adapter in ("A", "B"):
-                        admin.updateObject(made.stringToProxy(f"big0@{adapter}"))
+                        admin.updateObject(client.stringToProxy(f"big0@{adapter}"))
                     return "storage_filling" in master.log()
 
                 wait_until(warned_at_the_next_change, "the log warns")
-                admin.addObjectWithType(self.big(made, number), TYPE)
+                admin.addObjectWithType(self.big(client, number), TYPE)
 
     def test_a_full_map_is_still_full_and_intact_after_a_restart(self):
         with Grid(properties=self.SETTINGS) as grid:
             master = grid.add("Master").start()
-            with administration(master) as (made, admin):
-                count, _ = self.fill(made, admin)
+            with administration(master) as (client, admin):
+                count, _ = self.fill(client, admin)
             master.kill()
             master.start()
             self.assertEqual(len(names(master)), count)
-            with administration(master) as (made, admin):
+            with administration(master) as (client, admin):
                 with self.assertRaises(IceGrid.DeploymentException):
-                    admin.addObjectWithType(self.big(made, count), TYPE)
+                    admin.addObjectWithType(self.big(client, count), TYPE)
                 admin.removeObject(Ice.Identity(name="big0"))
             self.assertEqual(len(names(master)), count - 1)
 
@@ -271,19 +274,19 @@ class FullMapTest(unittest.TestCase):
             master = grid.add("Master").start()
             slave = grid.add("slave1", **{"IceGrid__Registry__LMDB__MapSize": "1",
                                           "Muster__Registry__LMDB__MapSizeMax": "2"})
-            with administration(master) as (made, admin):
+            with administration(master) as (client, admin):
                 for number in range(200):
-                    admin.addObjectWithType(self.big(made, number), TYPE)
+                    admin.addObjectWithType(self.big(client, number), TYPE)
                 slave.start(wait=False)
                 slave.wait_log("full")
                 slave.wait_log("2 MiB")
-                self.assertLess(duration_s(lambda: admin.addObjectWithType(target(made, "more"), TYPE)), NO_WAIT_S)
+                self.assertLess(duration_s(lambda: admin.addObjectWithType(target(client, "more"), TYPE)), NO_WAIT_S)
                 self.assertEqual(master.metrics()["muster_active_slaves"], 0)
             self.assertFalse(slave.answers(), "it serves clients without a copy")
 
 
 class FullDiskTest(unittest.TestCase):
-    # A limit on the size of files has the same effect as a full disk, and needs no right to mount one.
+    # A limit on the size of files has the same effect as a full disk, and needs no privilege to mount a file system.
     FULL_AT_6_MIB = ("prlimit", "--fsize=6291456", "env", "--ignore-signal=XFSZ")
 
     def test_changes_are_refused_and_everything_else_works(self):
@@ -291,8 +294,8 @@ class FullDiskTest(unittest.TestCase):
             master = grid.add("Master").start(prefix=self.FULL_AT_6_MIB)
             slave = grid.add("slave1").start()
             wait_active_slaves(master, 1)
-            with administration(master) as (made, admin):
-                count, reason = FullMapTest().fill(made, admin)
+            with administration(master) as (client, admin):
+                count, reason = FullMapTest().fill(client, admin)
                 self.assertGreater(count, 50)
                 self.assertIn("full", reason)
                 self.assertEqual(master.health()["phase"], "serving")
@@ -301,7 +304,7 @@ class FullDiskTest(unittest.TestCase):
                     self.assertEqual(locate(replica, "big0").ice_getIdentity().name, "big0")
                 for number in range(count):
                     admin.removeObject(Ice.Identity(name=f"big{number}"))
-                admin.addObjectWithType(target(made, "small"), TYPE)
+                admin.addObjectWithType(target(client, "small"), TYPE)
                 self.assertEqual((names(master), names(slave)), ({"small"}, {"small"}))
             master.kill()
             master.start(prefix=self.FULL_AT_6_MIB)
@@ -309,7 +312,7 @@ class FullDiskTest(unittest.TestCase):
 
 
 class SlaveWithoutMasterTest(unittest.TestCase):
-    def test_without_data_and_without_master_it_stays_closed_and_says_why(self):
+    def test_a_slave_without_data_and_without_a_master_accepts_no_clients_and_logs_why(self):
         with Grid() as grid:
             master, slave = grid.add("Master"), grid.add("slave1")
             slave.start(wait=False)
@@ -322,7 +325,7 @@ class SlaveWithoutMasterTest(unittest.TestCase):
             slave.wait_serving()
             self.assertEqual(names(slave), {"first"})
 
-    def test_a_client_goes_on_to_the_next_replica(self):
+    def test_a_client_of_an_empty_slave_fails_over_to_the_next_replica(self):
         with Grid() as grid:
             master, empty, full = grid.add("Master").start(), grid.add("empty"), grid.add("full").start()
             wait_active_slaves(master, 1)
@@ -330,14 +333,14 @@ class SlaveWithoutMasterTest(unittest.TestCase):
             master.kill()
             empty.start(wait=False)
             empty.wait_log("no data yet")
-            with communicator(grid.locator_of(empty, full)) as made:
-                found = locator_of(made).ice_endpointSelection(Ice.EndpointSelectionType.Ordered).findObjectById(
+            with communicator(grid.locator_of(empty, full)) as client:
+                found = locator_of(client).ice_endpointSelection(Ice.EndpointSelectionType.Ordered).findObjectById(
                     Ice.Identity(name="hello"))
             self.assertEqual(found.ice_getIdentity().name, "hello")
 
 
 class DuplicateNameTest(unittest.TestCase):
-    def test_the_second_one_is_refused_with_a_reason_and_delays_no_change(self):
+    def test_a_second_slave_of_the_same_name_is_refused_with_a_reason_and_delays_no_change(self):
         with Grid() as grid:
             master, first, second = grid.add("Master").start(), grid.add("slave1").start(), grid.add("twin")
             wait_active_slaves(master, 1)
@@ -359,7 +362,7 @@ class BackupTest(unittest.TestCase):
     def db(self, *arguments):
         return subprocess.run([MUSTER, "db", *arguments], capture_output=True, text=True, timeout=60, check=True).stdout
 
-    def test_a_copy_of_a_live_master_has_all_that_was_acknowledged_before_it(self):
+    def test_a_backup_of_a_running_master_has_every_change_acknowledged_before_it(self):
         with Grid() as grid:
             master = grid.add("Master").start()
             copy = os.path.join(grid.directory, "copy")
@@ -396,7 +399,7 @@ class BackupTest(unittest.TestCase):
             slave.start()
             wait_active_slaves(master, 1)
             add(master, "after-the-copy")
-            wait_until(lambda: slave.metrics()["muster_acknowledged_serial"] == 2, "the slave knows of it")
+            wait_until(lambda: slave.metrics()["muster_acknowledged_serial"] == 2, "both changes are acknowledged")
             slave.stop()
             master.stop()
 
@@ -421,7 +424,7 @@ class BackupTest(unittest.TestCase):
             wait_active_slaves(master, 1)
             copy = os.path.join(grid.directory, "copy")
             self.db("backup", master.database, copy)
-            # With the second change the slave learns that the first is acknowledged.
+            # The slave learns that the first change is acknowledged when it receives the second.
             for name in ("lost", "lost as well"):
                 add(master, name)
             master.kill()
@@ -438,7 +441,7 @@ class BackupTest(unittest.TestCase):
                 replica.wait_log("--initdb-from-replica")
             self.assertEqual(names(slave), {"lost", "lost as well"})
 
-    def test_nothing_is_overwritten(self):
+    def test_backup_and_restore_overwrite_nothing(self):
         with Grid() as grid:
             master = grid.add("Master").start()
             add(master, "kept")
@@ -459,10 +462,10 @@ class BackupTest(unittest.TestCase):
             os.mkdir(service)
             owner, other = (12345, 23456) if os.geteuid() == 0 else (os.geteuid(), os.geteuid())
             os.chown(service, owner, -1)
-            made, there = (os.path.join(service, name) for name in ("made", "there"))
-            os.mkdir(there)
-            os.chown(there, other, -1)
-            for restored, expected in ((made, owner), (there, other)):
+            new, existing = (os.path.join(service, name) for name in ("made", "there"))
+            os.mkdir(existing)
+            os.chown(existing, other, -1)
+            for restored, expected in ((new, owner), (existing, other)):
                 self.db("restore", copy, restored)
                 files = os.listdir(restored)
                 self.assertIn("data.mdb", files)

@@ -49,8 +49,8 @@ class Router:
     @contextlib.contextmanager
     def session(self, session_type: type[Ice.ObjectPrx]) -> Iterator[Ice.ObjectPrx]:
         """The session of a new client that knows only this router."""
-        with communicator(Ice__Default__Router=self.proxy, Ice__Override__CloseTimeout=100) as made:
-            entrance = Glacier2.RouterPrx.uncheckedCast(made.getDefaultRouter())
+        with communicator(Ice__Default__Router=self.proxy, Ice__Override__CloseTimeout=100) as client:
+            entrance = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
             yield session_type.uncheckedCast(entrance.createSession("alice", "any"))
 
     def __enter__(self):
@@ -76,32 +76,32 @@ class RoutedTest(unittest.TestCase):
         """A client that knows only the router."""
         return communicator(Ice__Default__Router=router.proxy)
 
-    def session(self, made, session_type):
-        router = Glacier2.RouterPrx.checkedCast(made.getDefaultRouter())
+    def session(self, client, session_type):
+        router = Glacier2.RouterPrx.checkedCast(client.getDefaultRouter())
         return router, session_type.uncheckedCast(router.createSession("alice", "any"))
 
     def test_an_administrator_changes_the_master_through_a_router(self):
-        with Router(self.grid, "AdminSessionManager") as router, self.routed(router) as made:
-            entrance, session = self.session(made, IceGrid.AdminSessionPrx)
+        with Router(self.grid, "AdminSessionManager") as router, self.routed(router) as client:
+            entrance, session = self.session(client, IceGrid.AdminSessionPrx)
             self.assertEqual(session.getReplicaName(), "Master")
             admin = session.getAdmin()
-            admin.addObjectWithType(target(made, "routed"), TYPE)
+            admin.addObjectWithType(target(client, "routed"), TYPE)
             self.assertEqual(sorted(admin.getAllRegistryNames()), ["Master", "slave1"])
             self.assertEqual(names(self.slave), {"routed"})
             self.assertEqual(open_sessions(self.master), 1)
             entrance.destroySession()
-            wait_until(lambda: open_sessions(self.master) == 0, "the session has ended with the router's")
+            wait_until(lambda: open_sessions(self.master) == 0, "the session has ended with the router's session")
 
     def test_a_session_ends_with_the_connection_to_the_router(self):
         with Router(self.grid, "AdminSessionManager") as router:
-            with self.routed(router) as made:
-                self.session(made, IceGrid.AdminSessionPrx)
+            with self.routed(router) as client:
+                self.session(client, IceGrid.AdminSessionPrx)
                 self.assertEqual(open_sessions(self.master), 1)
             wait_until(lambda: open_sessions(self.master) == 0, "the session has ended with its client")
 
-    def test_objects_of_a_session_answer_on_no_client_endpoint(self):
-        with Router(self.grid, "AdminSessionManager") as router, self.routed(router) as made:
-            _, session = self.session(made, IceGrid.AdminSessionPrx)
+    def test_the_objects_of_a_routed_session_are_not_reachable_at_the_client_endpoint(self):
+        with Router(self.grid, "AdminSessionManager") as router, self.routed(router) as client:
+            _, session = self.session(client, IceGrid.AdminSessionPrx)
             for proxy in (session, session.getAdmin()):
                 with communicator() as outside:
                     stolen = outside.stringToProxy(f"x:{self.master.client_endpoint}").ice_identity(
@@ -111,17 +111,17 @@ class RoutedTest(unittest.TestCase):
             session.keepAlive()
 
     def test_each_slave_has_a_manager_of_its_own(self):
-        with Router(self.grid, "AdminSessionManager-slave1") as router, self.routed(router) as made:
-            _, session = self.session(made, IceGrid.AdminSessionPrx)
+        with Router(self.grid, "AdminSessionManager-slave1") as router, self.routed(router) as client:
+            _, session = self.session(client, IceGrid.AdminSessionPrx)
             self.assertEqual(session.getReplicaName(), "slave1")
             with self.assertRaises(IceGrid.DeploymentException):
-                session.getAdmin().addObjectWithType(target(made, "refused"), TYPE)
+                session.getAdmin().addObjectWithType(target(client, "refused"), TYPE)
 
-    def test_a_client_asks_through_a_router(self):
-        with Router(self.grid, "SessionManager") as router, self.routed(router) as made:
-            _, session = self.session(made, IceGrid.SessionPrx)
+    def test_a_client_queries_the_registry_through_a_router(self):
+        with Router(self.grid, "SessionManager") as router, self.routed(router) as client:
+            _, session = self.session(client, IceGrid.SessionPrx)
             session.keepAlive()
-            query = IceGrid.QueryPrx.uncheckedCast(made.stringToProxy(f"{INSTANCE}/Query"))
+            query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))
             self.assertTrue(query.findObjectById(Ice.stringToIdentity(f"{INSTANCE}/Locator")))
 
     def test_stock_icegridadmin_works_through_a_router(self):
@@ -142,9 +142,9 @@ class SecureRouterTest(unittest.TestCase):
         authority = Authority(grid.directory, "ours")
         master = grid.add("Master").start(**authority.issue("Master"))
         with Router(grid, "AdminSessionManager -s", **authority.issue("router")) as router, \
-                communicator(Ice__Default__Router=router.proxy) as made:
+                communicator(Ice__Default__Router=router.proxy) as client:
             session = IceGrid.AdminSessionPrx.uncheckedCast(
-                Glacier2.RouterPrx.checkedCast(made.getDefaultRouter()).createSession("alice", "any"))
+                Glacier2.RouterPrx.checkedCast(client.getDefaultRouter()).createSession("alice", "any"))
             admin = session.getAdmin()
             self.assertEqual(admin.getAllRegistryNames(), ["Master"])
             identity = {name.replace(".", "__"): value for name, value in authority.issue("mallory").items()}

@@ -55,8 +55,8 @@ class FilterTest(AllocationTest):
             router = self.enterContext(Router(self.grid, "SessionManager", "ssl", **certificate, **{
                 "Glacier2.SSLPermissionsVerifier": "Glacier2/NullSSLPermissionsVerifier",
                 "Glacier2.SSLSessionManager": f"{INSTANCE}/{manager}"}))
-            made = self.enterContext(communicator(Ice__Default__Router=router.proxy, **certificate))
-            return Glacier2.RouterPrx.uncheckedCast(made.getDefaultRouter()).createSessionFromSecureConnection()
+            routed = self.enterContext(communicator(Ice__Default__Router=router.proxy, **certificate))
+            return Glacier2.RouterPrx.uncheckedCast(routed.getDefaultRouter()).createSessionFromSecureConnection()
 
         client = IceGrid.SessionPrx.uncheckedCast(log_in("SSLSessionManager"))
         admin = IceGrid.AdminSessionPrx.uncheckedCast(log_in("AdminSSLSessionManager")).getAdmin()
@@ -65,7 +65,7 @@ class FilterTest(AllocationTest):
         client.releaseObject(DESK)
         self.assertEqual(reached(client), {QUERY})
 
-    def test_a_client_reaches_only_what_it_holds(self) -> None:
+    def test_a_client_reaches_only_its_allocated_objects(self) -> None:
         session = self.connect(FILTERS)
         self.assertEqual(reached(session), {QUERY})
         session.allocateObjectByType(TYPE)
@@ -96,7 +96,7 @@ class FilterTest(AllocationTest):
         self.connect(FILTERS, **{"Glacier2.Server.Endpoints": ""}).allocateObjectById(SEAT).ice_ping()
         self.master.wait_log("set Glacier2.Server.Endpoints")
 
-    def test_a_stopped_router_blocks_no_other_client_and_loses_what_it_cannot_filter(self) -> None:
+    def test_a_suspended_router_blocks_no_other_client_and_loses_objects_that_it_cannot_filter(self) -> None:
         routed = self.connect({**FILTERS, "Muster.Registry.VerifierTimeout": "3000"})
         ann, = self.sessions("ann")
         ann.allocateObjectById(SEAT)

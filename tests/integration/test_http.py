@@ -41,10 +41,10 @@ class HttpTest(unittest.TestCase):
         self.assertEqual((self.master.health()["role"], slave.health()["role"]), ("master", "slave"))
         # A slave serves its copy without its master.
         self.master.kill()
-        wait_until(lambda: slave.health()["master"] is None, "the slave has noticed")
+        wait_until(lambda: slave.health()["master"] is None, "the slave has lost its master")
         self.assertEqual(ask(slave, "/health")[0], 200)
 
-    def test_metrics_are_in_the_format_of_prometheus_and_count_what_happens(self):
+    def test_metrics_are_in_the_prometheus_format_and_count_requests_and_changes(self):
         self.master.start()
         slave = self.grid.add("slave1").start()
         wait_active_slaves(self.master, 1)
@@ -65,7 +65,7 @@ class HttpTest(unittest.TestCase):
         self.assertGreaterEqual(grown("muster_locates_total"), 3)
         self.assertEqual(after["muster_serving"], 1)
         self.assertEqual(after['muster_slave_active{slave="slave1"}'], 1)
-        wait_until(lambda: slave.metrics()["muster_serial"] >= after["muster_serial"], "the slave has it all")
+        wait_until(lambda: slave.metrics()["muster_serial"] >= after["muster_serial"], "the slave has all changes")
 
         _, text = ask(self.master, "/metrics")
         for line in text.splitlines():
@@ -91,10 +91,10 @@ class HttpTest(unittest.TestCase):
         finally:
             for connection in silent:
                 connection.close()
-        with communicator(self.grid.locator) as made:
-            locator_of(made).ice_ping()
+        with communicator(self.grid.locator) as client:
+            locator_of(client).ice_ping()
 
-    def test_it_listens_on_loopback_unless_told_otherwise(self):
+    def test_the_http_server_listens_on_loopback_by_default(self):
         port = self.master.http_port
         self.master.start(**{"Muster.Registry.Http.Endpoint": str(port)})
         with open("/proc/net/tcp", encoding="ascii") as file:

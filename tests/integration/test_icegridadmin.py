@@ -1,6 +1,7 @@
-"""Types each command of icegridadmin's help into two terminals: one with muster, one with the stock programs.
+"""Types each command from icegridadmin's help into two terminals. One uses muster, the other the stock programs.
 
-The comparison is the table in docs/compatibility.md. MUSTER_REWRITE_EXPECTED=1 rewrites it.
+The result of the comparison must match the table in docs/compatibility.md. MUSTER_REWRITE_EXPECTED=1 rewrites the
+table.
 """
 
 import os
@@ -17,7 +18,7 @@ PAGE = HERE.parent.parent / "docs" / "compatibility.md"
 TABLE_HEAD = "| command | cases | answers, compared with stock |\n| --- | --- | --- |\n"
 PROMPT = ">>> "
 
-# Commands in their order. Those with a `!` must fail.
+# The commands, in the order in which they run. A command that begins with `!` must fail.
 SCRIPT = """
 application add commands.xml; !application add commands.xml; application list; application describe app
 !application describe zz; application diff commands.xml colour=blue; application diff -s commands.xml colour=blue
@@ -45,7 +46,7 @@ server stop a; !server stop a; application remove app; !application remove app
 node shutdown node1; !node shutdown zz; registry shutdown slave1; !registry shutdown zz
 """
 
-# Patterns of what differs between any two runs.
+# Patterns for the parts of the output that differ from run to run: ports, UUIDs, process ids, loads and times.
 VOLATILE = [r"(?<=-p )\d+", r"[0-9A-Fa-f]{8}-[-0-9A-Fa-f]{27}", r"(?<=pid = )\d+", r"\A\d+$", r"(?<=\(1/5/15\): ).*",
             r"\d\d/\d\d/\d\d \d\d:\d\d:[\d.]+"]
 
@@ -79,9 +80,10 @@ class IceGridAdminTest(unittest.TestCase):
                 for command in re.findall(rf"(?m)^{category} \w+", self.answer(grid, terminal, f"{category} help"))]
 
     def difference(self, step: str, ours: str, stock: str) -> str:
-        """Checks that two answers differ at most in an allowed way, and returns the table's note on that."""
+        """Checks that two answers differ only in an allowed way. Returns the table's note about the difference."""
         if ours != stock and step.startswith("!"):
-            # The beginning of an error comes from its exception's type, the rest from its reason.
+            # The exception's type determines the beginning of an error, which must match. The rest is its reason, which
+            # may differ.
             self.assertEqual(*(re.split(r"\n| [`']zz", answer.partition("error:")[2])[0] for answer in (ours, stock)))
             return "; an error gives its reason in other words"
         if re.fullmatch(r"(node|registry) show \w+ log", step):
@@ -136,6 +138,6 @@ class IceGridAdminTest(unittest.TestCase):
             terminal.read_until(past)
             grid.icegridadmin(cause)
             terminal.read_until(news)
-            # The tool forgets an interrupt that comes before it has begun to wait.
+            # icegridadmin ignores an interrupt that arrives before it has begun to wait, so the test repeats Ctrl-C.
             wait_until(lambda: terminal.type("\x03") or terminal.shows(PROMPT, 1), "the prompt is back")
             self.assertNotIn("error:", terminal.read_until(PROMPT))

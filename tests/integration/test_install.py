@@ -1,5 +1,5 @@
-"""The result of `cmake --install`: it has the headers that the guides name, and the examples in the headers' comments
-compile against them."""
+"""`cmake --install` installs the headers that the guides name, and the examples in the headers' comments compile
+against the installed files."""
 
 import os
 import re
@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-# The headers of tests that are installed, because users' tests need them.
+# These test headers are installed, because users need them for their own tests.
 FOR_USERS_TESTS = {"actor/test_system.hpp"}
 
 API = """struct api_message { static constexpr std::string_view message_name = "shop.api"; std::string path; };
@@ -37,8 +37,8 @@ using ticket_office = cart;
 void f(muster::actor_system& system, std::shared_ptr<muster::cluster::node> cluster, int database, std::string reply_to,
        muster::receptionist::handle services, muster::cluster_key<ticket_request> ticket_key) {
 """
-# Headers with examples in their comments (in lines that begin with "///     "), and the code to put before and after
-# them.
+# Maps each header that has examples in its comments to the code that goes before and after those examples. The lines of
+# an example begin with "///     ".
 SHOWN = {
     "placement/entities.hpp": (f"namespace p {{ {PLACED}", "} }"),
     "placement/singleton.hpp": (f"namespace q {{ {PLACED}", "} }"),
@@ -73,7 +73,7 @@ class InstallTest(unittest.TestCase):
                               timeout=600, check=False)
         self.assertEqual(done.returncode, 0, text + done.stderr[:4000])
 
-    def test_headers_that_guides_name_are_installed_and_those_of_own_tests_are_not(self):
+    def test_headers_that_the_guides_name_are_installed_and_internal_test_headers_are_not(self):
         guides = [name for name in os.listdir(os.path.join(SOURCES, "docs")) if name.endswith(".md")]
         named = {header for guide in guides
                  for header in re.findall(r"muster/([a-z_/]+\.hpp)", read(SOURCES, "docs", guide)
@@ -86,7 +86,7 @@ class InstallTest(unittest.TestCase):
                     if name.startswith("test_") or ".test." in name}
         self.assertEqual(of_tests, FOR_USERS_TESTS)
 
-    def test_code_in_comments_of_headers_compiles_against_what_is_installed(self):
+    def test_examples_in_header_comments_compile_against_the_installed_headers(self):
         text = "#include <muster/muster.hpp>\n" + "".join(f"#include <muster/{header}>\n" for header in SHOWN)
         for header, (before, after) in SHOWN.items():
             code = "\n".join(re.findall(r"^ *///     (.*)$", read(self.headers, header), re.MULTILINE))

@@ -32,8 +32,8 @@ APPLICATIONS = ("x", "y")
 SERVERS = ("s1", "s2")
 NODES = ("n1", "n2")
 
-# Fields that are not compared: texts, times, random ids, and the user of the last change, which the stock registry
-# loses when a change fails.
+# These fields are not compared: error texts, times and random ids. Nor is the user of the last change, because the
+# stock registry loses that user when a change fails.
 NOT_COMPARED = {"reason", "uuid", "createTime", "updateTime", "updateUser"}
 
 Call = tuple[str, str, tuple]  # the interface, the operation and the arguments
@@ -41,25 +41,25 @@ State = IceGrid.ServerState
 
 
 class Target(str):
-    """The text of a proxy among the arguments of a call. Each registry gets a proxy of its own communicator."""
+    """A proxy argument of a call, as text. Each `Registry` converts it to a proxy with its own communicator."""
 
 
 class Registry:
-    """One of the two registries, with the same configuration, and proxies to its interfaces."""
+    """The stock registry or Muster, with proxies to its interfaces. Both get the same configuration."""
 
     def __init__(self, grid: NodeGrid) -> None:
         master = grid.add("Master", IceGrid__Registry__LMDB__MapSize=100).start()
         self._names = {f"-p {master.client_port}": "-p Client", f"-p {master.server_port}": "-p Server",
                        f"-p {master.internal_port}": "-p Internal", grid.directory: "/grid"}
-        self._made = grid.client()
-        self.locator = locator_of(self._made)
+        self._client = grid.client()
+        self.locator = locator_of(self._client)
         self.registrations = self.locator.getRegistry()
-        self.query = IceGrid.QueryPrx.uncheckedCast(self._made.stringToProxy(f"{INSTANCE}/Query"))
+        self.query = IceGrid.QueryPrx.uncheckedCast(self._client.stringToProxy(f"{INSTANCE}/Query"))
         self.admin = grid.admin()
 
     def answer(self, interface, operation, arguments):
         """The result or exception of the call, as plain values that can be compared."""
-        values = [self._made.stringToProxy(value) if isinstance(value, Target) else value for value in arguments]
+        values = [self._client.stringToProxy(value) if isinstance(value, Target) else value for value in arguments]
         try:
             return self._plain(getattr(getattr(self, interface), operation)(*values))
         except Ice.UserException as thrown:
@@ -74,12 +74,12 @@ class Registry:
         if isinstance(value, (list, tuple)):
             return sorted(map(self._plain, value), key=repr)
         if isinstance(value, dict):
-            return {name: self._plain(one) for name, one in value.items() if name not in NOT_COMPARED}
+            return {name: self._plain(field) for name, field in value.items() if name not in NOT_COMPARED}
         return self._plain(vars(value)) if hasattr(value, "__dict__") else value
 
 
 class RegistryWithNode(Registry):
-    """The same with the running node `n1`. Node `n2` is never started."""
+    """A registry with the running node `n1`. Node `n2` is never started."""
 
     def __init__(self, grid: NodeGrid) -> None:
         super().__init__(grid)
@@ -87,7 +87,7 @@ class RegistryWithNode(Registry):
         self._node = grid.add_node("n1").start()
 
     def servers(self) -> dict[str, Any]:
-        """The servers of the node, once none of them is starting or stopping."""
+        """Waits until no server of the node is starting or stopping, and returns the state of each server."""
         infos = {}
         for name in self.admin.getAllServerIds():
             with contextlib.suppress(IceGrid.ServerNotExistException):  # stock may still list a removed server
@@ -113,8 +113,10 @@ class RegistryWithNode(Registry):
         }
 
     def stop_like(self, stock_servers: dict[str, Any]) -> None:
-        """After an update, stops the servers that stock has stopped. On purpose, Muster keeps a server running if only
-        its properties change, and starts a manual one again.
+        """After an update, stops the servers that the stock node has stopped.
+
+        This removes two intended differences: Muster keeps a server running if only its properties change, and it
+        restarts a server with manual activation after an update.
         """
         for name, server in stock_servers.items():
             if server["was_stopped"]:
@@ -161,12 +163,12 @@ class Draw(random.Random):
     def server(self):
         name = self.choice(SERVERS)
         adapters = [
-            IceGrid.AdapterDescriptor(name=one, id=self.choice((f"{name}.{one}", self.choice(ADAPTERS))),
+            IceGrid.AdapterDescriptor(name=letter, id=self.choice((f"{name}.{letter}", self.choice(ADAPTERS))),
                                       replicaGroupId=self.choice(("", "", *GROUPS)), priority=self.choice(("", "3")),
                                       serverLifetime=True, objects=self.some(self.object, 1),
                                       allocatables=self.some(lambda: self.object(ALLOCATABLES), 1))
-            for one in self.sample("AB", self.randrange(3))]
-        endpoints = [IceGrid.PropertyDescriptor(f"{one.name}.Endpoints", "tcp -h 127.0.0.1") for one in adapters]
+            for letter in self.sample("AB", self.randrange(3))]
+        endpoints = [IceGrid.PropertyDescriptor(f"{each.name}.Endpoints", "tcp -h 127.0.0.1") for each in adapters]
         return IceGrid.ServerDescriptor(id=name, exe="/bin/true", activation="manual", adapters=adapters,
                                         propertySet=IceGrid.PropertySetDescriptor([], endpoints))
 
@@ -227,8 +229,8 @@ class DrawWithNode(random.Random):
     """Makes random calls about one application whose servers can run. Its versions differ in few places, so that an
     update leaves some servers alone, gives others new properties, and restarts the rest.
 
-    The members of the replica group are started by hand, because it is a matter of timing which members a locate
-    request activates. The timeouts of their endpoints tell them apart.
+    The members of the replica group have manual activation, because timing would decide which members a locate request
+    activates. Each member's endpoint has a different timeout, so an answer shows which member it names.
     """
 
     SERVERS = ("plain", "plain", "box", "member1", "member2", "member3", "away", "unknown")
@@ -254,16 +256,16 @@ class DrawWithNode(random.Random):
 
     def application(self) -> IceGrid.ApplicationDescriptor:
         policy = IceGrid.OrderedLoadBalancingPolicy(self.choice("012"))
-        made = descriptors.application(groups=[descriptors.group(policy, objects=[descriptors.well_known("any")])],
-                                       n1=[self.plain(), *self.mostly([self.box()], [])],
-                                       n2=[descriptors.server("away")])
+        app = descriptors.application(groups=[descriptors.group(policy, objects=[descriptors.well_known("any")])],
+                                      n1=[self.plain(), *self.mostly([self.box()], [])],
+                                      n2=[descriptors.server("away")])
         member = descriptors.member("member${index}", {"Hello.Endpoints": "tcp -h 127.0.0.1 -t 6000${index}"},
                                     priority="${index}", activation="manual", pwd="${directory}")
-        made.serverTemplates = {"Member": IceGrid.TemplateDescriptor(member, ["index", "directory"], {"directory": ""})}
-        made.propertySets = {"Common": descriptors.property_set({"Colour": "${colour}"})}
-        made.variables = {"colour": self.mostly("red", "green")}
-        made.nodes["n1"].serverInstances = [self.member(index) for index in self.mostly((1, 2), (2, 3))]
-        return made
+        app.serverTemplates = {"Member": IceGrid.TemplateDescriptor(member, ["index", "directory"], {"directory": ""})}
+        app.propertySets = {"Common": descriptors.property_set({"Colour": "${colour}"})}
+        app.variables = {"colour": self.mostly("red", "green")}
+        app.nodes["n1"].serverInstances = [self.member(index) for index in self.mostly((1, 2), (2, 3))]
+        return app
 
     def update(self) -> IceGrid.ApplicationUpdateDescriptor:
         change = self.choice(({"servers": [self.plain()]}, {"servers": [self.box()]},
@@ -308,7 +310,7 @@ class LikeStockTest(unittest.TestCase):
                     call = draw.call()
                     self.assertEqual(ours.answer(*call), stock.answer(*call), f"call {number}: {call}")
 
-    def test_random_calls_have_the_effects_that_they_have_on_a_stock_node(self) -> None:
+    def test_random_calls_have_the_same_effects_as_on_a_stock_node(self) -> None:
         for seed in SEEDS_WITH_NODE:
             with self.subTest(seed=seed), NodeGrid(is_stock=True) as stock_grid, NodeGrid() as our_grid:
                 stock, ours, draw = RegistryWithNode(stock_grid), RegistryWithNode(our_grid), DrawWithNode(seed)

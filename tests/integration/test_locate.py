@@ -23,16 +23,16 @@ def hello_server(locator, adapter_id="HelloAdapter", group="", identity="hello")
     properties = {"Hello__Endpoints": "tcp -h 127.0.0.1", "Hello__AdapterId": adapter_id}
     if group:
         properties["Hello__ReplicaGroupId"] = group
-    with communicator(locator, **properties) as made:
-        adapter = made.createObjectAdapter("Hello")
+    with communicator(locator, **properties) as client:
+        adapter = client.createObjectAdapter("Hello")
         adapter.add(Hello(), Ice.stringToIdentity(identity))
         adapter.activate()
-        yield made
+        yield client
         adapter.deactivate()
 
 
-def ping(made, text):
-    made.stringToProxy(text).ice_locatorCacheTimeout(0).ice_ping()
+def ping(client, text):
+    client.stringToProxy(text).ice_locatorCacheTimeout(0).ice_ping()
     return True
 
 
@@ -64,7 +64,7 @@ class LocateTest(unittest.TestCase):
                     query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))
                     self.assertEqual(query.findObjectByType("::Demo::Hello").ice_getAdapterId(), "HelloGroup")
 
-    def test_every_resolve_works_after_kill_9_of_the_master_and_changes_again_when_it_is_back(self):
+    def test_locating_survives_kill_9_of_the_master_and_changes_work_again_after_its_restart(self):
         with hello_server(self.grid.locator, group="HelloGroup"), communicator(self.grid.locator) as client:
             with admin_session(client, INSTANCE) as admin:
                 admin.addObject(client.stringToProxy("hello@HelloGroup"))
@@ -90,7 +90,7 @@ class LocateTest(unittest.TestCase):
             self.slave.start(wait=False)
             wait_until(lambda: ping(client, "hello@HelloAdapter"), "the slave answers")
 
-    def test_unknown_ids_are_exceptions(self):
+    def test_unknown_ids_raise_exceptions(self):
         with communicator(self.grid.locator_of(self.slave)) as client:
             with self.assertRaises(Ice.ObjectNotFoundException):
                 locator_of(client).findObjectById(Ice.stringToIdentity("nobody"))
@@ -113,7 +113,7 @@ class LocateTest(unittest.TestCase):
             def alone():
                 ports = [endpoint.getInfo().port for endpoint in locator_of(client).getRegistry().ice_getEndpoints()]
                 return ports == [self.slave.server_port]
-            wait_until(alone, "the slave names itself alone")
+            wait_until(alone, "the slave returns only its own endpoint")
 
     def test_local_proxies_lead_only_to_the_replica_that_answers(self):
         for replica, other in ((self.master, self.slave), (self.slave, self.master)):
@@ -122,7 +122,7 @@ class LocateTest(unittest.TestCase):
 
                 def ports(proxy):
                     return [endpoint.getInfo().port for endpoint in proxy.ice_getEndpoints()]
-                wait_until(lambda: len(ports(locator.getRegistry())) == 2, "this replica knows of both")
+                wait_until(lambda: len(ports(locator.getRegistry())) == 2, "the replica returns both endpoints")
                 self.assertEqual(ports(locator.getRegistry()), [replica.server_port, other.server_port])
                 self.assertEqual(ports(locator.getLocalRegistry()), [replica.client_port])
                 self.assertEqual(ports(locator.getLocalQuery()), [replica.client_port])

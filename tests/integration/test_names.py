@@ -31,12 +31,13 @@ NAMES = (
     "ü" * 2000,
 )
 
-# With this the log does not reach back to the first change, so a new slave gets a snapshot.
+# With this setting the log drops the first change, so a new slave needs a snapshot.
 SHORT_LOG = {"Muster.Registry.Log.MaxChanges": "1"}
 
-# Both numbers are more than a message of the default size can hold. Sanitizers are slow, so they get fewer.
+# With either count the objects do not fit into one message of the default size. Sanitizer builds are slow, so they use
+# the smaller count.
 LARGE_COUNT = 20000 if os.environ.get("MUSTER_SANITIZED") else 100000
-MESSAGE_SIZE = {"Ice.MessageSizeMax": "1024"}  # KB. This is the default, and explicit because the test depends on it.
+MESSAGE_SIZE = {"Ice.MessageSizeMax": "1024"}  # in KB. This repeats the default, because the test depends on it.
 
 
 class NamesTest(unittest.TestCase):
@@ -47,7 +48,7 @@ class NamesTest(unittest.TestCase):
         wait_active_slaves(self.master, 1)
 
     def everywhere(self, check):
-        """Checks master and slave, both again after a restart, and a new slave with a snapshot."""
+        """Runs `check` on the master and the slave, before and after a restart, and on a new slave with a snapshot."""
         for replica in (self.master, self.slave):
             check(replica)
         self.slave.kill()
@@ -64,24 +65,24 @@ class NamesTest(unittest.TestCase):
         identities = [Ice.Identity(name=name) for name in NAMES]
         identities += [Ice.Identity(name="n", category=name) for name in NAMES]
         identities += [Ice.Identity(name=name, category=name) for name in NAMES]
-        with administration(self.master) as (made, admin):
-            target = made.stringToProxy("x:tcp -h 127.0.0.1 -p 10000")
+        with administration(self.master) as (client, admin):
+            target = client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000")
             for identity in identities:
                 admin.addObjectWithType(target.ice_identity(identity), TYPE)
             with self.assertRaises(IceGrid.ObjectExistsException):
                 admin.addObjectWithType(target.ice_identity(identities[-1]), TYPE)
 
         def check(replica):
-            with administration(replica) as (made, admin):
-                locator = locator_of(made)
+            with administration(replica) as (client, admin):
+                locator = locator_of(client)
                 for identity in identities:
-                    self.assertEqual(locator.findObjectById(identity), target_of(made, identity))
-                    self.assertEqual(admin.getObjectInfo(identity).proxy, target_of(made, identity))
+                    self.assertEqual(locator.findObjectById(identity), target_of(client, identity))
+                    self.assertEqual(admin.getObjectInfo(identity).proxy, target_of(client, identity))
                 found = [info.proxy.ice_getIdentity() for info in admin.getObjectInfosByType(TYPE)]
                 self.assertEqual(sorted(found, key=as_pair), sorted(identities, key=as_pair))
 
-        def target_of(made, identity):
-            return made.stringToProxy("x:tcp -h 127.0.0.1 -p 10000").ice_identity(identity)
+        def target_of(client, identity):
+            return client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000").ice_identity(identity)
 
         def as_pair(identity):
             return identity.category, identity.name
@@ -93,13 +94,13 @@ class NamesTest(unittest.TestCase):
         self.assertEqual(names(self.slave), set())
 
     def test_types(self):
-        with administration(self.master) as (made, admin):
+        with administration(self.master) as (client, admin):
             for number, name in enumerate(NAMES):
-                admin.addObjectWithType(made.stringToProxy(f"object{number}:tcp -h 127.0.0.1 -p 10000"), name)
+                admin.addObjectWithType(client.stringToProxy(f"object{number}:tcp -h 127.0.0.1 -p 10000"), name)
 
         def check(replica):
-            with communicator(self.grid.locator_of(replica)) as made:
-                query = IceGrid.QueryPrx.uncheckedCast(made.stringToProxy(f"{INSTANCE}/Query"))
+            with communicator(self.grid.locator_of(replica)) as client:
+                query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))
                 for number, name in enumerate(NAMES):
                     found = [proxy.ice_getIdentity().name for proxy in query.findAllObjectsByType(name)]
                     self.assertEqual(found, [f"object{number}"], name)
@@ -108,18 +109,18 @@ class NamesTest(unittest.TestCase):
 
     def test_adapter_and_replica_group_ids(self):
         groups = {name: f"group of {name}" for name in NAMES}
-        with communicator(self.grid.locator_of(self.slave)) as made:
-            registry = locator_of(made).getRegistry()
+        with communicator(self.grid.locator_of(self.slave)) as client:
+            registry = locator_of(client).getRegistry()
             for number, name in enumerate(NAMES):
-                proxy = made.stringToProxy(f"dummy:tcp -h 127.0.0.1 -p {10000 + number}")
+                proxy = client.stringToProxy(f"dummy:tcp -h 127.0.0.1 -p {10000 + number}")
                 registry.setReplicatedAdapterDirectProxy(name, groups[name], proxy)
 
         def check(replica):
-            with administration(replica) as (made, admin):
+            with administration(replica) as (client, admin):
                 for number, name in enumerate(NAMES):
-                    proxy = made.stringToProxy(f"dummy:tcp -h 127.0.0.1 -p {10000 + number}")
-                    self.assertEqual(locator_of(made).findAdapterById(name), proxy)
-                    self.assertEqual(locator_of(made).findAdapterById(groups[name]).ice_getEndpoints(),
+                    proxy = client.stringToProxy(f"dummy:tcp -h 127.0.0.1 -p {10000 + number}")
+                    self.assertEqual(locator_of(client).findAdapterById(name), proxy)
+                    self.assertEqual(locator_of(client).findAdapterById(groups[name]).ice_getEndpoints(),
                                      proxy.ice_getEndpoints())
                     info, = admin.getAdapterInfo(name)
                     self.assertEqual((info.id, info.replicaGroupId), (name, groups[name]))
@@ -133,12 +134,12 @@ class NamesTest(unittest.TestCase):
             self.assertEqual(admin.getAllAdapterIds(), [])
 
     def test_empty_names_are_refused_with_the_right_exception(self):
-        with administration(self.master) as (made, admin):
-            nameless = made.stringToProxy("x:tcp -h 127.0.0.1 -p 1").ice_identity(Ice.Identity(name="x"))
+        with administration(self.master) as (client, admin):
+            nameless = client.stringToProxy("x:tcp -h 127.0.0.1 -p 1").ice_identity(Ice.Identity(name="x"))
             with self.assertRaises(Ice.ObjectNotFoundException):
-                locator_of(made).findObjectById(Ice.Identity())
+                locator_of(client).findObjectById(Ice.Identity())
             with self.assertRaises(Ice.AdapterNotFoundException):
-                locator_of(made).findAdapterById("")
+                locator_of(client).findAdapterById("")
             with self.assertRaises(IceGrid.AdapterNotExistException):
                 admin.getAdapterInfo("")
             with self.assertRaises(IceGrid.DeploymentException) as refused:
@@ -158,10 +159,10 @@ class NamesTest(unittest.TestCase):
                 found = admin.getApplicationInfo("large").descriptor
                 self.assertEqual((found.description, found.variables), (descriptor.description, descriptor.variables))
 
-        with administration(self.master) as (made, admin):
+        with administration(self.master) as (client, admin):
             admin.addApplication(descriptor)
             for number in range(3):
-                admin.addObjectWithType(made.stringToProxy(f"later{number}:tcp -h 127.0.0.1 -p 1"), TYPE)
+                admin.addObjectWithType(client.stringToProxy(f"later{number}:tcp -h 127.0.0.1 -p 1"), TYPE)
         self.everywhere(check)
 
 
@@ -204,8 +205,8 @@ class LargeStateTest(unittest.TestCase):
     def setUpClass(cls):
         cls.grid = cls.enterClassContext(Grid(properties=MESSAGE_SIZE))
         cls.master = cls.grid.add("Master").start()
-        with administration(cls.master) as (made, admin):
-            target = made.stringToProxy("x:tcp -h 127.0.0.1 -p 10000")
+        with administration(cls.master) as (client, admin):
+            target = client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000")
             numbers = iter(range(LARGE_COUNT))
             while calls := [
                     admin.addObjectWithTypeAsync(target.ice_identity(Ice.Identity(name=cls.name(number))), TYPE)
@@ -225,11 +226,11 @@ class LargeStateTest(unittest.TestCase):
 
     def check(self, replica):
         self.assertEqual(replica.metrics()["muster_objects"], LARGE_COUNT)
-        with communicator(self.grid.locator_of(replica)) as made:
+        with communicator(self.grid.locator_of(replica)) as client:
             for number in (0, 1, LARGE_COUNT // 2, LARGE_COUNT - 1):
-                self.assertTrue(locator_of(made).findObjectById(Ice.Identity(name=self.name(number))))
+                self.assertTrue(locator_of(client).findObjectById(Ice.Identity(name=self.name(number))))
 
-    def test_a_fresh_slave_and_a_copy_from_a_slave_have_all_of_it(self):
+    def test_a_fresh_slave_and_a_copy_from_a_slave_have_all_objects(self):
         slave = self.add_slave("slave1")
         self.assertEqual(slave.metrics()["muster_snapshots_installed_total"], 1)
         self.add_slave("copy", "--initdb-from-replica", "slave1")

@@ -1,4 +1,4 @@
-"""When a node starts a server: on demand, always or by hand; and what happens when the start fails."""
+"""How a node starts a server (on demand, always or manually), and what happens when the start fails."""
 
 import os
 import signal
@@ -69,7 +69,7 @@ class OnDemandTest(NodeTest):
         locating.result().ice_ping()
         self.assertEqual(self.grid.journal("a").count("started"), 2)
 
-    def test_a_late_server_gives_a_null_proxy_at_its_timeout_and_serves_later(self) -> None:
+    def test_a_slow_server_is_located_as_a_null_proxy_at_its_timeout_and_serves_later(self) -> None:
         self.deploy(server("late", {"Test.StartGate": GATE}, activationTimeout="1"))
         with self.takes(at_least_s=1):
             self.assertIsNone(self.locator(self.slave).findAdapterById("late.Hello"))
@@ -80,7 +80,7 @@ class OnDemandTest(NodeTest):
         self.assertEqual(self.ask("late.Hello", self.slave), "late")
         self.assertEqual(self.grid.journal("late"), ["started"])
 
-    def test_clients_can_tell_an_unavailable_adapter_from_an_unknown_one(self) -> None:
+    def test_clients_can_distinguish_an_unavailable_adapter_from_an_unknown_one(self) -> None:
         self.deploy(server("manual", activation="manual"), server("missing", exe="/no/such/program"),
                     server("exits", {"Test.ExitCode": "3"}), away=[server("away")])
         for replica in self.grid.replicas:
@@ -105,7 +105,7 @@ class StartTest(NodeTest):
         self.assertEqual((self.admin.getServerState("a"), self.admin.getServerPid("a")), (State.Inactive, 0))
         self.assertRaises(IceGrid.ServerStopException, self.admin.stopServer, "a")
 
-    def test_a_server_is_active_with_its_process_and_its_adapters_of_server_lifetime(self) -> None:
+    def test_a_server_is_active_once_its_process_and_its_server_lifetime_adapters_have_registered(self) -> None:
         self.start_grid(IceGrid__Node__WaitTime=1)
         skip = {"Test.SkipAdapter": "Late"}
         self.deploy(server("whole", skip, adapters=[adapter(), adapter("Late", serverLifetime=False)],
@@ -136,7 +136,7 @@ class StartTest(NodeTest):
                 self.assertEqual(self.admin.getServerState(each.id), State.Inactive)
                 self.assertTrue(self.admin.isServerEnabled(each.id))
 
-    def test_an_always_server_starts_by_itself_and_returns_after_a_crash_or_a_stop(self) -> None:
+    def test_an_always_server_starts_automatically_and_restarts_after_a_crash_or_a_stop(self) -> None:
         self.start_grid()
         self.deploy(server("a", activation="always"))
         first = self.wait_new_process("a")
@@ -168,7 +168,7 @@ class EnableTest(NodeTest):
         self.master.start()
         self.node.start()
 
-    def test_disable_and_enable_outlive_node_and_registry(self) -> None:
+    def test_the_enabled_state_survives_restarts_of_node_and_registry(self) -> None:
         self.start_grid()
         self.deploy(server("demand"), server("always", activation="always"), server("other", activation="always"))
         pid = self.wait_new_process("always")

@@ -1,4 +1,4 @@
-"""How servers and nodes stop, and what becomes of the servers of a killed node."""
+"""How servers and nodes stop, and what happens to the servers of a killed node."""
 
 import signal
 import unittest
@@ -55,7 +55,7 @@ class ServerStopTest(DeactivationTest):
                 self.assertFalse(is_alive(pid))
                 self.assertEqual(self.grid.journal(name), ["started", "shutdown"])
 
-    def test_a_stubborn_server_does_not_outlive_its_wrapper_script(self) -> None:
+    def test_a_server_that_refuses_to_stop_does_not_outlive_its_wrapper_script(self) -> None:
         self.run_server(script("a", WRAPPER, properties={**NO_PROCESS_OBJECT, "Test.StopGate": GATE},
                                deactivationTimeout="1"))
         with self.takes(at_least_s=1):
@@ -123,9 +123,9 @@ class NodeStopTest(DeactivationTest):
             self.node.wait_down()
         self.assertEqual((self.grid.journal("a"), self.grid.journal("b")), (BY_PROCESS_OBJECT, []))
 
-    def test_a_node_stops_as_fast_with_one_replica_dead_and_one_suspended(self) -> None:
-        # The server has no adapter, so it does not call a replica as it ends. But it may have a connection to the
-        # suspended one, and would wait a minute to close that.
+    def test_a_node_stops_quickly_with_one_replica_dead_and_one_suspended(self) -> None:
+        # The server has no adapter, so it does not call a replica when it shuts down. But it may have a connection to
+        # the suspended replica. Without the short timeout it would wait a minute to close that connection.
         self.run_server(server("a", {"Ice.Override.CloseTimeout": "100"}, adapters=[]))
         self.node.wait_log("test_server has registered")
         self.master.kill()
@@ -137,7 +137,10 @@ class NodeStopTest(DeactivationTest):
 
 class PredecessorTest(DeactivationTest):
     def kill_node(self) -> None:
-        """A server counts as active just before it has the answer to its registration, and ends without that answer."""
+        """Kills the node once all servers have received the replies to their registrations.
+
+        A server counts as active shortly before that reply arrives, and exits if the reply is lost.
+        """
         count = len(self.admin.getAllServerIds())
         wait_until(lambda: self.node.log().count("test_server has registered") == count, "the servers have registered")
         self.node.kill()
@@ -160,7 +163,7 @@ class PredecessorTest(DeactivationTest):
         self.admin.startServer("a")
         self.assertEqual(self.grid.journal("a"), [*BY_SIGTERM, "started"])
 
-    def test_a_stubborn_old_process_is_killed_at_its_own_timeout(self) -> None:
+    def test_an_old_process_that_refuses_to_stop_is_killed_at_its_own_timeout(self) -> None:
         old = self.run_server(server("a", {"Test.StopGate": GATE}, deactivationTimeout="1"))
         self.kill_node()
         with self.takes(at_least_s=1):

@@ -1,4 +1,4 @@
-"""What a server is given: configuration, arguments, environment, files and user."""
+"""The configuration, arguments, environment, files and user that a node gives to a server."""
 
 import os
 import pwd
@@ -9,7 +9,7 @@ from support.descriptors import SCRATCH, adapter, group, icebox, script, server,
 from support.ice_client import IceGrid, communicator
 from support.node_test import IS_ROOT, NodeTest
 
-# The account that the node may choose for a server: an ordinary user has only its own.
+# The account under which the node may run a server. A node without root privileges can use only its own account.
 ACCOUNT = "daemon" if IS_ROOT else pwd.getpwuid(os.geteuid()).pw_name
 
 
@@ -99,9 +99,9 @@ class ProcessTest(ScriptTest):
 
     def test_a_server_inherits_no_open_file_and_no_signal_setting(self) -> None:
         self.start_grid(prefix=["sh", "-c", 'trap "" USR1; exec "$@" 7</dev/null', "sh"])
-        # ls opens the directory as number 3.
+        # Descriptor 3 is the directory that ls itself has opened.
         self.assertEqual(self.output_of("ls /proc/self/fd"), ["0", "1", "2", "3"])
-        # A shell would reset the blocked signals.
+        # This server runs without a shell, because a shell would reset the blocked signals.
         self.deploy(server("b", exe="grep", options=["-sE", "^Sig(Blk|Ign)", "--", "/proc/self/status"]))
         self.start_failure("b")
         self.assertRegex(self.node.log(), r"SigBlk:\s0+\n.*SigIgn:\s0+\n")

@@ -8,7 +8,7 @@ import Ice
 from support.descriptors import GATE, adapter, group, member, script, server
 from support.grid import wait_until
 from support.ice_client import IceGrid
-from support.node_test import AT_ONCE_S, NodeTest, State
+from support.node_test import IMMEDIATE_S, NodeTest, State
 
 # A replica waits this long for a node that has stopped answering.
 SILENCE_S = 5
@@ -125,7 +125,8 @@ class ReplicaFailureTest(NodeTest):
                     replica.stop()
                     replica.start()
                     enough = len(answers) + 100
-                    wait_until(lambda: len(answers) > enough or any(each.done() for each in clients), "clients go on")
+                    wait_until(lambda: len(answers) > enough or any(each.done() for each in clients),
+                               "the clients have got 100 more answers")
             finally:
                 is_over.set()
         self.assertEqual(([each.exception() for each in clients], answers.count(False)), ([None] * 3, 0))
@@ -167,7 +168,7 @@ class NodeFailureTest(NodeTest):
 
     def test_every_query_is_answered_within_its_bound_while_a_node_is_suspended(self) -> None:
         self.node.suspend()
-        with self.takes(at_most_s=SILENCE_S + AT_ONCE_S):
+        with self.takes(at_most_s=SILENCE_S + IMMEDIATE_S):
             commands = [self.admin.startServerAsync("idle"), self.admin.sendSignalAsync("a", "SIGHUP"),
                         self.admin.enableServerAsync("a", True)]
             ping, locate = self.admin.pingNodeAsync("node1"), self.locator().findAdapterByIdAsync("idle.Hello")

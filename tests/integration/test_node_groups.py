@@ -22,7 +22,7 @@ class GroupTest(NodeTest):
             self.admin.startServer(name)
 
     def located(self) -> str:
-        """The names of the servers at the endpoints of one answer, in their order."""
+        """Locates the group once. Returns the names of the servers at the answer's endpoints, in order."""
         proxy = Ice.PropertiesAdminPrx.uncheckedCast(self.locator().findAdapterById("group"))
         endpoints = proxy.ice_getEndpoints() if proxy else []
         return "".join(proxy.ice_endpoints([each]).getProperty("Ice.ProgramName") for each in endpoints)
@@ -30,19 +30,19 @@ class GroupTest(NodeTest):
     def query(self) -> IceGrid.QueryPrx:
         return IceGrid.QueryPrx.uncheckedCast(self.grid.client().stringToProxy(f"{self.grid.instance}/Query"))
 
-    def test_round_robin_starts_all_members_and_gives_them_in_turn(self) -> None:
+    def test_round_robin_starts_all_members_and_returns_them_in_turn(self) -> None:
         self.deploy(*map(member, "abc"), groups=[group(IceGrid.RoundRobinLoadBalancingPolicy("1"))])
         for name in "abc":
             wait_until(lambda: self.located() == name, f"{name} has its turn")
         turns = [self.located() for _ in range(9)]
         self.assertEqual((sorted(turns[:3]), turns), (["a", "b", "c"], turns[:3] * 3))
 
-    def test_random_gives_every_pair_of_different_members(self) -> None:
+    def test_random_returns_every_pair_of_different_members(self) -> None:
         self.deploy(*map(member, "abc"), groups=[group(IceGrid.RandomLoadBalancingPolicy("2"))])
         self.start_all()
         self.assertEqual({self.located() for _ in range(200)}, {"ab", "ac", "ba", "bc", "ca", "cb"})
 
-    def test_ordered_gives_all_running_enabled_members_by_priority(self) -> None:
+    def test_ordered_returns_all_running_enabled_members_by_priority(self) -> None:
         members = [member(name, priority=priority, activation="manual") for name, priority in
                    (("a", "10"), ("b", "9"), ("c", "-1"))]
         self.deploy(*members, groups=[group(IceGrid.OrderedLoadBalancingPolicy("0"))])
@@ -57,7 +57,7 @@ class GroupTest(NodeTest):
 
     def test_adaptive_prefers_the_node_with_the_lower_load_factor(self) -> None:
         while os.getloadavg()[0] < 0.05:
-            pass  # A factor needs a load above zero, and this loop makes one.
+            pass  # A load factor has no effect at load zero, so this busy loop creates some load.
         self.node.stop()
         self.node.start()
         self.grid.add_node("node2").start()
@@ -71,7 +71,7 @@ class GroupTest(NodeTest):
                 self.wait_state(name, State.Active)
             self.assertEqual({self.located() for _ in range(20)}, {expected})
 
-    def test_disabled_and_failing_members_are_passed_over(self) -> None:
+    def test_disabled_and_failing_members_are_skipped(self) -> None:
         self.deploy(member("a", priority="1"), member("b", {"Test.ExitCode": "1"}, priority="2"),
                     member("c", priority="3", exe="/no/such/program"), member("d", priority="4"),
                     groups=[group(IceGrid.OrderedLoadBalancingPolicy("1"))])
@@ -90,7 +90,7 @@ class GroupTest(NodeTest):
         self.wait_state("a", State.Active)
         self.assertEqual(self.located(), "ab")
 
-    def test_a_client_of_encoding_1_1_gets_no_member_that_has_only_1_0(self) -> None:
+    def test_a_client_of_encoding_1_1_gets_no_member_that_supports_only_1_0(self) -> None:
         self.deploy(member("a", {"Ice.Default.EncodingVersion": "1.0"}), member("b"), groups=[group()])
         self.start_all()
         self.assertEqual(self.located(), "b")
@@ -106,7 +106,7 @@ class GroupTest(NodeTest):
         replicas = self.query().findAllReplicas(self.grid.client().stringToProxy("hello"))
         self.assertEqual(sorted(each.ice_getAdapterId() for each in replicas), ["a.Hello", "b.Hello"])
 
-    def test_the_least_loaded_node_is_one_that_runs(self) -> None:
+    def test_a_node_that_is_down_is_never_chosen_as_least_loaded(self) -> None:
         a, b = (server(name, adapters=[adapter(objects=[well_known(name)])]) for name in "ab")
         self.deploy(b, away=[a])
         for sample in [IceGrid.LoadSample.LoadSample1, IceGrid.LoadSample.LoadSample15] * 10:
@@ -128,7 +128,7 @@ class RegistrationTest(NodeTest):
         self.assertRaises(Ice.AdapterAlreadyActiveException, self.register_elsewhere)
         self.assertEqual(self.ask("a.Hello"), "a")
 
-    def test_a_second_copy_that_is_run_by_hand_does_not_get_the_active_server_killed(self) -> None:
+    def test_a_manually_started_second_copy_does_not_get_the_active_server_killed(self) -> None:
         self.start_grid()
         self.deploy(server("a", adapters=[adapter(), adapter("Other")]))
         self.admin.startServer("a")

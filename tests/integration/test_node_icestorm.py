@@ -19,7 +19,7 @@ class Subscriber(Ice.Blobject):
 
 
 class IceStormTest(NodeTest):
-    def test_events_go_on_without_the_master_and_one_node(self) -> None:
+    def test_events_are_delivered_without_the_master_and_one_node(self) -> None:
         master, _ = self.grid.add("Master").start(), self.grid.add("slave1").start()
         nodes = [self.grid.add_node(f"node{number}").start() for number in (1, 2, 3)]
         self.grid.icegridadmin(f"application add '{SERVERS / 'icestorm.xml'}'")

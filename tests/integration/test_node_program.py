@@ -11,7 +11,7 @@ from pathlib import Path
 from support.descriptors import XML, server
 from support.grid import MUSTER, wait_until
 from support.ice_client import IceGrid
-from support.node_test import AT_ONCE_S, NodeTest, State
+from support.node_test import IMMEDIATE_S, NodeTest, State
 from support.nodes import is_alive
 
 
@@ -58,7 +58,7 @@ class ProgramTest(NodeTest):
         self.master.stop()
         self.node.start("--deploy", str(file), wait=False, IceGrid__Node__PrintServersReady="all",
                         IceGridAdmin__Username="test", IceGridAdmin__Password="any")
-        self.assertRaises(subprocess.TimeoutExpired, self.node.process.wait, AT_ONCE_S)
+        self.assertRaises(subprocess.TimeoutExpired, self.node.process.wait, IMMEDIATE_S)
         self.assertNotIn("all ready", self.node.log())
         self.master.start()
         self.node.wait_log("all ready\n")
@@ -91,7 +91,7 @@ class ProgramTest(NodeTest):
             wait_until(lambda: not is_alive(pid), "the daemon has ended")
             self.assertEqual((self.grid.journal("a")[-1], pid_file.exists()), ("ended", False))
 
-    def test_a_daemon_that_cannot_start_tells_the_caller(self) -> None:
+    def test_a_daemon_that_cannot_start_reports_the_error_to_the_caller(self) -> None:
         self.node.start("--daemon", wait=False, IceGrid__Node__Data="/dev/null/data")
         self.assertEqual(self.node.wait_end(), 1)
         self.assertIn("/dev/null/data", self.node.log())
@@ -148,7 +148,7 @@ class CollocatedTest(NodeTest):
         self.assertEqual(self.node.wait_end(), 1)
         self.assertIn("app.xml:2:", self.node.log())
 
-    def test_a_read_only_registry_activates_but_takes_no_change(self) -> None:
+    def test_a_read_only_registry_activates_servers_but_refuses_changes(self) -> None:
         self.start("--deploy", str(self.file))
         self.node.stop()
         self.start("--readonly")

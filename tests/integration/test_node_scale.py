@@ -25,7 +25,7 @@ def memory_kib(process: Member) -> int:
 def children(process: Member) -> str:
     threads = Path(f"/proc/{process.process.pid}/task")
     # A read fails if an idle thread ends meanwhile.
-    return "".join(wait_until(lambda: [file.read_text() for file in threads.glob("*/children")], "all are read"))
+    return "".join(wait_until(lambda: [file.read_text() for file in threads.glob("*/children")], "all files are read"))
 
 
 class ScaleTest(NodeTest):
@@ -65,7 +65,7 @@ class ScaleTest(NodeTest):
         self.assertEqual(children(self.node), "")
         for each, (files, memory) in before.items():
             wait_until(lambda: open_files(each) <= files, f"{each.name} has at most {files} open files")
-            # AddressSanitizer holds freed memory back. It reports leaks by the exit code instead.
+            # AddressSanitizer keeps freed memory, so the size proves nothing. It reports leaks in the exit code.
             if not IS_SANITIZED:
                 self.assertLess(memory_kib(each) - memory, 256, each.name)
             self.assertEqual(each.stop(), 0)

@@ -83,7 +83,7 @@ class FindingTest(NodeTest):
 
 
 class SessionTest(NodeTest):
-    def test_a_node_that_slept_through_its_session_timeout_returns_with_its_servers(self) -> None:
+    def test_a_node_suspended_beyond_its_session_timeout_reconnects_and_keeps_its_servers(self) -> None:
         self.grid.properties["IceGrid.Registry.NodeSessionTimeout"] = "2"
         self.start_grid(has_slave=True)
         self.deploy(server("a", activation="always"))
@@ -114,7 +114,7 @@ class SessionTest(NodeTest):
         with self.takes(at_most_s=15):
             self.node.start()
 
-    def test_a_second_live_node_of_one_name_is_refused_with_the_address_of_the_first(self) -> None:
+    def test_a_second_node_of_the_same_name_is_refused_with_the_address_of_the_first(self) -> None:
         self.start_grid(has_slave=True)
         self.deploy(server("a", activation="always"))
         pid = self.wait_new_process("a")
@@ -172,7 +172,7 @@ class TlsTest(NodeTest):
         self.master.start(**{"IceSSL.VerifyPeer": "1"})
         self.check_refused(self.authority.trust(), "certificate")
 
-    def test_a_node_obeys_no_replica_of_another_authority(self) -> None:
+    def test_a_node_rejects_a_replica_with_a_certificate_of_an_untrusted_authority(self) -> None:
         self.master.start()
         theirs = Authority(self.grid.directory, "theirs")
         self.check_refused({**self.authority.issue("node1"), **theirs.trust()}, "certificate")

@@ -35,7 +35,7 @@ class UpdateTest(NodeTest):
         self.assertFalse(is_alive(pid))
         self.assertRaises(Ice.NotRegisteredException, self.ask, "a.Hello", self.slave)
 
-    def test_only_changed_servers_stop_and_their_mode_says_whether_they_return(self) -> None:
+    def test_only_changed_servers_stop_and_their_activation_mode_decides_whether_they_restart(self) -> None:
         def servers(**change: object) -> list[IceGrid.ServerDescriptor]:
             return [server("untouched"), server("idle", activation="manual", **change),
                     *(server(mode, activation=mode, **change) for mode in ("manual", "always", "on-demand"))]
@@ -84,7 +84,7 @@ class UpdateTest(NodeTest):
         self.assertEqual(self.pids(*before), before)
         self.assertEqual(self.ask("third.Hello", about="A"), "")
 
-    def test_servers_go_on_when_the_registry_restarts_after_an_update_without_restart(self) -> None:
+    def test_servers_keep_running_when_the_registry_restarts_after_an_update_without_restart(self) -> None:
         self.deploy(server("a"))
         before = self.start_servers("a")
         self.admin.syncApplicationWithoutRestart(application(node1=[server("a", {"A": "1"})]))
@@ -128,7 +128,7 @@ class UpdateTest(NodeTest):
         for replica in self.grid.replicas:
             self.assertEqual(self.ask("a.Hello", replica, about="Node"), "node2")
 
-    def test_a_node_that_was_away_gets_the_update(self) -> None:
+    def test_a_node_that_was_down_during_an_update_gets_it_later(self) -> None:
         self.deploy(server("a"))
         self.node.stop()
         with self.takes():
@@ -136,7 +136,7 @@ class UpdateTest(NodeTest):
         self.node.start()
         self.assertEqual(self.ask("a.Hello", about="A"), "1")
 
-    def test_a_disabled_server_stays_so_in_an_update_but_not_after_its_removal(self) -> None:
+    def test_a_disabled_server_stays_disabled_after_an_update_but_not_after_its_removal(self) -> None:
         self.deploy(server("a"))
         self.admin.enableServer("a", False)
         self.sync(server("a", envs=["A=1"]))

@@ -1,4 +1,4 @@
-"""Well-known objects through `Admin`. The registry asks new objects for their type, without delaying other calls."""
+"""Well-known objects and `Admin`. The registry asks a new object for its type, without delaying other calls."""
 
 import unittest
 
@@ -17,15 +17,15 @@ class ObjectsTest(unittest.TestCase):
         self.master = self.grid.add("Master").start()
         self.slave = self.grid.add("slave1").start()
         wait_active_slaves(self.master, 1)
-        self.made, self.admin = self.enterContext(administration(self.master))
+        self.client, self.admin = self.enterContext(administration(self.master))
 
     def server(self, active=True):
-        made = self.enterContext(communicator())
-        adapter = made.createObjectAdapterWithEndpoints("Server", "tcp -h 127.0.0.1")
+        client = self.enterContext(communicator())
+        adapter = client.createObjectAdapterWithEndpoints("Server", "tcp -h 127.0.0.1")
         proxy = adapter.add(Hello(), Ice.stringToIdentity("asked"))
         if active:
             adapter.activate()
-        return self.made.stringToProxy(made.proxyToString(proxy))
+        return self.client.stringToProxy(client.proxyToString(proxy))
 
     def test_an_object_is_asked_for_its_type(self):
         self.admin.addObject(self.server())
@@ -49,15 +49,15 @@ class ObjectsTest(unittest.TestCase):
                 self.assertIn("silent", refused.exception.reason)
         self.assertLess(duration_s(all_refused), 2 * PROBE_TIMEOUT_MS / 1000)
 
-    def test_a_target_that_is_not_there_is_refused_with_the_cause(self):
+    def test_an_unreachable_target_is_refused_with_the_cause(self):
         with self.assertRaises(IceGrid.DeploymentException) as refused:
-            self.admin.addObject(self.made.stringToProxy("nobody:tcp -h 127.0.0.1 -p 1"))
+            self.admin.addObject(self.client.stringToProxy("nobody:tcp -h 127.0.0.1 -p 1"))
         self.assertIn("nobody", refused.exception.reason)
         self.assertIn("refused", refused.exception.reason.lower())
 
     def test_an_update_keeps_the_type_and_a_removed_object_is_unknown_everywhere(self):
-        self.admin.addObjectWithType(target(self.made, "moved"), TYPE)
-        self.admin.updateObject(self.made.stringToProxy("moved:tcp -h 127.0.0.1 -p 10001"))
+        self.admin.addObjectWithType(target(self.client, "moved"), TYPE)
+        self.admin.updateObject(self.client.stringToProxy("moved:tcp -h 127.0.0.1 -p 10001"))
         for replica in (self.master, self.slave):
             with administration(replica) as (_, admin):
                 info = admin.getObjectInfo(Ice.stringToIdentity("moved"))
@@ -66,16 +66,16 @@ class ObjectsTest(unittest.TestCase):
         for replica in (self.master, self.slave):
             with self.assertRaises(Ice.ObjectNotFoundException):
                 locate(replica, "moved")
-        for unknown in (lambda: self.admin.updateObject(target(self.made, "moved")),
+        for unknown in (lambda: self.admin.updateObject(target(self.client, "moved")),
                         lambda: self.admin.removeObject(Ice.stringToIdentity("moved")),
                         lambda: self.admin.getObjectInfo(Ice.stringToIdentity("moved"))):
             with self.assertRaises(IceGrid.ObjectNotRegisteredException):
                 unknown()
 
-    def test_the_first_star_of_a_pattern_stands_for_anything(self):
+    def test_only_the_first_star_of_a_pattern_is_a_wildcard(self):
         for name in ("a", "ab", "b", "cat/a", "cat/b"):
             self.admin.addObjectWithType(
-                self.made.stringToProxy("x:tcp -h 127.0.0.1 -p 1").ice_identity(Ice.stringToIdentity(name)), TYPE)
+                self.client.stringToProxy("x:tcp -h 127.0.0.1 -p 1").ice_identity(Ice.stringToIdentity(name)), TYPE)
 
         def found(pattern):
             all_found = {Ice.identityToString(info.proxy.ice_getIdentity())
@@ -88,10 +88,10 @@ class ObjectsTest(unittest.TestCase):
 
     def test_queries_by_type_answer_on_every_replica(self):
         for name in ("one", "two"):
-            self.admin.addObjectWithType(target(self.made, name), TYPE)
+            self.admin.addObjectWithType(target(self.client, name), TYPE)
         for replica in (self.master, self.slave):
-            with communicator(self.grid.locator_of(replica)) as made:
-                query = IceGrid.QueryPrx.uncheckedCast(made.stringToProxy(f"{INSTANCE}/Query"))
+            with communicator(self.grid.locator_of(replica)) as client:
+                query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))
                 found = sorted(proxy.ice_getIdentity().name for proxy in query.findAllObjectsByType(TYPE))
                 self.assertEqual(found, ["one", "two"])
                 self.assertIn(query.findObjectByType(TYPE).ice_getIdentity().name, found)

@@ -1,4 +1,4 @@
-"""Observers: the same calls as from the stock registry, their order under load, and observers that fail."""
+"""Observers get the same calls as from the stock registry, in order even under load. Failing observers are dropped."""
 
 import contextlib
 import unittest
@@ -13,7 +13,7 @@ from support.nodes import NodeGrid
 from support.observers import Observers, admin_of, observe, open_session
 from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
 
-# Of these members only the presence is compared.
+# These members differ from run to run, so the test compares only whether they are set.
 VOLATILE = {"uuid", "createTime", "updateTime", "pid", "dataDir"}
 
 
@@ -89,7 +89,8 @@ class LikeStockTest(unittest.TestCase):
             early.wait("Application", "applicationRemoved")
             early.wait("Object", "objectRemoved", 3)
             calls = {kind: comparable(each) for kind, each in early.calls.items()}
-            # The registry's own objects change in no fixed order, and the stock one also reports unchanged ones.
+            # The registry's own objects change in no fixed order, and the stock registry also reports unchanged
+            # objects.
             calls["Object"][5:] = sorted({str(call) for call in calls["Object"][5:]})
             return calls | {f"late {kind}": comparable(each[0]) for kind, each in late.calls.items()}
 
@@ -110,7 +111,7 @@ class ObserverTest(NodeTest):
     def wait_observers(self, replica: Replica, count: int) -> None:
         wait_until(lambda: replica.metrics()["muster_observers"] == count, f"{replica.name} has {count} observers")
 
-    def test_changes_that_share_a_commit_arrive_once_and_in_order_after_any_first_picture(self) -> None:
+    def test_changes_that_share_a_commit_arrive_once_and_in_order_after_the_initial_state(self) -> None:
         replicas = [self.grid.add(name).start() for name in ("Master", "slave1")]
         self.add_object("counter")
         watchers = []
@@ -177,13 +178,13 @@ class ObserverTest(NodeTest):
             session = IceGrid.AdminSessionPrx.uncheckedCast(router.createSession("alice", "any"))
             observers = Observers(client.createObjectAdapterWithRouter("", router), router.getCategoryForClient())
             session.setObservers(*observers.proxies)
-            observers.wait_first_pictures()
+            observers.wait_initial_states()
             self.add_object("o")
             observers.wait("Object", "objectAdded")
             router.destroySession()
             self.wait_observers(master, 0)
 
-    def test_a_slave_reports_its_master_and_the_nodes_while_the_master_is_away(self) -> None:
+    def test_a_slave_keeps_reporting_its_master_and_the_nodes_while_the_master_is_down(self) -> None:
         self.start_grid(has_slave=True)
         observers = observe(self.session(self.slave))
         self.master.kill()
@@ -247,11 +248,11 @@ class ObserverTest(NodeTest):
             admin.startServer(replica.name)
             running = IceGrid.ServerDynamicInfo(replica.name, State.Active, admin.getServerPid(replica.name), True)
             wait_until(lambda: observers.calls["Node"][-1] == ("updateServer", "node1", running), "the server runs")
-            # The tool makes a server's proxy itself.
+            # The graphical tool builds the proxy of a server's admin object itself.
             process = admin.ice_identity(Ice.Identity(replica.name, admin.getServerAdminCategory()))
             properties = Ice.PropertiesAdminPrx.uncheckedCast(process, "Properties").getPropertiesForPrefix("")
             self.assertEqual(properties["Ice.ProgramName"], replica.name)
-            # It shows an error for any exception but these two.
+            # The tool shows an error for any exception except these two.
             for each in filter(None, [admin.getNodeAdmin("node1"), *map(admin.getRegistryAdmin, ("Master", "slave1"))]):
                 with contextlib.suppress(Ice.ObjectNotExistException, Ice.FacetNotExistException):
                     each.ice_fixed(session.ice_getConnection()).ice_facet("Metrics").ice_ping()

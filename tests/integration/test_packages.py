@@ -1,5 +1,5 @@
-"""The packages that `cpack` makes of a release build: their files and dependencies, and a program that is built with
-them. They are only unpacked, not installed."""
+"""The packages that `cpack` makes from a release build: their files, their dependencies, and a program that is built
+with them. The tests only unpack the packages, and do not install them."""
 
 import glob
 import os
@@ -12,7 +12,8 @@ import unittest
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.environ["MUSTER_BUILD"]
 CPACK = ["cpack", "--config", os.path.join(BUILD, "CPackConfig.cmake")]
-# This program compiles quickly, but needs an archive of the library, its headers and the headers that they include.
+# This program compiles quickly. It still needs one of the library's archives, its headers, and the headers that those
+# include.
 CONSUMER = """#include <muster/base/error.hpp>
 #include <muster/base/utf8.hpp>
 int main() { return muster::utf8_length("m") == 1 ? 0 : 1; }
@@ -59,7 +60,7 @@ class PackagesTest(unittest.TestCase):
         return {fields[5].removeprefix("."): fields[0] for fields in listed if not fields[5].endswith("/")}
 
     def depends(self, package: str, relation: str = "Depends") -> set[str]:
-        """The names of the packages that it depends on, with all alternatives."""
+        """The names of the packages that `package` depends on, including all alternatives."""
         field = run("dpkg-deb", "-f", self.packages[package], relation)
         return {re.match(r"[a-z0-9.+-]+", name.strip())[0] for name in re.split(r"[,|]", field)}
 
@@ -95,11 +96,11 @@ class PackagesTest(unittest.TestCase):
     def test_the_unit_lets_the_program_find_the_addresses_of_its_machine(self):
         with open(self.root + "/usr/lib/systemd/system/muster-registry@.service", encoding="utf-8") as file:
             families = next(line for line in file if line.startswith("RestrictAddressFamilies="))
-        # getifaddrs(3) needs netlink. Without it, endpoints without a host cannot be opened, such as those of the
-        # examples.
+        # getifaddrs(3) needs netlink. Without it, the program cannot open an endpoint that names no host, and the
+        # example configurations have such endpoints.
         self.assertIn("AF_NETLINK", families.split("=")[1].split())
 
-    def test_the_example_node_runs_as_icegridnode_and_tells_systemd_that_it_is_ready(self) -> None:
+    def test_the_example_node_runs_as_icegridnode_and_notifies_systemd_that_it_is_ready(self) -> None:
         folder = tempfile.mkdtemp(dir=self.folder)
         os.symlink(self.root + "/usr/bin/muster", folder + "/icegridnode")
         systemd = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
@@ -116,7 +117,7 @@ class PackagesTest(unittest.TestCase):
         node.terminate()
         self.assertEqual(node.wait(60), 0)
 
-    def test_libmuster_dev_has_the_library_its_headers_and_how_to_find_it(self):
+    def test_libmuster_dev_has_the_library_its_headers_and_its_cmake_and_pkg_config_files(self):
         files = self.files("libmuster-dev")
         library = os.path.dirname(next(path for path in files if path.endswith("/libmuster_runtime.a")))
         for path in ("/usr/include/muster/muster.hpp", "/usr/include/muster/actor/test_system.hpp",
@@ -126,7 +127,7 @@ class PackagesTest(unittest.TestCase):
             self.assertIn(path, files)
         self.assertFalse([path for path in files if path.startswith(("/usr/bin", "/usr/share/doc/muster/"))])
 
-    def test_copyright_says_what_linking_ice_means(self):
+    def test_the_copyright_file_names_the_licence_that_linking_ice_requires(self):
         for package in ("muster", "libmuster-dev"):
             text = self.read(f"/usr/share/doc/{package}/copyright")
             self.assertIn("Permission is hereby granted, free of charge", text)
@@ -143,9 +144,9 @@ class PackagesTest(unittest.TestCase):
             found = {owner.split(":")[0] for owner, path in owners if os.path.basename(path) == library}
             provided = run("dpkg-query", "-W", "-f", "${Provides},", *found)
             found |= {re.sub(r"\(.*", "", name).strip() for name in provided.split(",")}
-            self.assertTrue(found & names, f"{library} is of {found}")
+            self.assertTrue(found & names, f"{library} belongs to {found}")
 
-    def test_libmuster_dev_depends_on_what_its_pkg_config_file_and_its_cmake_package_look_for(self):
+    def test_libmuster_dev_depends_on_the_packages_that_its_pkg_config_and_cmake_files_require(self):
         self.assert_depends("libmuster-dev", "pkg-config", "libzeroc-ice-dev", "libexpected-dev", r"libboost1\.\d+-dev")
         self.assertNotIn("liblmdb-dev", self.depends("libmuster-dev"))
         for own, relation, example in (("muster", "Depends", "fmt"), ("muster-registry", "Recommends", "lmdb")):
@@ -154,7 +155,7 @@ class PackagesTest(unittest.TestCase):
             for module in required:
                 place = os.path.join(*self.pkg_config("--variable=pcfiledir", module), module + ".pc")
                 owner = run("dpkg", "-S", place).split(":")[0]
-                self.assertIn(owner, self.depends("libmuster-dev", relation), f"{module}.pc is of {owner}")
+                self.assertIn(owner, self.depends("libmuster-dev", relation), f"{module}.pc belongs to {owner}")
 
     def pkg_config(self, *arguments: str) -> list[str]:
         folder, = glob.glob(self.root + "/usr/lib/**/pkgconfig", recursive=True)
@@ -176,7 +177,7 @@ class PackagesTest(unittest.TestCase):
         run("ninja", "-C", build)
         run(os.path.join(build, "consumer"))
 
-    def test_each_pkg_config_module_names_all_that_its_archives_need(self) -> None:
+    def test_each_pkg_config_module_lists_all_libraries_that_its_archives_need(self) -> None:
         folder = self.consumer()
         for module, archive in (("muster", "-lmuster_runtime"), ("muster-registry", "-lmuster_registry")):
             run(os.environ["MUSTER_CXX"], "main.cpp", "-Wl,--whole-archive", archive, "-Wl,--no-whole-archive",
@@ -186,13 +187,13 @@ class PackagesTest(unittest.TestCase):
     def test_a_program_with_actors_is_built_without_the_registrys_dependencies(self) -> None:
         self.build_with_cmake(CONSUMER_BUILD, *WITHOUT_REGISTRY_DEPENDENCIES)
 
-    def test_the_registrys_libraries_are_there_if_their_dependencies_are(self) -> None:
+    def test_the_registrys_libraries_are_available_only_with_their_dependencies(self) -> None:
         self.build_with_cmake(CONSUMER_BUILD.replace("muster::runtime", "muster::ice muster::os"))
         with self.assertRaisesRegex(AssertionError, "The component registry needs spdlog"):
             self.build_with_cmake(CONSUMER_BUILD.replace("REQUIRED", "REQUIRED COMPONENTS registry"),
                                   *WITHOUT_REGISTRY_DEPENDENCIES)
 
-    def test_without_dpkg_shlibdeps_there_is_no_package_and_one_sentence_says_why(self):
+    def test_without_dpkg_shlibdeps_packaging_fails_with_an_explanation(self):
         packages = os.path.join(self.folder, "none")
         finds_nothing = ["-D", "CMAKE_FIND_USE_CMAKE_SYSTEM_PATH=0", "-D", "CMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH=0"]
         done = subprocess.run([*CPACK, "-B", packages, *finds_nothing], capture_output=True, text=True, timeout=120,

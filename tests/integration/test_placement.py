@@ -1,4 +1,4 @@
-"""A singleton and entities among real processes that are killed, stopped, cut off and restarted."""
+"""A singleton and entities on real processes that are killed, suspended, partitioned and restarted."""
 
 import os
 import time
@@ -21,7 +21,7 @@ def serve(members: list[Member], timeout_ms: int) -> None:
 
 
 def wait_served(members: list[Member]) -> None:
-    """Waits until the last member gets answers from entities on all of them, and from one singleton."""
+    """Waits until the last member gets answers from entities on all members, and from the singleton."""
     client = members[-1]
     before = client.tally().copy()
 
@@ -35,7 +35,10 @@ def wait_served(members: list[Member]) -> None:
 
 class PlacementTest(MemberTest):
     def assert_exclusive(self, interrupted: int = 0) -> None:
-        """No actor has handled a message after its successor, except so many that a pause has interrupted."""
+        """Checks that no actor has handled a message after its successor has handled one.
+
+        Each actor is allowed `interrupted` late messages, which it was handling when its process was suspended.
+        """
         latest: dict[str, str] = {}
         seen: set[str] = set()
         late: Counter[str] = Counter()
@@ -55,7 +58,7 @@ class FaultTest(PlacementTest):
         serve(members, 200)
         whole_since = time.monotonic()
 
-        # A cluster needs all votes until it has been whole for the majority delay.
+        # Until all members have been reachable for the majority delay, a majority needs the votes of all members.
         def is_established() -> bool:
             nonlocal whole_since
             if any(member.do("reachable") != once_each(members) for member in members):
@@ -67,7 +70,7 @@ class FaultTest(PlacementTest):
         members[-1].wait_answers("singleton on A", 1)
         return members
 
-    def test_the_actors_of_a_killed_and_of_a_stopped_node_start_elsewhere(self) -> None:
+    def test_the_actors_of_a_killed_and_of_a_suspended_node_start_elsewhere(self) -> None:
         killed, stopped, *others = self.start()
         killed.kill()
         others[0].wait_answers("singleton on B", 3)
@@ -106,11 +109,11 @@ class LosslessTest(PlacementTest):
             self.assertEqual(member.failures(), [], member.errors())
         self.assert_exclusive()
 
-    def test_a_released_node_delays_nothing_and_lists_the_singleton(self) -> None:
+    def test_a_node_of_the_released_version_delays_nothing_and_lists_the_singleton(self) -> None:
         members = self.start_members("AB", PATIENT)
         released = self.cluster.add("old")
         released.program = os.environ["MUSTER_RELEASED"]
-        released.start(**{"cluster.drain-timeout": None})  # which it does not know
+        released.start(**{"cluster.drain-timeout": None})  # The released version does not have this property.
         serve(members, 25_000)
         wait_served(members)
         members[0].quit()

@@ -1,8 +1,8 @@
-"""Real replicas on a disk that loses its power, and with it all or a random part of the writes that were not synced.
-Every acknowledged change must survive, on the master and on every active slave.
+"""Real replicas on a disk that loses power. The power cut loses all unsynced writes, or a random part of them. Every
+acknowledged change must survive, on the master and on every active slave.
 
-A preloaded library simulates the disk (tests/support/power_cut.cpp). It kills the replica at its next write after the
-trigger, and writes the surviving content to a separate directory.
+A preloaded library simulates the disk (tests/support/power_cut.cpp). Once the trigger file exists, the library kills
+the replica at its next write, and writes the surviving content to a separate directory.
 """
 
 import os
@@ -38,7 +38,7 @@ class CutDisk:
             "POWER_CUT_SHADOW": self.survivors,
             "POWER_CUT_TRIGGER": self.trigger,
             "POWER_CUT_SEED": str(self.seed),
-            # The preloaded library comes before that of a sanitizer, which would otherwise refuse to start.
+            # By default AddressSanitizer refuses to start if another library is loaded before its own.
             "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0:detect_leaks=0",
         }
 
@@ -59,11 +59,11 @@ class CutDisk:
 
 
 class Adder:
-    """Adds objects through a master, many at a time, until a call fails. Records which calls have returned."""
+    """Adds objects through a master, many at a time, until a call fails. Records which calls succeeded."""
 
-    def __init__(self, admin, made, prefix):
+    def __init__(self, admin, client, prefix):
         self.admin = admin
-        self.made = made
+        self.client = client
         self.prefix = prefix
         self.lock = threading.Lock()
         self.begun = set()
@@ -74,7 +74,7 @@ class Adder:
     def begin(self):
         name = f"{self.prefix}-{len(self.begun)}"
         self.begun.add(name)
-        proxy = self.made.stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000")
+        proxy = self.client.stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000")
 
         def done(future):
             with self.lock:
@@ -87,7 +87,7 @@ class Adder:
         self.admin.addObjectWithTypeAsync(proxy, TYPE).add_done_callback(done)
 
     def run(self, at_count, then):
-        """Adds objects until a call fails. Calls `then` once when `at_count` calls have returned."""
+        """Adds objects until a call fails. Calls `then` once, as soon as `at_count` calls have succeeded."""
         is_called = False
         deadline = time.monotonic() + PATIENCE_S
         while not self.failed.is_set():
@@ -106,31 +106,32 @@ class Adder:
 
 
 def objects(replica):
-    with communicator(replica.grid.locator_of(replica)) as made, \
-            admin_session(made, INSTANCE, replica.replica_name) as admin:
+    with communicator(replica.grid.locator_of(replica)) as client, \
+            admin_session(client, INSTANCE, replica.replica_name) as admin:
         return {info.proxy.ice_getIdentity().name for info in admin.getObjectInfosByType(TYPE)}
 
 
 def add_until_the_cut(replica, prefix, disk):
-    with communicator(replica.grid.locator_of(replica), Ice__RetryIntervals="-1") as made, \
-            admin_session(made, INSTANCE) as admin:
-        adder = Adder(admin, made, prefix)
+    with communicator(replica.grid.locator_of(replica), Ice__RetryIntervals="-1") as client, \
+            admin_session(client, INSTANCE) as admin:
+        adder = Adder(admin, client, prefix)
         adder.run(ACKNOWLEDGED_BEFORE_THE_CUT, disk.cut)
         return adder
 
 
 class FailingDiskTest(unittest.TestCase):
     def test_a_master_whose_disk_fails_ends_and_loses_nothing(self):
-        # The one failure must hit the database. A master survives a failure of its event log.
+        # The single injected failure must hit the database. The event log is off, because a master survives its
+        # failure.
         with Grid(properties={"Muster.Registry.EventLogSizeMax": "0"}) as grid:
             master, slave = grid.add("Master"), grid.add("slave1")
             # The start needs fewer writes and syncs than this, so the failure happens during a change.
             master.start(env={**CutDisk(master, 0).environment(), "POWER_CUT_FAIL_AT": "400"})
             slave.start()
             wait_active_slaves(master, 1)
-            with communicator(grid.locator_of(master), Ice__RetryIntervals="-1") as made, \
-                    admin_session(made, INSTANCE) as admin:
-                adder = Adder(admin, made, "failing")
+            with communicator(grid.locator_of(master), Ice__RetryIntervals="-1") as client, \
+                    admin_session(client, INSTANCE) as admin:
+                adder = Adder(admin, client, "failing")
                 adder.run(1, lambda: None)
             self.assertEqual(master.wait_end(), 1)
             self.assertIn("event=storage_failed", master.log())
@@ -147,7 +148,7 @@ class PowerCutTest(unittest.TestCase):
         self.assertEqual(found - before - adder.begun, set(), "objects that no client has added")
         return found
 
-    def test_a_master_has_what_it_has_acknowledged(self):
+    def test_a_master_keeps_every_acknowledged_change(self):
         with Grid() as grid:
             master = grid.add("Master")
             before = set()
@@ -160,7 +161,7 @@ class PowerCutTest(unittest.TestCase):
                 before = self.check(master, adder, before)
                 master.stop()
 
-    def test_a_slave_that_takes_the_masters_place_has_what_was_acknowledged(self):
+    def test_a_promoted_slave_has_every_acknowledged_change(self):
         for seed in (0, 3):
             with self.subTest(seed=seed), Grid() as grid:
                 master, slave = grid.add("Master"), grid.add("slave1")

@@ -14,19 +14,19 @@ from support.ports import free_port
 
 
 def add(replica, name, master="Master"):
-    with communicator(replica.grid.locator_of(replica)) as made, admin_session(made, INSTANCE, master) as admin:
-        admin.addObjectWithType(made.stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Test::Object")
+    with communicator(replica.grid.locator_of(replica)) as client, admin_session(client, INSTANCE, master) as admin:
+        admin.addObjectWithType(client.stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Test::Object")
 
 
 def objects(replica):
-    """The names of the objects with the tests' type that this replica knows."""
-    with communicator(replica.grid.locator_of(replica)) as made, \
-            admin_session(made, INSTANCE, replica.replica_name) as admin:
+    """The names of all objects of type `::Test::Object` on this replica."""
+    with communicator(replica.grid.locator_of(replica)) as client, \
+            admin_session(client, INSTANCE, replica.replica_name) as admin:
         return sorted(info.proxy.ice_getIdentity().name for info in admin.getObjectInfosByType("::Test::Object"))
 
 
 def content(replica):
-    """The objects, adapters and applications that this replica knows."""
+    """The objects, adapters and applications on this replica."""
     with administration(replica) as (_, admin):
         return {
             "objects": {str(info.proxy) for info in admin.getObjectInfosByType("::Test::Object")},
@@ -54,9 +54,13 @@ class PromotionTest(unittest.TestCase):
         self.new.start(**{"Ice.Default.Locator": self.grid.locator})
 
     def lose_a_tail_and_promote(self, make_changes=lambda old: add(old, "tail"), silence=lambda old: old.kill()):
-        """Makes changes on the master while the slave is away. Then silences the master, and promotes the slave."""
+        """Makes changes on the master while the slave is down. Then kills or suspends the master, and promotes the
+        slave.
+
+        The changes that only the old master has are its *tail*.
+        """
         self.new.stop()
-        wait_until(lambda: self.old.metrics()["muster_active_slaves"] == 0, "the slave is out")
+        wait_until(lambda: self.old.metrics()["muster_active_slaves"] == 0, "the slave is inactive")
         make_changes(self.old)
         silence(self.old)
         self.new.replica_name = "Master"
@@ -76,7 +80,7 @@ class PromotionTest(unittest.TestCase):
         self.old.start()
         self.assertEqual(self.old.health()["term"], term)
 
-    def test_the_old_master_does_not_start_as_itself_and_says_what_to_do(self):
+    def test_the_old_master_refuses_to_start_as_master_and_says_what_to_do(self):
         self.old.kill()
         self.promote()
         self.old.start(wait=False, **{"Ice.Default.Locator": self.grid.locator_of(self.new)})
@@ -85,7 +89,7 @@ class PromotionTest(unittest.TestCase):
         self.assertIn("--force", self.old.log())
         add(self.new, "undisturbed")
 
-    def test_the_old_master_does_not_start_as_itself_where_internal_endpoints_have_no_fixed_port(self):
+    def test_the_old_master_refuses_to_start_as_master_even_without_fixed_internal_ports(self):
         anywhere = "tcp -h 127.0.0.1"
         for locator in (True, False):
             with self.subTest(promoted_with_a_locator=locator), \
@@ -125,7 +129,7 @@ class PromotionTest(unittest.TestCase):
         subprocess.run([MUSTER, "db", "diverged", tails[0], "--apply",
                         f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"], check=True, timeout=60)
         self.assertEqual(objects(self.new), ["acknowledged", "after", "tail"])
-        wait_until(lambda: objects(self.old) == ["acknowledged", "after", "tail"], "the slave has it too")
+        wait_until(lambda: objects(self.old) == ["acknowledged", "after", "tail"], "the slave has the change")
 
     def test_a_tail_with_changes_of_every_kind_can_be_applied_again(self):
         for name in ("moved", "removed"):
@@ -133,14 +137,14 @@ class PromotionTest(unittest.TestCase):
         lost = {}
 
         def change(old):
-            with administration(old) as (made, admin):
-                registry = locator_of(made).getRegistry()
+            with administration(old) as (client, admin):
+                registry = locator_of(client).getRegistry()
                 for adapter in ("kept", "taken back", "removed"):
-                    registry.setReplicatedAdapterDirectProxy(adapter, "group", made.stringToProxy("x:tcp -p 1"))
+                    registry.setReplicatedAdapterDirectProxy(adapter, "group", client.stringToProxy("x:tcp -p 1"))
                 registry.setAdapterDirectProxy("taken back", None)
                 admin.removeAdapter("removed")
-                admin.addObjectWithType(made.stringToProxy("added@kept"), "::Test::Object")
-                admin.updateObject(made.stringToProxy("moved@kept"))
+                admin.addObjectWithType(client.stringToProxy("added@kept"), "::Test::Object")
+                admin.updateObject(client.stringToProxy("moved@kept"))
                 admin.removeObject(Ice.Identity(name="removed"))
                 for name in ("updated", "synced", "removed"):
                     admin.addApplication(IceGrid.ApplicationDescriptor(name=name))
@@ -182,18 +186,19 @@ class PromotionTest(unittest.TestCase):
         self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
         self.assertEqual(objects(self.new), ["acknowledged", "one", "two"])
 
-    def test_a_master_that_resumes_beside_its_successor_accepts_no_changes(self):
-        # The master has a connection to the slave from an earlier question. It ends while the master is suspended.
+    def test_a_master_that_resumes_after_a_promotion_accepts_no_changes(self):
+        # After this restart the master has a connection to the slave, from its search for other replicas. That
+        # connection closes while the master is suspended.
         self.old.stop()
         self.old.start(**{"Muster.Registry.MasterSilenceTimeout": "1000"})
         wait_active_slaves(self.old, 1)
-        with administration(self.old) as (made, admin):
+        with administration(self.old) as (client, admin):
             before = self.old.health()["serial"]
             self.old.suspend()
             self.promote()
             self.old.resume()
             with self.assertRaises(IceGrid.DeploymentException) as refused:
-                admin.addObjectWithType(made.stringToProxy("late:tcp -h 127.0.0.1 -p 10000"), "::Test::Object")
+                admin.addObjectWithType(client.stringToProxy("late:tcp -h 127.0.0.1 -p 10000"), "::Test::Object")
             self.assertIn("another master has taken over", refused.exception.reason)
         self.assertEqual(self.old.health()["serial"], before)
 
@@ -207,7 +212,7 @@ class PromotionTest(unittest.TestCase):
             add(self.old, "too-late")
         add(self.new, "undisturbed")
 
-    def test_the_promoted_master_restarts_and_is_copied_beside_the_old_one_that_still_runs(self):
+    def test_the_promoted_master_restarts_and_is_copied_while_the_old_master_still_runs(self):
         self.lose_a_tail_and_promote(silence=lambda old: old.suspend())
         add(self.new, "after")
         self.old.resume()
@@ -231,10 +236,10 @@ class PromotionTest(unittest.TestCase):
             stranger.start(wait=False, **{"Ice.Default.Locator": self.grid.locator_of(self.old)})
             stranger.wait_phase("refused")
             stranger.wait_log("--initdb-from-replica")
-            wait_until(lambda: "slave2" in self.old.log(), "the master's log names the one it refused")
+            wait_until(lambda: "slave2" in self.old.log(), "the master's log names the refused slave")
             self.assertEqual(objects(stranger), ["of-another-grid"])
 
-            # The log recommends this:
+            # These are the steps that the log recommends.
             stranger.stop()
             stranger.start("--initdb-from-replica", "Master",
                            **{"Ice.Default.Locator": self.grid.locator_of(self.old)})

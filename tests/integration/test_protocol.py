@@ -1,4 +1,4 @@
-"""The protocol between replicas, with hand-made messages: from older and newer peers, and malformed ones.
+"""The protocol between replicas, tested with hand-made messages: those of older and newer peers, and malformed ones.
 
 docs/protocols/replication.md describes the messages. The handshake has no version; later versions only append fields.
 """
@@ -143,7 +143,7 @@ class VersionTest(unittest.TestCase):
         self.assertIn(sentence[:40], self.master.log())
         return sentence
 
-    def test_a_peer_that_is_too_new_is_told_to_upgrade_us(self):
+    def test_a_peer_that_is_too_new_is_told_that_the_master_needs_an_upgrade(self):
         self.assertIn("Upgrade 'Master'", self.refused("too-new", (2, 9)))
 
     def test_a_peer_that_is_too_old_is_told_to_upgrade_itself(self):
@@ -172,11 +172,11 @@ class StrangerTest(unittest.TestCase):
         self.assertEqual(names(self.slave), {"undisturbed"})
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 1)
 
-    def test_a_wrong_count_of_bytes_ends_no_replica(self):
+    def test_a_wrong_sequence_size_crashes_no_replica(self):
         def sized(content):
             return bytes([len(content)]) + content
 
-        # This claims a sequence of 2^31 - 1 bytes, but has only a few.
+        # These parameters announce a sequence of 2^31 - 1 bytes, but contain only 50.
         parameters = b"\xff\xff\xff\xff\x7f" + b"x" * 50
         for operation, before in ((b"deliver", b""), (b"setAdapter", sized(b"id") + sized(b"")),
                                   (b"setServerProcess", sized(b"id"))):
@@ -208,7 +208,7 @@ class StrangerTest(unittest.TestCase):
                 stranger.remote.setAdapter("smuggled", "", b"\x00\x00")
             self.assertIn("active slave", refused.exception.reason)
 
-    def test_a_stranger_does_not_end_a_replica(self):
+    def test_an_unknown_peer_cannot_shut_down_a_replica(self):
         for replica in (self.master, self.slave):
             with Peer(replica, "stranger") as stranger:
                 stranger.remote.shutdown()

@@ -1,5 +1,4 @@
-"""Nodes of a cluster of receptionists as real processes: what they register is found everywhere, whatever happens to
-them."""
+"""Cluster nodes as real processes. All nodes agree on the registrations, even when nodes leave, pause or crash."""
 
 import os
 import signal
@@ -11,21 +10,25 @@ from support.certificates import Authority
 from support.grid import MUSTER, free_port, wait_until
 from support.receptionists import QUICK, Cluster, members_of, shown, wait_equal, wait_met
 
-# The limit for steps of tens of milliseconds. Sanitizers and a busy machine slow everything down.
-AT_ONCE_S = 10 if os.environ.get("MUSTER_SANITIZED") else 1
-# For a kill -9 it is milliseconds. Probes with the timings that a node has by itself cannot find it within less than a
-# second (a timeout, that of others that are asked, a suspicion), so whatever is below comes of the closed connections.
+# The time limit for steps that take tens of milliseconds. Sanitizers and a busy machine slow everything down.
+IMMEDIATE_S = 10 if os.environ.get("MUSTER_SANITIZED") else 1
+# Nodes notice a kill -9 within milliseconds, because the connections close. With the default timings, probes need more
+# than a second: a direct probe, indirect probes, and the suspicion time. So a result below 300 ms shows that the nodes
+# reacted to the closed connections.
 KILLED_WITHIN_MS = 10_000 if os.environ.get("MUSTER_SANITIZED") else 300
 
 
 def microseconds():
-    """The clock of the events' `t_us`."""
+    """The current time, on the same clock as the field `t_us` of events."""
     return time.monotonic_ns() // 1000
 
 
-def kill_thrice(test, survivors, victim):
-    """kill -9, and again after each new start: `refs` of all survivors are smaller at once, `all_refs` are not, and
-    their listings are equal, to the incarnation and in one order."""
+def kill_three_times(test, survivors, victim):
+    """Kills the victim with SIGKILL three times, and restarts it in between.
+
+    Each time, the victim's actor must leave `refs` of all survivors immediately, but stay in `all_refs`. The survivors'
+    listings must be equal, including the incarnations and the order.
+    """
     alive = [f"{node.name}/user/of-{node.name}" for node in survivors]
     all_actors = [*alive, f"{victim.name}/user/of-{victim.name}"]
     for node in survivors:
@@ -44,24 +47,24 @@ def kill_thrice(test, survivors, victim):
         smaller = [node.wait_listing("work", alive, since=mark) for node, mark in zip(survivors, since)]
         took_ms.append((max(event["t_us"] for event in smaller) - begun) / 1000)
         for event in smaller:
-            test.assertEqual(shown(event["all_refs"]), sorted(all_actors), "not given up yet")
+            test.assertEqual(shown(event["all_refs"]), sorted(all_actors), "the victim is still a member")
         wait_equal("work", survivors, alive, all_refs=all_actors)
         for node, mark in zip(survivors, since):
             node.wait_member(victim.name, "unreachable", since=mark)
     print("kill -9: refs smaller everywhere after", ", ".join(f"{ms:.1f}" for ms in took_ms), "ms", end=" ", flush=True)
-    # The middle one: a machine may be busy with something else at one moment, but not at each.
+    # The test checks the median, because a busy machine may delay one of the three measurements.
     test.assertLess(sorted(took_ms)[1], KILLED_WITHIN_MS)
 
 
 class KillTest(unittest.TestCase):
-    """With the timings that a node has by itself."""
+    """These nodes use the default timings."""
 
-    def test_kill_9_makes_refs_smaller_at_once_and_equal_at_all_survivors(self):
+    def test_kill_9_immediately_shrinks_refs_equally_at_all_survivors(self):
         cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))
         *survivors, victim = cluster.start("A", "B", "C", "D", "E")
-        kill_thrice(self, survivors, victim)
+        kill_three_times(self, survivors, victim)
 
-    def test_kill_9_makes_refs_smaller_at_once_and_equal_at_all_survivors_over_ssl(self):
+    def test_kill_9_immediately_shrinks_refs_equally_at_all_survivors_over_ssl(self):
         cluster = self.enterContext(Cluster(protocol="ssl", properties=dict.fromkeys(QUICK)))
         authority = Authority(cluster.directory, "ours")
         *survivors, victim = nodes = [cluster.add(name) for name in "ABC"]
@@ -69,7 +72,7 @@ class KillTest(unittest.TestCase):
             node.properties.update(authority.issue(node.name))
             node.start()
         wait_met(*nodes)
-        kill_thrice(self, survivors, victim)
+        kill_three_times(self, survivors, victim)
 
 
 class ThreeNodesTest(unittest.TestCase):
@@ -89,12 +92,12 @@ class ThreeNodesTest(unittest.TestCase):
         for node in self.nodes:
             node.wait_listing("printer", ["B/user/ink"])
 
-    def test_keys_may_have_blanks_and_any_character(self):
+    def test_keys_may_contain_spaces_and_non_ascii_characters(self):
         self.b.follow('"third floor \\u00e9"')
         self.a.tell('register "third floor é" laser')
         self.b.wait_listing("third floor é", ["A/user/laser"])
 
-    def test_what_is_sent_reaches_all_and_comes_back(self):
+    def test_a_message_reaches_all_listed_actors_and_is_echoed(self):
         for node, name in ((self.a, "one"), (self.b, "two")):
             node.register("work", name)
         self.c.follow("work")
@@ -106,7 +109,7 @@ class ThreeNodesTest(unittest.TestCase):
         for name in ("A", "B"):
             self.c.wait_event("echoed", lambda event, name=name: event["ref"]["node"] == name)
 
-    def test_an_actor_that_stops_is_gone_everywhere_and_its_watchers_are_told(self):
+    def test_a_stopped_actor_leaves_all_listings_and_its_watchers_are_notified(self):
         self.a.register("work", "goes")
         self.b.follow("work")
         self.b.wait_listing("work", ["A/user/goes"])
@@ -116,7 +119,7 @@ class ThreeNodesTest(unittest.TestCase):
         self.b.wait_listing("work", [], since=since)
         self.assertEqual(self.b.wait_event("terminated")["ref"]["path"], "/user/goes")
 
-    def test_an_actor_that_is_kept_stays_listed_and_what_it_is_sent_is_a_dead_letter(self):
+    def test_a_stopped_actor_registered_with_keep_stays_listed_and_its_messages_are_dead_letters(self):
         self.a.tell("register work stays --keep")
         self.b.follow("work")
         self.b.wait_listing("work", ["A/user/stays"])
@@ -125,7 +128,7 @@ class ThreeNodesTest(unittest.TestCase):
         self.assertEqual(self.b.wait_event("dead_letter")["to"]["path"], "/user/stays")
         wait_equal("work", self.nodes, ["A/user/stays"])
 
-    def test_a_leave_is_seen_at_once(self):
+    def test_a_leave_is_seen_immediately(self):
         self.c.register("work", "goes")
         self.a.follow("work")
         self.a.wait_listing("work", ["C/user/goes"])
@@ -134,14 +137,14 @@ class ThreeNodesTest(unittest.TestCase):
         self.assertTrue(self.c.ask("leave", "left")["asked"])
         self.a.wait_listing("work", [], field="all_refs", since=since)
         left = self.a.wait_member("C", "left")
-        self.assertLess(left["t_us"] - begun, AT_ONCE_S * 1e6)
+        self.assertLess(left["t_us"] - begun, IMMEDIATE_S * 1e6)
         paths = [ref["path"] for ref in self.c.listing("work")["refs"]]
-        self.assertEqual(paths, ["/user/goes"], "alone, it has its own")
+        self.assertEqual(paths, ["/user/goes"], "a node that has left still lists its own actors")
         self.assertEqual(self.c.quit(), 0)
 
-    def test_every_way_to_end_is_a_leave_and_good(self):
+    def test_quit_sigterm_and_end_of_input_each_leave_the_cluster_and_exit_with_0(self):
         self.assertEqual(self.a.quit(), 0)
-        self.assertEqual(self.a.errors(), "", "nothing to warn of")
+        self.assertEqual(self.a.errors(), "", "a normal exit logs no warning")
         self.b.process.send_signal(signal.SIGTERM)
         self.assertEqual(self.b.wait_end(), 0)
         self.c.wait_member("A", "left")
@@ -155,15 +158,15 @@ class ThreeNodesTest(unittest.TestCase):
         self.assertEqual(refused["reason"], "invalid_key")
         self.assertEqual(self.a.wait_event("terminated")["ref"], refused["ref"])
 
-    def test_a_mistake_is_an_error_with_its_line_and_times_never_fall(self):
+    def test_an_unknown_command_reports_its_line_and_event_times_never_decrease(self):
         error = self.a.ask("regster x", "error")
         self.assertIn("'regster' is not a command; allowed are register", error["sentence"])
-        self.assertEqual(error["line"], self.a.lines_told)
+        self.assertEqual(error["line"], self.a.lines_sent)
         times = [event["t_us"] for event in self.a.events()]
         self.assertEqual(times, sorted(times))
 
-    def test_a_node_whose_output_is_not_read_goes_on(self):
-        # More than a pipe holds, and the test does not read it.
+    def test_a_node_keeps_working_when_its_output_is_not_read(self):
+        # The node prints more than a pipe holds, and the test never reads that output.
         with subprocess.Popen([MUSTER, "receptionist", "--json", "--name", "D", "--seed", self.a.endpoint],
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as deaf:
             self.addCleanup(deaf.kill)
@@ -183,7 +186,7 @@ class MembersTest(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster())
 
-    def test_nodes_that_start_at_once_with_the_same_seeds_are_one_cluster(self):
+    def test_nodes_that_start_together_with_the_same_seeds_form_one_cluster(self):
         nodes = [self.cluster.add(name) for name in "ABCDE"]
         for node in nodes:
             node.start(seeds=nodes[:3], wait=False)
@@ -192,14 +195,14 @@ class MembersTest(unittest.TestCase):
             node.register("work", f"of-{node.name}")
         wait_equal("work", nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
 
-    def test_a_registration_before_the_cluster_is_found_survives(self):
+    def test_a_registration_made_before_joining_survives(self):
         a, b = self.cluster.add("A"), self.cluster.add("B")
         b.start(seeds=[a], wait=False)
         b.register("work", "early")
         a.start(seeds=[])
         wait_equal("work", (a, b), ["B/user/early"])
 
-    def test_a_node_that_starts_again_at_its_address_is_a_new_one_at_once(self):
+    def test_a_node_restarted_at_the_same_address_immediately_replaces_its_old_incarnation(self):
         a, b = self.cluster.start("A", "B")
         b.register("work", "old")
         a.follow("work")
@@ -212,7 +215,7 @@ class MembersTest(unittest.TestCase):
         self.assertNotEqual(before["node_incarnation"], after["node_incarnation"])
         wait_equal("work", (a, b), ["B/user/new"])
 
-    def test_registrations_go_when_their_node_is_removed(self):
+    def test_registrations_disappear_when_their_node_is_removed(self):
         self.cluster.properties["cluster.removal-timeout"] = "500ms"
         a, b, c = self.cluster.start("A", "B", "C")
         b.register("work", "gone")
@@ -224,7 +227,7 @@ class MembersTest(unittest.TestCase):
         a.wait_member("B", "removed")
         wait_equal("work", (a, c), [])
 
-    def test_a_node_that_is_stopped_for_a_while_is_unreachable_and_comes_back(self):
+    def test_a_briefly_suspended_node_is_unreachable_and_comes_back(self):
         a, b, c = nodes = self.cluster.start("A", "B", "C")
         b.register("work", "slow")
         a.follow("work")
@@ -239,7 +242,7 @@ class MembersTest(unittest.TestCase):
         wait_met(*nodes)
         wait_equal("work", nodes, ["B/user/slow", "C/user/meanwhile"])
 
-    def test_a_node_that_is_stopped_for_long_is_removed_and_comes_back_as_another(self):
+    def test_a_node_suspended_for_long_is_removed_and_comes_back_with_a_new_incarnation(self):
         self.cluster.properties["cluster.removal-timeout"] = "300ms"
         a, b, c = nodes = self.cluster.start("A", "B", "C")
         b.register("work", "slow")
@@ -254,7 +257,7 @@ class MembersTest(unittest.TestCase):
         wait_equal("work", nodes, ["B/user/slow", "C/user/meanwhile"])
         self.assertNotEqual(before["node_incarnation"], b.listing("work")["refs"][0]["node_incarnation"])
 
-    def test_the_earlier_one_of_two_with_one_name_ends_and_says_which(self):
+    def test_the_older_of_two_nodes_with_one_name_exits_and_names_both_addresses(self):
         a, first = self.cluster.start("A", "twin")
         second = self.cluster.add("twin")
         second.start()
@@ -274,13 +277,13 @@ class MembersTest(unittest.TestCase):
         self.assertEqual(members_of(a), ["A"])
         self.assertEqual(members_of(stranger), ["S"])
 
-    def test_subscriptions_over_a_bound_are_rejected_by_name(self):
+    def test_subscriptions_over_the_total_limit_are_rejected_with_the_name_of_the_limit(self):
         self.cluster.properties["cluster.receptionist.max-subscribers-total"] = "1"
         a, = self.cluster.start("A")
         a.follow("one")
         rejected = a.ask("subscribe two", "rejected")
         self.assertEqual((rejected["key"], rejected["reason"], rejected["limit"]), ("two", "max_subscribers_total", 1))
-        # The first listing never comes, and nothing follows; all else continues.
+        # The rejected subscription gets no listing, now or later. All other operations keep working.
         a.register("two", "second")
         a.register("one", "first")
         a.wait_listing("one", ["A/user/first"])
@@ -291,7 +294,7 @@ class MembersTest(unittest.TestCase):
         a.follow("two")
         a.wait_listing("two", ["A/user/second"])
 
-    def test_subscriptions_over_the_bound_per_key_are_rejected_until_a_place_is_free(self):
+    def test_subscriptions_over_the_limit_per_key_are_rejected_until_a_subscriber_stops(self):
         self.cluster.properties.update({"cluster.receptionist.max-subscribers-per-key": "2",
                                         "cluster.receptionist.max-subscribers-total": "3"})
         a, b = self.cluster.start("A", "B")
@@ -305,20 +308,20 @@ class MembersTest(unittest.TestCase):
         a.follow("elsewhere")
         total = a.ask("subscribe more three", "rejected")
         self.assertEqual((total["reason"], total["limit"]), ("max_subscribers_total", 3))
-        # Nothing follows for those that were rejected; the others hear of what happens elsewhere, too.
+        # The rejected subscriber gets no listings. The accepted subscribers also see registrations on other nodes.
         b.register("work", "four")
         for name in ("one", "two"):
             a.wait_event("listing", lambda event, name=name: event.get("subscriber", {}).get("path") == f"/user/{name}"
                          and "B/user/four" in shown(event["refs"]))
         self.assertEqual([event for event in a.events("listing")
                           if event.get("subscriber", {}).get("path") == "/user/three"], [])
-        # A subscriber that ends without unsubscribing frees its places at once.
+        # A subscriber that stops without unsubscribing immediately stops counting towards the limits.
         a.ask("stop one", "terminated")
         a.tell("subscribe work three")
         a.wait_event("listing", lambda event: event.get("subscriber", {}).get("path") == "/user/three")
 
-    def test_a_bound_per_key_counts_each_node_by_itself(self):
-        # The console of a node is one subscriber to a key.
+    def test_the_limit_per_key_applies_to_each_node_separately(self):
+        # A node's console counts as one subscriber of a key, even if it subscribes twice.
         self.cluster.properties["cluster.receptionist.max-subscribers-per-key"] = "1"
         a, b = self.cluster.start("A", "B")
         for node in (a, b):
@@ -362,7 +365,7 @@ class TlsTest(unittest.TestCase):
         for node in (forger, liar):
             node.start(wait=False)
         wait_until(lambda: "impersonated" in a.errors(), "A logs the impersonation")
-        # A third one comes in while they go on trying.
+        # A third valid node joins while the two refused nodes keep trying.
         c = self.add("C").start()
         wait_met(a, b, c)
         for node in (forger, liar):
@@ -374,7 +377,7 @@ class StartTest(unittest.TestCase):
         self.cluster = self.enterContext(Cluster())
 
     def refusal(self, *options):
-        """The one line of a start that fails."""
+        """Expects that the start fails with one error line, and returns that line."""
         done = subprocess.run([MUSTER, "receptionist", *options], stdin=subprocess.DEVNULL, capture_output=True,
                               text=True, timeout=60, check=False)
         self.assertEqual(done.returncode, 1, done.stderr)
@@ -387,7 +390,7 @@ class StartTest(unittest.TestCase):
             file.write(text)
         return path
 
-    def test_a_configuration_that_cannot_be_stops_it_with_one_line(self):
+    def test_an_invalid_configuration_fails_the_start_with_one_error_line(self):
         for options, sentence in (
                 ((), "--name (cluster.node-name) is not set"),
                 (("--name", "A", "--nme", "B"), "--nme: no such option"),
@@ -410,11 +413,11 @@ class StartTest(unittest.TestCase):
             with self.subTest(options=options):
                 self.assertIn(sentence, self.refusal(*options))
 
-    def test_a_port_that_is_taken_stops_it(self):
+    def test_a_port_in_use_fails_the_start(self):
         a, = self.cluster.start("A")
         self.assertIn(str(a.port), self.refusal("--name", "B", "--listen", a.endpoint))
 
-    def test_a_configuration_file_says_all_of_it(self):
+    def test_a_configuration_file_can_replace_the_command_line_options(self):
         a, = self.cluster.start("A")
         port = free_port()
         path = self.write(f"""# A node of the tests.
@@ -434,7 +437,7 @@ cluster {{
         b.follow("one")
         self.assertEqual(b.ask("subscribe two", "rejected")["limit"], 1)
 
-    def test_people_read_lines_without_colours_where_there_is_no_terminal(self):
+    def test_text_output_has_no_colours_without_a_terminal(self):
         done = subprocess.run([MUSTER, "receptionist", "--name", "A"],
                               input='register printer laser\nsubscribe printer\nhelp\nnonsense\nquit\n',
                               capture_output=True, text=True, timeout=60, check=False)
@@ -445,7 +448,7 @@ cluster {{
         self.assertRegex(done.stdout, r"error +line=4 sentence=")
         self.assertIn("register KEY NAME", done.stdout)
 
-    def test_help_shows_how_to_begin(self):
+    def test_help_shows_an_example_command(self):
         done = subprocess.run([MUSTER, "receptionist", "--help"], capture_output=True, text=True, timeout=60,
                               check=True)
         self.assertIn('muster receptionist --name A --listen "tcp -h 127.0.0.1 -p 4070"', done.stdout)

@@ -1,4 +1,4 @@
-"""Ten nodes with default timings: a listed actor accepts messages at once, and until it is gone."""
+"""Ten nodes with default timings. An actor receives messages from the moment it is listed until its node has left."""
 
 import os
 import signal
@@ -19,7 +19,7 @@ class TenNodesTest(unittest.TestCase):
         self.talkers = []
 
     def start(self, name, port=None):
-        """A node that talks from its first moment, before it has found its cluster."""
+        """Starts a node that sends messages immediately, even before it has joined the cluster."""
         node = self.cluster.add(name, port)
         node.start(wait=False)
         self.talkers.append(Talker(node))
@@ -29,7 +29,7 @@ class TenNodesTest(unittest.TestCase):
         wait_met(*nodes)
         wait_equal(KEY, nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
 
-    def test_a_newcomer_and_the_nine_hear_each_others_first_messages_at_every_join(self):
+    def test_a_new_node_and_the_nine_others_receive_each_others_first_messages_at_every_join(self):
         nine = [self.start(name).node for name in "ABCDEFGHI"]
         self.wait_all_listed(*nine)
         wait_all_arrived(self.talkers, ARRIVES_WITHIN_S)
@@ -46,20 +46,20 @@ class TenNodesTest(unittest.TestCase):
 
     def test_nodes_that_end_in_turn_under_load_lose_no_message(self):
         first, second, *others = [self.start(name) for name in "ABCDEFGHIJ"]
-        self.wait_all_listed(*(one.node for one in self.talkers))
-        for one in (first, second):
-            one.busy.set()
-        for one in others:
+        self.wait_all_listed(*(talker.node for talker in self.talkers))
+        for talker in (first, second):
+            talker.busy.set()
+        for talker in others:
             since = first.node.mark()
-            one.end()
-            one.node.process.send_signal(signal.SIGTERM)
-            self.assertEqual(one.node.wait_end(), 0)
-            first.node.wait_member(one.node.name, "left", since=since)
-        for one in (first, second):
-            one.end()
+            talker.end()
+            talker.node.process.send_signal(signal.SIGTERM)
+            self.assertEqual(talker.node.wait_end(), 0)
+            first.node.wait_member(talker.node.name, "left", since=since)
+        for talker in (first, second):
+            talker.end()
         wait_all_arrived(self.talkers, ARRIVES_WITHIN_S)
-        for one in self.talkers:
-            self.assertEqual(one.node.events("dead_letter"), [])
+        for talker in self.talkers:
+            self.assertEqual(talker.node.events("dead_letter"), [])
 
     def test_the_last_message_of_a_node_without_registrations_arrives(self):
         nodes = self.cluster.start(*"ABCDE")

@@ -1,4 +1,4 @@
-"""Nodes of a cluster of receptionists whose network delays, loses, and falls apart."""
+"""Cluster nodes on a network that delays messages, loses them, or is partitioned."""
 
 import os
 import sys
@@ -11,7 +11,7 @@ from support.receptionists import Cluster, wait_equal, wait_met
 
 class NetworkTest(unittest.TestCase):
     def start(self, network, **properties):
-        """Three nodes, in a network."""
+        """Starts three nodes on this network."""
         self.network = self.enterContext(network)
         properties = {f"cluster.{name.replace('_', '-')}": value for name, value in properties.items()}
         cluster = self.enterContext(Cluster(properties={"cluster.silence-timeout": "2s", **properties}))
@@ -24,7 +24,7 @@ class NetworkTest(unittest.TestCase):
 
 
 class LossTest(NetworkTest):
-    def test_loss_of_a_fifth_and_50_ms_of_delay_lose_no_registration(self):
+    def test_20_percent_loss_and_50_ms_of_delay_lose_no_registration(self):
         nodes = self.start(BadNetwork(loss=0.2, delay_s=0.05))
         kept = []
         for node in nodes:
@@ -39,7 +39,7 @@ class LossTest(NetworkTest):
 
 
 class PartitionTest(NetworkTest):
-    """Uses the test proxy, which needs no privileges."""
+    """Partitions the nodes with `BadNetwork`, whose proxies need no privileges."""
 
     @staticmethod
     def make_network():
@@ -52,7 +52,7 @@ class PartitionTest(NetworkTest):
         wait_equal("work", nodes, ["A/user/of-A", "B/user/of-B", "C/user/of-C"])
         return a, b, c
 
-    def test_it_makes_others_unreachable_and_heals_by_itself(self):
+    def test_a_partition_makes_nodes_unreachable_and_the_cluster_recovers_automatically(self):
         a, b, c = self.start_three()
         a.follow("work")
         c.follow("work")
@@ -66,7 +66,7 @@ class PartitionTest(NetworkTest):
         wait_met(a, b, c)
         wait_equal("work", (a, b, c), ["A/user/of-A", "C/user/meanwhile", "C/user/of-C"])
 
-    def test_it_heals_by_itself_when_it_was_longer_than_the_time_of_removal(self):
+    def test_the_cluster_recovers_from_a_partition_longer_than_the_removal_timeout(self):
         a, b, c = self.start_three(removal_timeout="300ms")
         self.network.cut("C")
         for here, gone in ((a, "C"), (b, "C"), (c, "A"), (c, "B")):
@@ -79,7 +79,7 @@ class PartitionTest(NetworkTest):
         wait_met(a, b, c)
         wait_equal("work", (a, b, c), ["A/user/of-A", "C/user/meanwhile", "C/user/of-C"])
 
-    def test_where_the_majority_is_to_be_kept_the_minority_ends_and_says_why(self):
+    def test_with_keep_majority_the_minority_exits_and_says_why(self):
         a, b, c = self.start_three(keep_majority="true", majority_delay="300ms")
         self.network.cut("C")
         self.assertEqual(c.wait_end(), 1)
@@ -91,12 +91,15 @@ class PartitionTest(NetworkTest):
 
 
 class PartitionOfNamespacesTest(PartitionTest):
-    """The same by the kernel, where this process may make network namespaces. Where it may not, it says so and takes
-    the proxy; with MUSTER_NAMESPACES=required it fails instead."""
+    """The same tests with a real partition, made with network namespaces.
+
+    If this process cannot create namespaces, the tests print a note and use `BadNetwork`. With
+    MUSTER_NAMESPACES=required they fail instead.
+    """
 
     @classmethod
     def setUpClass(cls):
-        cls.reason = Namespaces.why_not()
+        cls.reason = Namespaces.unavailable_reason()
         if cls.reason and os.environ.get("MUSTER_NAMESPACES") == "required":
             raise AssertionError(f"network namespaces cannot be made here: {cls.reason}")
         print("PartitionOfNamespacesTest:", "by network namespaces" if not cls.reason else

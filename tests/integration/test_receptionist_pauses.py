@@ -1,5 +1,8 @@
-"""Ten nodes with default timings, some of which are paused (SIGSTOP). A pause of 2 s goes unnoticed. After 5 s and
-30 s the paused nodes have left `refs` everywhere. Neither is removed early, and both keep their incarnation."""
+"""Ten nodes with default timings, some of which are paused with SIGSTOP.
+
+A pause of 2 s changes no listing. During a pause of 5 s or 30 s, the node's actors leave `refs` on all other nodes. The
+paused node is not removed from the cluster, and it keeps its incarnation.
+"""
 
 import os
 import threading
@@ -13,13 +16,13 @@ GONE_WITHIN_S = 30 if os.environ.get("MUSTER_SANITIZED") else 5
 
 
 def lacks(node):
-    """Whether an event is a listing in whose `refs` this node has nothing."""
+    """Returns a predicate that matches a listing whose `refs` contain no actor of this node."""
     return lambda event: event["answers"] == "subscribe" and all(ref["node"] != node.name for ref in event["refs"])
 
 
 class PausesTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # None: as it is by itself
+        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # None keeps the default.
         self.nodes = self.cluster.start("A", "Short", "Long", *"DEFGHIJ")
         self.a, self.short, self.long, self.d, self.e, *more = self.nodes
         self.others = (self.a, self.d, self.e, *more)
@@ -31,7 +34,7 @@ class PausesTest(unittest.TestCase):
             node.follow("work")
 
     def pause(self, node, how_long_s, meanwhile):
-        """Stops the node for so long, sees that it leaves the `refs` of all others and comes back."""
+        """Suspends the node for `how_long_s`. Checks that it leaves the `refs` of all other nodes, and then returns."""
         since = {other.name: other.mark() for other in self.others}
         begun = time.monotonic()
         node.suspend()
@@ -40,7 +43,7 @@ class PausesTest(unittest.TestCase):
                 other.wait_event("listing", lacks(node), since=since[other.name])
             gone = time.monotonic() - begun
             meanwhile()
-            # The length of the stop is what is tested.
+            # This fixed wait is intended: the test is about the length of the pause.
             threading.Event().wait(max(0.0, begun + how_long_s - time.monotonic()))
         finally:
             node.resume()
@@ -50,20 +53,20 @@ class PausesTest(unittest.TestCase):
               f"stop of {how_long_s} s;", end=" ", flush=True)
         self.assertLess(gone, GONE_WITHIN_S)
 
-    def test_a_stop_of_2_seconds_changes_no_listing(self):
+    def test_a_pause_of_2_seconds_changes_no_listing(self):
         since = {node.name: node.mark() for node in self.nodes}
         self.short.suspend()
-        threading.Event().wait(2)  # The length of the stop is what is tested.
+        threading.Event().wait(2)  # This fixed wait is intended: the test is about the length of the pause.
         self.short.resume()
-        # Whatever the others had to say of the stop comes before this.
+        # Any listing that the pause has caused arrives before the listing with this registration.
         self.short.register("work", "afterwards")
         wait_equal("work", self.nodes, [*self.all, "Short/user/afterwards"])
         for node in self.nodes:
-            told = [shown(event["refs"]) for event in node.events()[since[node.name]:]
-                    if event["event"] == "listing" and event["answers"] == "subscribe"]
-            self.assertEqual(told, [sorted([*self.all, "Short/user/afterwards"])], node.name)
+            listings = [shown(event["refs"]) for event in node.events()[since[node.name]:]
+                        if event["event"] == "listing" and event["answers"] == "subscribe"]
+            self.assertEqual(listings, [sorted([*self.all, "Short/user/afterwards"])], node.name)
 
-    def test_stops_of_5_and_of_30_seconds_remove_no_node_and_end_in_equal_listings(self):
+    def test_pauses_of_5_and_of_30_seconds_remove_no_node_and_end_in_equal_listings(self):
         incarnations = {node.name: node.listing("work")["refs"] for node in self.nodes}
         failures = []
 
@@ -80,14 +83,14 @@ class PausesTest(unittest.TestCase):
         long = threading.Thread(target=in_parallel, args=(self.long, 30, change_something))
         long.start()
         in_parallel(self.short, 5, lambda: None)
-        smaller = self.a.wait_listing("work", [one for one in self.all if not one.startswith(("Long", "E"))]
+        smaller = self.a.wait_listing("work", [ref for ref in self.all if not ref.startswith(("Long", "E"))]
                                       + ["D/user/meanwhile"])
-        self.assertIn("Long/user/of-Long", [ref["node"] + ref["path"] for ref in smaller["all_refs"]], "not given up")
+        self.assertIn("Long/user/of-Long", [ref["node"] + ref["path"] for ref in smaller["all_refs"]], "still a member")
         long.join()
         self.assertEqual(failures, [])
 
         wait_met(*self.nodes)
-        wait_equal("work", self.nodes, [one for one in self.all if not one.startswith("E")] + ["D/user/meanwhile"])
+        wait_equal("work", self.nodes, [ref for ref in self.all if not ref.startswith("E")] + ["D/user/meanwhile"])
         for node in self.nodes:
             self.assertEqual([event for event in node.events("member") if event["status"] == "removed"], [])
             self.assertEqual(node.events("renamed"), [], "no node needed a new incarnation")

@@ -1,4 +1,4 @@
-"""Dynamic registration: which adapters servers may register, how refusals look, and when a commit is needed."""
+"""Dynamic registration: which adapters servers may register, how refusals are reported, and when a commit is needed."""
 
 import unittest
 
@@ -9,13 +9,13 @@ from support.objects import administration, duration_s, wait_active_slaves
 from test_locate import hello_server, ping
 
 
-def proxy(made, port=10000):
-    return made.stringToProxy(f"dummy:tcp -h 127.0.0.1 -p {port}")
+def proxy(client, port=10000):
+    return client.stringToProxy(f"dummy:tcp -h 127.0.0.1 -p {port}")
 
 
-def registry_at(made, replica):
-    """The registry for servers, with this replica's endpoint only. Clients choose among several endpoints at random."""
-    registry = locator_of(made).getRegistry()
+def registry_at(client, replica):
+    """The locator registry, restricted to this replica's endpoint. Otherwise Ice would pick an endpoint at random."""
+    registry = locator_of(client).getRegistry()
     return registry.ice_endpoints([endpoint for endpoint in registry.ice_getEndpoints()
                                    if endpoint.getInfo().port == replica.server_port])
 
@@ -32,22 +32,22 @@ class RulesTest(unittest.TestCase):
         self.master = self.grid.add("Master").start()
         self.slave = self.grid.add("slave1").start()
         wait_active_slaves(self.master, 1)
-        self.made = self.enterContext(communicator())
+        self.client = self.enterContext(communicator())
         self.registries = {}
         for replica in (self.master, self.slave):
             local = self.enterContext(communicator(self.grid.locator_of(replica)))
             self.registries[replica.name] = registry_at(local, replica)
 
     def find(self, replica, adapter_id):
-        with communicator(self.grid.locator_of(replica)) as made:
-            return locator_of(made).findAdapterById(adapter_id)
+        with communicator(self.grid.locator_of(replica)) as client:
+            return locator_of(client).findAdapterById(adapter_id)
 
-    def test_a_registered_adapter_is_found_at_once_on_every_replica_and_a_null_proxy_removes_it(self):
+    def test_a_registered_adapter_is_found_immediately_on_every_replica_and_a_null_proxy_removes_it(self):
         for name, registry in self.registries.items():
             for port in (10000, 10001):
-                registry.setAdapterDirectProxy(f"by-{name}", proxy(self.made, port))
+                registry.setAdapterDirectProxy(f"by-{name}", proxy(self.client, port))
                 for replica in (self.master, self.slave):
-                    self.assertEqual(str(self.find(replica, f"by-{name}")), str(proxy(self.made, port)))
+                    self.assertEqual(str(self.find(replica, f"by-{name}")), str(proxy(self.client, port)))
             registry.setAdapterDirectProxy(f"by-{name}", None)
             for replica in (self.master, self.slave):
                 with self.assertRaises(Ice.AdapterNotFoundException):
@@ -56,62 +56,62 @@ class RulesTest(unittest.TestCase):
 
     def test_repeating_a_registration_causes_no_commit(self):
         for name, registry in self.registries.items():
-            registry.setReplicatedAdapterDirectProxy(f"by-{name}", "group", proxy(self.made))
+            registry.setReplicatedAdapterDirectProxy(f"by-{name}", "group", proxy(self.client))
             before = committed(self.master), committed(self.slave)
             for _ in range(20):
-                registry.setReplicatedAdapterDirectProxy(f"by-{name}", "group", proxy(self.made))
+                registry.setReplicatedAdapterDirectProxy(f"by-{name}", "group", proxy(self.client))
             self.assertEqual((committed(self.master), committed(self.slave)), before)
-            registry.setReplicatedAdapterDirectProxy(f"by-{name}", "group", proxy(self.made, 10001))
+            registry.setReplicatedAdapterDirectProxy(f"by-{name}", "group", proxy(self.client, 10001))
             self.assertEqual(committed(self.master), before[0] + 1)
 
     def test_the_last_of_several_concurrent_registrations_wins(self):
         for name, registry in self.registries.items():
             for number in range(50):
-                registry.setAdapterDirectProxy(f"by-{name}", proxy(self.made))
+                registry.setAdapterDirectProxy(f"by-{name}", proxy(self.client))
                 for request in [registry.setAdapterDirectProxyAsync(f"by-{name}", value)
-                                for value in (None, proxy(self.made))]:
+                                for value in (None, proxy(self.client))]:
                     request.result()
                 self.assertTrue(self.find(self.master, f"by-{name}"), f"through {name}, attempt {number}")
 
     def test_a_dynamic_group_exists_while_it_has_members(self):
         registry = self.registries["slave1"]
         for number in (1, 2):
-            registry.setReplicatedAdapterDirectProxy(f"member{number}", "group", proxy(self.made, 10000 + number))
+            registry.setReplicatedAdapterDirectProxy(f"member{number}", "group", proxy(self.client, 10000 + number))
         for replica in (self.master, self.slave):
             ports = {endpoint.getInfo().port for endpoint in self.find(replica, "group").ice_getEndpoints()}
             self.assertEqual(ports, {10001, 10002})
-        registry.setReplicatedAdapterDirectProxy("member1", "other", proxy(self.made, 10001))
+        registry.setReplicatedAdapterDirectProxy("member1", "other", proxy(self.client, 10001))
         self.assertEqual(len(self.find(self.slave, "group").ice_getEndpoints()), 1)
         registry.setReplicatedAdapterDirectProxy("member2", "group", None)
         with self.assertRaises(Ice.AdapterNotFoundException):
             self.find(self.master, "group")
 
-    def test_an_adapter_without_endpoints_is_no_error(self):
+    def test_an_adapter_without_endpoints_is_accepted(self):
         for name, registry in self.registries.items():
-            registry.setAdapterDirectProxy(f"by-{name}", self.made.stringToProxy("dummy"))
+            registry.setAdapterDirectProxy(f"by-{name}", self.client.stringToProxy("dummy"))
             self.assertEqual(self.find(self.slave, f"by-{name}").ice_getEndpoints(), ())
 
-    def test_a_deployed_group_takes_no_dynamic_member(self):
+    def test_a_deployed_group_refuses_dynamic_members(self):
         with administration(self.master) as (_, admin):
             admin.addApplication(IceGrid.ApplicationDescriptor(
                 name="app", replicaGroups=[IceGrid.ReplicaGroupDescriptor(
                     id="Deployed", loadBalancing=IceGrid.RandomLoadBalancingPolicy(nReplicas="0"))]))
         for name, registry in self.registries.items():
             with self.assertRaises(Ice.InvalidReplicaGroupIdException):
-                registry.setReplicatedAdapterDirectProxy(f"by-{name}", "Deployed", proxy(self.made))
+                registry.setReplicatedAdapterDirectProxy(f"by-{name}", "Deployed", proxy(self.client))
             with self.assertRaises(Ice.AdapterNotFoundException):
                 self.find(self.slave, f"by-{name}")
-        # The group is known but has no member, which is not an exception.
+        # For a known group without members, the locator returns a null proxy instead of an exception.
         self.assertIsNone(self.find(self.slave, "Deployed"))
         with administration(self.master) as (_, admin):
             admin.removeApplication("app")
-        self.registries["slave1"].setReplicatedAdapterDirectProxy("now", "Deployed", proxy(self.made))
+        self.registries["slave1"].setReplicatedAdapterDirectProxy("now", "Deployed", proxy(self.client))
         self.assertEqual(len(self.find(self.master, "Deployed").ice_getEndpoints()), 1)
 
     def test_a_process_of_a_server_that_no_application_describes_is_unknown(self):
         for _, registry in self.registries.items():
             with self.assertRaises(Ice.ServerNotFoundException):
-                registry.setServerProcessProxy("nobody", Ice.ProcessPrx.uncheckedCast(proxy(self.made)))
+                registry.setServerProcessProxy("nobody", Ice.ProcessPrx.uncheckedCast(proxy(self.client)))
 
 
 class RegistrationOffTest(unittest.TestCase):
@@ -119,9 +119,9 @@ class RegistrationOffTest(unittest.TestCase):
         with Grid(properties={"IceGrid.Registry.DynamicRegistration": "0"}) as grid:
             master, slave = grid.add("Master").start(), grid.add("slave1").start()
             for replica in (master, slave):
-                with self.subTest(replica.name), communicator(grid.locator_of(replica)) as made:
+                with self.subTest(replica.name), communicator(grid.locator_of(replica)) as client:
                     with self.assertRaises(Ice.AdapterNotFoundException):
-                        registry_at(made, replica).setAdapterDirectProxy(f"at-{replica.name}", proxy(made))
+                        registry_at(client, replica).setAdapterDirectProxy(f"at-{replica.name}", proxy(client))
                     replica.wait_log(f"at-{replica.name}")
                     replica.wait_log("IceGrid.Registry.DynamicRegistration")
                     with self.assertRaises(Ice.NotRegisteredException):
@@ -133,9 +133,9 @@ class RegistrationOffTest(unittest.TestCase):
         with Grid() as grid:
             grid.add("Master").start()
             slave = grid.add("slave1", **{"IceGrid.Registry.DynamicRegistration": "0"}).start()
-            with communicator(grid.locator_of(slave)) as made:
+            with communicator(grid.locator_of(slave)) as client:
                 with self.assertRaises(Ice.AdapterNotFoundException):
-                    registry_at(made, slave).setAdapterDirectProxy("new", proxy(made))
+                    registry_at(client, slave).setAdapterDirectProxy("new", proxy(client))
             slave.wait_log("on the master and on the replica that the server uses")
 
 
@@ -145,7 +145,8 @@ class MasterAwayTest(unittest.TestCase):
         # This is long, so that only the timeout above can end the wait.
         "Muster.Registry.MasterSilenceTimeout": "60000",
     }
-    # The stock client repeats the call once, because the operation is idempotent. The rest is for a slow machine.
+    # The stock client retries the call once, because the operation is idempotent. So the call takes two forward
+    # timeouts. The remaining time is a margin for a slow machine.
     BOUND_S = 5
 
     def setUp(self):
@@ -154,17 +155,17 @@ class MasterAwayTest(unittest.TestCase):
         self.slave = self.grid.add("slave1").start()
         wait_active_slaves(self.master, 1)
 
-    def refused(self, made, adapter_id):
+    def refused(self, client, adapter_id):
         with self.assertRaises(Ice.UnknownException) as refused:
-            registry_at(made, self.slave).setAdapterDirectProxy(adapter_id, proxy(made))
+            registry_at(client, self.slave).setAdapterDirectProxy(adapter_id, proxy(client))
         return refused.exception.unknown
 
-    def test_a_stopped_master_is_a_clear_exception_in_bounded_time_and_locating_goes_on(self):
-        with hello_server(self.grid.locator_of(self.slave)), communicator(self.grid.locator_of(self.slave)) as made:
-            registry = registry_at(made, self.slave)
+    def test_with_a_suspended_master_registration_fails_in_bounded_time_and_locating_still_works(self):
+        with hello_server(self.grid.locator_of(self.slave)), communicator(self.grid.locator_of(self.slave)) as client:
+            registry = registry_at(client, self.slave)
             self.master.suspend()
-            waiting = registry.setAdapterDirectProxyAsync("late", proxy(made))
-            self.assertTrue(ping(made, "hello@HelloAdapter"))
+            waiting = registry.setAdapterDirectProxyAsync("late", proxy(client))
+            self.assertTrue(ping(client, "hello@HelloAdapter"))
             self.assertFalse(waiting.done())
 
             def refused():
@@ -178,11 +179,11 @@ class MasterAwayTest(unittest.TestCase):
             wait_active_slaves(self.master, 1)
 
             def registered():
-                registry_at(made, self.slave).setAdapterDirectProxy("afterwards", proxy(made))
+                registry_at(client, self.slave).setAdapterDirectProxy("afterwards", proxy(client))
                 return True
             wait_until(registered, "the slave forwards registrations again")
 
-    def test_a_dead_master_is_a_clear_exception_at_once(self):
+    def test_with_a_dead_master_registration_fails_immediately(self):
         with communicator(self.grid.locator_of(self.slave)) as made:
             self.master.kill()
             self.assertIn("master", self.refused(made, "orphan").lower())

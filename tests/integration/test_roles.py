@@ -1,4 +1,4 @@
-"""Refusals of masters and slaves. Each refusal names the master, or says what to do."""
+"""Requests that a replica refuses because of its role. Each refusal names the master, or says what to do."""
 
 import glob
 import time
@@ -18,12 +18,12 @@ CHANGES = {
     "removeApplication": lambda _: ("app",),
     "instantiateServer": lambda _: ("app", "node", IceGrid.ServerInstanceDescriptor()),
     "removeAdapter": lambda _: ("adapter",),
-    "addObject": lambda made: (target(made, "new"),),
-    "addObjectWithType": lambda made: (target(made, "new"), TYPE),
-    "updateObject": lambda made: (target(made, "kept"),),
+    "addObject": lambda client: (target(client, "new"),),
+    "addObjectWithType": lambda client: (target(client, "new"), TYPE),
+    "updateObject": lambda client: (target(client, "kept"),),
     "removeObject": lambda _: (Ice.Identity(name="kept"),),
 }
-AT_ONCE_S = 5
+IMMEDIATE_S = 5
 
 
 class SlaveTest(unittest.TestCase):
@@ -35,38 +35,38 @@ class SlaveTest(unittest.TestCase):
         add(self.master, "kept")
 
     def refuses_every_change(self, sentence):
-        with administration(self.slave) as (made, admin):
+        with administration(self.slave) as (client, admin):
             for name, arguments in CHANGES.items():
                 with self.subTest(operation=name):
                     begun = time.monotonic()
                     with self.assertRaises(IceGrid.DeploymentException) as refused:
-                        getattr(admin, name)(*arguments(made))
+                        getattr(admin, name)(*arguments(client))
                     self.assertIn(sentence, refused.exception.reason)
-                    self.assertLess(time.monotonic() - begun, AT_ONCE_S)
+                    self.assertLess(time.monotonic() - begun, IMMEDIATE_S)
             self.assertEqual(admin.getAllApplicationNames(), [])
         self.assertEqual(names(self.slave), {"kept"})
 
     def refuses_a_client_session(self):
-        with communicator(self.grid.locator_of(self.slave)) as made:
+        with communicator(self.grid.locator_of(self.slave)) as client:
             registry = IceGrid.RegistryPrx.uncheckedCast(
-                made.stringToProxy(f"{INSTANCE}/Registry-slave1").ice_locatorCacheTimeout(0))
+                client.stringToProxy(f"{INSTANCE}/Registry-slave1").ice_locatorCacheTimeout(0))
             with self.assertRaises(IceGrid.PermissionDeniedException) as refused:
                 registry.createSession("user", "any")
             self.assertIn("'Master'", refused.exception.reason)
 
-    def test_it_refuses_every_change_and_names_the_master(self):
+    def test_a_slave_refuses_every_change_and_names_the_master(self):
         self.refuses_every_change("'slave1' is a slave, and the master is replica 'Master'")
         self.refuses_a_client_session()
 
-    def test_it_names_the_last_master_if_none_runs(self):
+    def test_a_slave_names_the_last_known_master_if_none_runs(self):
         last = "the master, last known as replica 'Master', cannot be reached now"
         self.master.kill()
-        wait_until(lambda: self.slave.health()["master"] is None, "the slave has noticed")
+        wait_until(lambda: self.slave.health()["master"] is None, "the slave has lost its master")
         self.refuses_every_change(last)
-        # The slave remembers the name over a restart.
+        # The slave remembers the master's name after a restart.
         self.slave.kill()
         self.slave.start(wait=False)
-        wait_until(self.slave.answers, "it serves its own copy")
+        wait_until(self.slave.answers, "the slave serves its own copy")
         self.refuses_every_change(last)
         self.refuses_a_client_session()
 
@@ -86,7 +86,7 @@ class TwoMastersTest(unittest.TestCase):
         add(master, "kept")
         return grid, master, first, second
 
-    def test_two_slaves_promoted_apart_both_step_down_and_force_resolves_it(self):
+    def test_two_slaves_promoted_independently_both_step_down_and_force_resolves_the_conflict(self):
         # Only the endpoints for clients have fixed ports.
         grid, master, first, second = self.start_three(IceGrid__Registry__Internal__Endpoints="tcp -h 127.0.0.1")
         master.kill()
@@ -107,7 +107,7 @@ class TwoMastersTest(unittest.TestCase):
                 add(replica, "more")
             self.assertIn("--force", refused.exception.reason)
 
-        # The message recommends this:
+        # These are the steps that the error message recommends.
         second.stop()
         first.stop()
         first.start("--force", **{"Ice.Default.Locator": grid.locator})
@@ -121,7 +121,7 @@ class TwoMastersTest(unittest.TestCase):
         grid, master, complete, behind = self.start_three()
         behind.stop()
         wait_active_slaves(master, 1)
-        # With the second change the slave learns that the first is acknowledged.
+        # The slave learns that the first change is acknowledged when it receives the second.
         for name in ("acknowledged", "after"):
             add(master, name)
         master.kill()
@@ -130,7 +130,7 @@ class TwoMastersTest(unittest.TestCase):
         self.assertEqual(behind.wait_end(), 1)
         self.assertRegex(behind.log(), r"event=start_refused .*Start 'slave1' as the master, or this one with --force")
 
-        # With --force it becomes the master. A slave with more changes refuses to follow it.
+        # With --force the outdated slave becomes the master. The slave that has more changes refuses to follow it.
         behind.start("--force", **{"Ice.Default.Locator": grid.locator})
         add(behind, "forced")
         complete.wait_phase("refused")

@@ -1,4 +1,4 @@
-"""Path routers and topics among real processes that are killed, stopped, cut off and restarted."""
+"""Path routers and topics on real processes that are killed, suspended, partitioned and restarted."""
 
 import itertools
 import os
@@ -18,7 +18,7 @@ def serve(*members: Member) -> None:
 
 
 def wait_connected(members: list[Member]) -> None:
-    """Waits until each of these routes and publishes to exactly these."""
+    """Waits until the router and the topic of each member reach exactly these members."""
     for member in members:
         member.wait_value("routees", once_each(members))
         member.wait_value("audience", len(members))
@@ -43,12 +43,12 @@ class FaultTest(MemberTest):
         return members
 
     def check(self, members: list[Member]) -> None:
-        """The jobs and the news of the first member reach all of these."""
+        """Checks that the jobs and the published news of the first member reach all of these members."""
         wait_connected(members)
         first = publish(members[0])
 
         def has_news(member: Member) -> bool:
-            publish(members[0])  # a busy machine may make a node seem unreachable, and then it misses some
+            publish(members[0])  # Publish again: on a busy machine a node may seem unreachable and miss some news.
             return any(number >= first for number in heard(member))
 
         for member in members:
@@ -57,7 +57,7 @@ class FaultTest(MemberTest):
             numbers = heard(member)
             self.assertEqual(numbers, sorted(set(numbers)))
 
-    def test_a_killed_and_a_stopped_member_are_skipped_until_they_return(self) -> None:
+    def test_a_killed_and_a_suspended_member_are_skipped_until_they_return(self) -> None:
         *others, stopped, killed = members = self.start()
         killed.kill()
         self.check([*others, stopped])
@@ -110,7 +110,7 @@ class LosslessTest(MemberTest):
                 client.do("rest")
                 self.assertEqual(client.failures(), [])
 
-    def test_subscribers_that_block_delay_nobody(self) -> None:
+    def test_subscribers_that_block_delay_no_other_subscriber(self) -> None:
         members = self.start_members("AB", PATIENT)
         for member in members * 8:
             self.assertTrue(member.do("subscribe-stuck"))
@@ -118,7 +118,7 @@ class LosslessTest(MemberTest):
         wait_connected(members)
         self.assert_hear(members, [publish(members[0]) for _ in range(100)])
 
-    def test_a_released_node_passes_roles_on_and_is_no_routee(self) -> None:
+    def test_a_node_of_the_released_version_forwards_roles_and_is_not_a_routee(self) -> None:
         [first] = self.start_members("A", PATIENT)
         released = self.cluster.add("old")
         released.program = os.environ["MUSTER_RELEASED"]

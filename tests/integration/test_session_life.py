@@ -1,6 +1,6 @@
-"""The signs of life that keep a session, for each generation of Ice, and the end of a router's sessions.
+"""The traffic that keeps a session alive, for each version of Ice, and how the sessions of a router end.
 
-The clients are Ice 3.7, with the settings and habits of the generation that they stand for.
+All clients use Ice 3.7. They imitate other versions with those versions' settings and call patterns.
 """
 
 import itertools
@@ -31,8 +31,8 @@ class LifeTest(unittest.TestCase):
 
     def direct(self, user: str, heartbeat: Heartbeat = Heartbeat.HeartbeatOff,
                acm_timeout_s: int = TIMEOUT_S) -> IceGrid.AdminSessionPrx:
-        made = self.enterContext(communicator(self.grid.locator))
-        session = registry_of(made, self.master).createAdminSession(user, "any")
+        client = self.enterContext(communicator(self.grid.locator))
+        session = registry_of(client, self.master).createAdminSession(user, "any")
         session.ice_getConnection().setACM(acm_timeout_s, Ice.ACMClose.CloseOff, heartbeat)
         return session
 
@@ -42,11 +42,11 @@ class LifeTest(unittest.TestCase):
     def routed(self, router: Router) -> IceGrid.AdminSessionPrx:
         return self.enterContext(router.session(IceGrid.AdminSessionPrx))
 
-    def outlive_silent_sessions(self, *habits: Callable[[], object]) -> None:
-        """Repeats the habits while two silent sessions time out, one after the other. No other session may end."""
+    def outlive_silent_sessions(self, *calls: Callable[[], object]) -> None:
+        """Repeats the calls while two silent sessions time out, one after the other. No other session may end."""
         def ended() -> list[str]:
-            for habit in habits:
-                habit()
+            for call in calls:
+                call()
             return [line.split("user=")[1] for line in self.master.log().splitlines() if "session_ended" in line]
 
         for count in (1, 2):
@@ -54,11 +54,11 @@ class LifeTest(unittest.TestCase):
             wait_until(lambda: len(ended()) >= count, "the silent session has ended")
         self.assertEqual(ended(), ["silent"] * 2)
 
-    def test_each_generation_of_clients_keeps_its_session(self) -> None:
+    def test_clients_of_each_ice_version_keep_their_session(self) -> None:
         self.start(**{"Ice.StdOut": "output", "Ice.Admin.Enabled": "1"})
         self.direct("3.6-on-idle", Heartbeat.HeartbeatOnIdle)
         self.direct("3.7-always", Heartbeat.HeartbeatAlways)
-        # With the defaults of both sides, its heartbeats are one whole session timeout apart.
+        # With the defaults of client and registry, an idle client of Ice 3.8 sends one heartbeat per session timeout.
         self.direct("3.8-idle", Heartbeat.HeartbeatAlways, 2 * TIMEOUT_S)
         observe(self.direct("3.8-observing"))
         following, busy, numbers = self.direct("3.8-following"), self.direct("3.8-busy").getAdmin(), itertools.count()
@@ -82,7 +82,7 @@ class LifeTest(unittest.TestCase):
         wait_until(lambda: calling.keepAlive() or busy.ice_pingAsync().exception(), "the busy session has ended")
         beating.keepAlive()
 
-    def test_a_client_gets_signs_of_life_for_its_own(self) -> None:
+    def test_the_registry_answers_a_heartbeat_or_a_oneway_call_with_a_heartbeat(self) -> None:
         self.start(600)
         locator = self.enterContext(communicator(self.grid.locator)).getDefaultLocator()
         locator.ice_ping()
@@ -94,7 +94,8 @@ class LifeTest(unittest.TestCase):
             (sign or connection.heartbeat)()
             self.assertTrue(answered.wait(PATIENCE_S))
 
-    def test_a_waiting_request_brings_no_heartbeats_that_would_silence_a_client_with_heartbeats_on_idle(self) -> None:
+    def test_the_registry_sends_no_heartbeats_while_a_request_is_pending(self) -> None:
+        # Incoming heartbeats would stop a client with HeartbeatOnIdle from sending its own.
         self.start(**{"Muster.Registry.ProbeTimeout": "600000"})
         mute = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         admin = self.direct("waiting").getAdmin()
@@ -106,13 +107,14 @@ class LifeTest(unittest.TestCase):
         self.master.wait_log("session_ended")
         self.assertEqual((waiting.done(), heartbeats), (False, []))
 
-    def test_a_session_lives_as_long_as_its_router_has_it(self) -> None:
+    def test_a_session_lives_as_long_as_its_router_keeps_it(self) -> None:
         self.start()
         idle = [self.routed(self.router(**properties)) for properties in (
             {}, NO_CONTROL, {**NO_CONTROL, "Ice.ACM.Client.Timeout": "1"})]
-        # Like a router of Ice 3.8, this one reports a timeout and never pings: its client is busy with other objects.
-        made = self.routed(self.router(**{"Glacier2.SessionTimeout": str(TIMEOUT_S)})).ice_getCommunicator()
-        self.outlive_silent_sessions(made.stringToProxy(self.grid.locator).ice_ping)
+        # Like a router of Ice 3.8, this router reports a timeout and never pings the session. Its client calls only
+        # other objects.
+        client = self.routed(self.router(**{"Glacier2.SessionTimeout": str(TIMEOUT_S)})).ice_getCommunicator()
+        self.outlive_silent_sessions(client.stringToProxy(self.grid.locator).ice_ping)
         for session in idle:
             session.keepAlive()
 
@@ -137,7 +139,7 @@ class LifeTest(unittest.TestCase):
         self.direct("third")
         self.master.wait_log("router_lost")
 
-    def test_sessions_go_with_a_stopped_router_and_with_a_killed_one_without_a_control(self) -> None:
+    def test_sessions_end_when_their_router_is_suspended_or_is_killed_without_a_session_control(self) -> None:
         self.start(1)
         stopped, killed = self.router(), self.router(**NO_CONTROL)
         for router in (stopped, killed):

@@ -13,21 +13,21 @@ CYCLES = 100000
 IN_FLIGHT = 64
 
 
-def registry_of(made, replica):
+def registry_of(client, replica):
     suffix = "" if replica.replica_name == "Master" else f"-{replica.replica_name}"
-    return IceGrid.RegistryPrx.uncheckedCast(made.stringToProxy(f"{INSTANCE}/Registry{suffix}"))
+    return IceGrid.RegistryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Registry{suffix}"))
 
 
 def open_sessions(replica):
-    figures = replica.metrics()
-    return sum(value for name, value in figures.items() if name.startswith("muster_sessions{"))
+    metrics = replica.metrics()
+    return sum(value for name, value in metrics.items() if name.startswith("muster_sessions{"))
 
 
 class SessionsTest(unittest.TestCase):
     def setUp(self):
         self.grid = self.enterContext(Grid())
         self.master = self.grid.add("Master").start()
-        self.made = self.enterContext(self.client())
+        self.communicator = self.enterContext(self.client())
 
     def client(self, replica=None):
         return communicator(self.grid.locator_of(replica or self.master), Ice__RetryIntervals="-1")
@@ -37,11 +37,11 @@ class SessionsTest(unittest.TestCase):
         wait_active_slaves(self.master, 1)
         return slave
 
-    def session(self, made, user="alice", replica=None):
-        return registry_of(made, replica or self.master).createAdminSession(user, "any")
+    def session(self, client, user="alice", replica=None):
+        return registry_of(client, replica or self.master).createAdminSession(user, "any")
 
-    def test_a_session_ends_when_it_is_destroyed_and_its_objects_with_it(self):
-        session = self.session(self.made)
+    def test_destroying_a_session_also_destroys_its_objects(self):
+        session = self.session(self.communicator)
         admin = session.getAdmin()
         self.assertEqual(session.getReplicaName(), "Master")
         session.keepAlive()
@@ -55,12 +55,12 @@ class SessionsTest(unittest.TestCase):
         with self.client() as other:
             self.session(other)
             self.assertEqual(open_sessions(self.master), 1)
-        wait_until(lambda: open_sessions(self.master) == 0, "the session has gone with its connection")
+        wait_until(lambda: open_sessions(self.master) == 0, "the session has ended with its connection")
 
     def test_a_session_ends_when_its_client_is_silent(self):
         self.master.stop()
         self.master.start(**{"IceGrid.Registry.SessionTimeout": "1"})
-        silent = registry_of(self.made, self.master).createAdminSession("silent", "any")
+        silent = registry_of(self.communicator, self.master).createAdminSession("silent", "any")
         silent.ice_getConnection().setACM(60, Ice.ACMClose.CloseOff, Ice.ACMHeartbeat.HeartbeatOff)
         with self.client() as other:
             lively = self.session(other)
@@ -72,33 +72,33 @@ class SessionsTest(unittest.TestCase):
             silent.keepAlive()
 
     def test_session_and_admin_answer_only_on_their_own_connection(self):
-        session = self.session(self.made)
+        session = self.session(self.communicator)
         admin = session.getAdmin()
         with self.client() as other:
             for proxy in (session, admin):
-                stolen = other.stringToProxy(self.made.proxyToString(proxy))
+                stolen = other.stringToProxy(self.communicator.proxyToString(proxy))
                 with self.assertRaises(Ice.ObjectNotExistException):
                     stolen.ice_ping()
             IceGrid.RegistryPrx.uncheckedCast(registry_of(other, self.master)).createAdminSession("mallory", "any")
             with self.assertRaises(Ice.ObjectNotExistException):
                 IceGrid.AdminPrx.uncheckedCast(
-                    other.stringToProxy(self.made.proxyToString(admin))).removeObject(Ice.Identity(name="x"))
+                    other.stringToProxy(self.communicator.proxyToString(admin))).removeObject(Ice.Identity(name="x"))
         admin.getAllRegistryNames()
 
     def test_only_one_session_has_the_update_lock_and_refusals_name_it(self):
-        holder = self.session(self.made, "alice")
+        holder = self.session(self.communicator, "alice")
         application = IceGrid.ApplicationDescriptor(name="app")
         holder.startUpdate()
         holder.startUpdate()
-        with self.client() as made:
-            other = self.session(made, "bob")
+        with self.client() as client:
+            other = self.session(client, "bob")
             for refused in (other.startUpdate, other.finishUpdate,
                             lambda: other.getAdmin().addApplication(application)):
                 with self.assertRaises(IceGrid.AccessDeniedException) as denied:
                     refused()
                 self.assertEqual(denied.exception.lockUserId, "alice")
             # The lock protects only applications.
-            other.getAdmin().addObjectWithType(target(made, "free"), TYPE)
+            other.getAdmin().addObjectWithType(target(client, "free"), TYPE)
             holder.getAdmin().addApplication(application)
             holder.finishUpdate()
             other.startUpdate()
@@ -114,36 +114,36 @@ class SessionsTest(unittest.TestCase):
         holder.finishUpdate()
 
     def test_the_timeouts_are_those_of_the_configuration(self):
-        registry = registry_of(self.made, self.master)
+        registry = registry_of(self.communicator, self.master)
         self.assertEqual((registry.getSessionTimeout(), registry.getACMTimeout()), (30, 30))
         slave = self.grid.add("slave1").start(**{"IceGrid.Registry.SessionTimeout": "7"})
-        with self.client(slave) as made:
-            registry = registry_of(made, slave)
+        with self.client(slave) as client:
+            registry = registry_of(client, slave)
             self.assertEqual((registry.getSessionTimeout(), registry.getACMTimeout()), (7, 7))
         other = self.grid.add("slave2").start(**{"IceGrid.Registry.Client.ACM.Timeout": "11"})
-        with self.client(other) as made:
-            registry = registry_of(made, other)
+        with self.client(other) as client:
+            registry = registry_of(client, other)
             self.assertEqual((registry.getSessionTimeout(), registry.getACMTimeout()), (30, 11))
 
     def test_a_slave_gives_administrative_sessions_and_denies_client_sessions(self):
         slave = self.add_slave()
-        with self.client(slave) as made:
-            self.assertEqual(self.session(made, replica=slave).getReplicaName(), "slave1")
+        with self.client(slave) as client:
+            self.assertEqual(self.session(client, replica=slave).getReplicaName(), "slave1")
             with self.assertRaises(IceGrid.PermissionDeniedException) as denied:
-                registry_of(made, slave).createSession("alice", "any")
+                registry_of(client, slave).createSession("alice", "any")
             self.assertIn("master", denied.exception.reason)
             self.assertIn("Master", denied.exception.reason)
-        client_session = registry_of(self.made, self.master).createSession("alice", "any")
+        client_session = registry_of(self.communicator, self.master).createSession("alice", "any")
         client_session.keepAlive()
         client_session.destroy()
 
-    def test_a_session_over_a_plain_connection_is_not_secure(self):
+    def test_a_secure_session_is_refused_on_a_plain_connection(self):
         with self.assertRaises(IceGrid.PermissionDeniedException) as denied:
-            registry_of(self.made, self.master).createAdminSessionFromSecureConnection()
+            registry_of(self.communicator, self.master).createAdminSessionFromSecureConnection()
         self.assertTrue(denied.exception.reason)
 
     def test_memory_stays_flat_when_sessions_come_and_go(self):
-        registry = registry_of(self.made, self.master)
+        registry = registry_of(self.communicator, self.master)
 
         def cycles(count):
             for _ in range(count // IN_FLIGHT):
@@ -153,8 +153,8 @@ class SessionsTest(unittest.TestCase):
                     call.result()
 
         if os.environ.get("MUSTER_SANITIZED"):
-            # With a sanitizer the resident memory says nothing, because freed memory stays in quarantine. But the
-            # sanitizer itself reports leaks at the end.
+            # With a sanitizer the resident memory proves nothing, because freed memory stays in quarantine. But the
+            # sanitizer itself reports leaks at exit.
             cycles(CYCLES // 5)
             self.assertEqual(open_sessions(self.master), 0)
             self.assertEqual(self.master.stop(), 0)
@@ -163,19 +163,19 @@ class SessionsTest(unittest.TestCase):
         before = self.master.anonymous_kb()
         cycles(CYCLES)
         self.assertEqual(open_sessions(self.master), 0)
-        # A leak of a hundred bytes in each session would be twice as much.
+        # The limit is 50 bytes per session.
         self.assertLess(self.master.anonymous_kb() - before, CYCLES * 50 // 1000)
 
-    def test_too_many_sessions_are_denied_with_the_number(self):
+    def test_sessions_over_the_limit_are_denied_and_the_reason_names_the_limit(self):
         self.master.stop()
         self.master.start(**{"Muster.Registry.SessionsMax": "3"})
-        with self.client() as made:
-            sessions = [self.session(made) for _ in range(3)]
+        with self.client() as client:
+            sessions = [self.session(client) for _ in range(3)]
             with self.assertRaises(IceGrid.PermissionDeniedException) as denied:
-                self.session(made)
+                self.session(client)
             self.assertIn("3", denied.exception.reason)
             sessions[0].destroy()
-            self.session(made)
+            self.session(client)
 
 
 class PasswordTest(unittest.TestCase):
@@ -189,8 +189,8 @@ class PasswordTest(unittest.TestCase):
         self.master = self.grid.add("Master")
 
     def create(self, kind, user, password):
-        with communicator(self.grid.locator) as made:
-            return getattr(registry_of(made, self.master), kind)(user, password)
+        with communicator(self.grid.locator) as client:
+            return getattr(registry_of(client, self.master), kind)(user, password)
 
     def denied(self, kind, user, password):
         with self.assertRaises(IceGrid.PermissionDeniedException) as denied:
@@ -216,12 +216,12 @@ class PasswordTest(unittest.TestCase):
             self.assertIn(name, self.denied(kind, "alice", "any"))
 
     def test_a_verifier_that_does_not_answer_times_out_and_delays_no_others(self):
-        with communicator() as made:
-            held = made.createObjectAdapterWithEndpoints("Held", "tcp -h 127.0.0.1")
+        with communicator() as host:
+            held = host.createObjectAdapterWithEndpoints("Held", "tcp -h 127.0.0.1")
             # The adapter is never activated, so requests arrive but are not dispatched.
             verifier = held.createDirectProxy(Ice.stringToIdentity("verifier"))
             self.master.start(**{
-                "IceGrid.Registry.AdminPermissionsVerifier": made.proxyToString(verifier),
+                "IceGrid.Registry.AdminPermissionsVerifier": host.proxyToString(verifier),
                 "IceGrid.Registry.PermissionsVerifier": f"{INSTANCE}/NullPermissionsVerifier",
                 "Muster.Registry.VerifierTimeout": "1500",
             })

@@ -14,9 +14,9 @@ from support.objects import TYPE, Stream, add, administration, names, target, wa
 
 class InterruptedStartTest(unittest.TestCase):
     def interruptions(self, replica):
-        """Successive moments of a start, each with a condition that recognises it."""
+        """Maps successive moments of a start to conditions that are true once the moment has come."""
         return {
-            "at once": lambda: True,
+            "immediately": lambda: True,
             "when its program runs": lambda: b"registry" in command_line(replica.process.pid),
             "when its directory is locked": lambda: os.path.exists(os.path.join(replica.database, "muster.lock")),
             "when it writes to its log": replica.log,
@@ -38,7 +38,7 @@ class InterruptedStartTest(unittest.TestCase):
                 self.master.start(wait=False)
                 wait_until(has_come, moment)
                 self.master.signal(signal.SIGTERM)
-                # Before the program handles the signal itself, the kernel ends it.
+                # If the program has not installed its signal handler yet, the signal kills it.
                 self.assertIn(self.master.wait_end(), (0, -signal.SIGTERM))
         self.master.start()
         self.assertEqual(names(self.master), {"kept"})
@@ -107,7 +107,7 @@ class ServiceTest(unittest.TestCase):
         slave.replica_name = "Master"
         slave.start(**{"Ice.Default.Locator": self.grid.locator})
         os.remove(master.log_file)
-        # The start is repeated, because letting clients in by mistake would depend on a race.
+        # The test repeats the start, because a race would decide whether a faulty replica accepts a client.
         for attempt in range(6):
             master.start(wait=False, env={"NOTIFY_SOCKET": self.path})
             let_in = False
@@ -130,21 +130,21 @@ class IceAdminTest(unittest.TestCase):
 
     def setUp(self):
         self.grid = self.enterContext(Grid())
-        self.made = self.enterContext(communicator())
+        self.client = self.enterContext(communicator())
 
     def start(self, name, **more):
         port = free_port()
         replica = self.grid.add(name)
         replica.start(wait=False, **{"Ice.Admin.Endpoints": f"tcp -h 127.0.0.1 -p {port}",
                                      "Ice.Admin.InstanceName": name, **more})
-        facet = self.made.stringToProxy(f"{name}/admin -f Process:tcp -h 127.0.0.1 -p {port}")
+        facet = self.client.stringToProxy(f"{name}/admin -f Process:tcp -h 127.0.0.1 -p {port}")
         return replica, wait_until(lambda: Ice.ProcessPrx.checkedCast(facet), "the facet answers")
 
     def check_ended(self, replica):
         self.assertEqual(replica.wait_end(), 0)
         self.assertIn("event=stopped", replica.log())
 
-    def test_shutdown_ends_a_replica_in_good_order(self):
+    def test_shutdown_ends_a_replica_cleanly(self):
         master, of_the_master = self.start("Master")
         slave, of_the_slave = self.start("slave1")
         wait_active_slaves(master, 1)
@@ -152,7 +152,7 @@ class IceAdminTest(unittest.TestCase):
         master.wait_log("written by ice")
         of_the_slave.shutdown()
         self.check_ended(slave)
-        # The slave has closed its session, so the master did not have to notice its absence.
+        # The slave has closed its session, so the master logs no broken connection.
         wait_active_slaves(master, 0)
         self.assertNotIn("broke", master.log())
         of_the_master.shutdown()
@@ -165,7 +165,7 @@ class IceAdminTest(unittest.TestCase):
 
     def test_the_facet_exists_only_if_it_is_configured(self):
         master = self.grid.add("Master").start()
-        facet = self.made.stringToProxy(f"Master/admin -f Process:{master.client_endpoint}")
+        facet = self.client.stringToProxy(f"Master/admin -f Process:{master.client_endpoint}")
         with self.assertRaises(Ice.ObjectNotExistException):
             facet.ice_ping()
 
@@ -177,17 +177,17 @@ class ReadOnlyTest(unittest.TestCase):
             add(master, "kept")
             master.stop()
             master.start("--readonly", wait=False)
-            wait_until(lambda: names(master) == {"kept"}, "it answers")
-            with administration(master) as (made, admin):
-                for change in (lambda: admin.addObjectWithType(target(made, "new"), TYPE),
+            wait_until(lambda: names(master) == {"kept"}, "the master answers")
+            with administration(master) as (client, admin):
+                for change in (lambda: admin.addObjectWithType(target(client, "new"), TYPE),
                                lambda: admin.removeObject(Ice.Identity(name="kept")),
                                lambda: admin.addApplication(IceGrid.ApplicationDescriptor(name="app"))):
                     with self.assertRaises(IceGrid.DeploymentException) as refused:
                         change()
                     self.assertIn("read", refused.exception.reason)
                 with self.assertRaises((Ice.UnknownException, Ice.AdapterNotFoundException)):
-                    locator_of(made).getRegistry().setAdapterDirectProxy("adapter", target(made, "dummy"))
-            # No slave gets a copy before the operator has looked at the data.
+                    locator_of(client).getRegistry().setAdapterDirectProxy("adapter", target(client, "dummy"))
+            # A read-only master gives no slave a copy, so the operator can inspect the data first.
             slave = grid.add("slave1").start(wait=False)
             slave.wait_phase("refused")
             slave.wait_log("--readonly")

@@ -76,18 +76,18 @@ class StockCppTest(unittest.TestCase):
         self.slave = self.grid.add("slave1").start()
         wait_active_slaves(self.master, 1)
 
-    def test_it_registers_through_the_slave_and_is_found_through_either_by_both_languages(self):
+    def test_a_cpp_server_registers_through_the_slave_and_is_found_from_both_languages(self):
         with server(self.grid.locator_of(self.slave), "HelloAdapter", "HelloGroup"):
-            with administration(self.master) as (made, admin):
-                admin.addObject(made.stringToProxy("hello@HelloGroup"))
+            with administration(self.master) as (python_client, admin):
+                admin.addObject(python_client.stringToProxy("hello@HelloGroup"))
             for replica in (self.master, self.slave):
                 for proxy in ("hello@HelloAdapter", "hello@HelloGroup", "hello"):
                     with Pinger(self.grid.locator_of(replica), proxy) as client:
                         self.assertEqual(client.ping(10), (10, 0), (replica.name, proxy))
-                    with communicator(self.grid.locator_of(replica)) as made:
-                        self.assertTrue(ping(made, proxy))
+                    with communicator(self.grid.locator_of(replica)) as python_client:
+                        self.assertTrue(ping(python_client, proxy))
 
-    def test_it_finds_a_python_server(self):
+    def test_a_cpp_client_finds_a_python_server(self):
         with hello_server(self.grid.locator), Pinger(self.grid.locator, "hello@HelloAdapter") as client:
             self.assertEqual(client.ping(10), (10, 0))
 

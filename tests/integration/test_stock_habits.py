@@ -1,4 +1,4 @@
-"""The directories, configurations and clients of people who ran the stock registry."""
+"""The directories, configurations and clients that users bring from the stock registry."""
 
 import fcntl
 import unittest
@@ -29,7 +29,7 @@ class DirectoryTest(BothTest):
         self.copy = Path(self.ours.directory, "copy")
         objects.add(self.ours.start(), "kept")
 
-    def test_a_start_of_the_stock_registry_does_not_lock_us_out(self) -> None:
+    def test_a_start_of_the_stock_registry_leaves_the_database_usable_by_muster(self) -> None:
         self.ours.stop()
         objects.add(self.stock.start(), "theirs")
         self.assertEqual(self.ours.start(wait=False).wait_end(), 1)
@@ -42,7 +42,7 @@ class DirectoryTest(BothTest):
         self.assertCountEqual(objects.names(self.ours), ["kept", "later"])
         self.assertEqual(self.ours.log().count("database_shared"), 1)
 
-    def test_the_stock_registry_does_not_start_beside_us(self) -> None:
+    def test_the_stock_registry_does_not_start_while_muster_uses_the_directory(self) -> None:
         self.assertEqual(self.stock.start(wait=False).wait_end(), 1)
         self.assertIn("icedb.lock", self.stock.log())
         self.assertNotIn("applications", muster("db", "stat", self.ours.database))
@@ -53,8 +53,8 @@ class DirectoryTest(BothTest):
         objects.add(self.ours, "later")
         self.assertIn("another program writes to this database", self.ours.log())
 
-    def test_tools_read_beside_a_reader_with_their_own_process_id(self) -> None:
-        """This test takes LMDB's lock for the tool's id, as a replica in another container does."""
+    def test_tools_can_read_while_another_reader_has_the_same_process_id(self) -> None:
+        """The test takes LMDB's reader lock for the tool's process id, as a replica in another container may."""
         locks = self.enterContext(Path(self.ours.database, "lock.mdb").open("r+b"))
         for verb, *more in (["stat"], ["check"], ["backup", str(self.copy)]):
             with Program("sh", "-c", 'read go; exec "$@"', "sh", MUSTER, "db", verb, self.ours.database, *more) as tool:
@@ -67,9 +67,9 @@ class DirectoryTest(BothTest):
 
 class ConfigurationTest(BothTest):
     def log_in(self, replica: Replica, instance: str, **credentials: str) -> None:
-        with communicator(f"{instance}/Locator:{replica.client_endpoint}") as made:
-            wait_until(lambda: made.getDefaultLocator().ice_ids(), f"{instance} answers")
-            with admin_session(made, instance, **credentials) as admin:
+        with communicator(f"{instance}/Locator:{replica.client_endpoint}") as client:
+            wait_until(lambda: client.getDefaultLocator().ice_ids(), f"{instance} answers")
+            with admin_session(client, instance, **credentials) as admin:
                 admin.ice_ping()
 
     def password_file(self, first: str = "", last: str = "") -> Path:
@@ -86,7 +86,7 @@ class ConfigurationTest(BothTest):
             with self.assertRaises(IceGrid.PermissionDeniedException):
                 self.log_in(replica, replica.grid.instance, password="wrong")
 
-    def test_a_byte_order_mark_locks_out_no_user_and_a_plain_password_is_named(self) -> None:
+    def test_a_byte_order_mark_locks_out_no_user_and_a_plain_text_password_gets_a_warning(self) -> None:
         file = self.password_file("\ufeff", "bob secret\nlocked !\n")
         self.ours.start(**{ADMIN_VERIFIER: None, "IceGrid.Registry.AdminCryptPasswords": file})
         self.log_in(self.ours, self.ours.grid.instance)
@@ -114,15 +114,15 @@ class ConfigurationTest(BothTest):
 
 
 class LargeAnswerTest(BothTest):
-    def test_only_the_limit_of_the_client_counts(self) -> None:
+    def test_only_the_message_size_limit_of_the_client_restricts_a_reply(self) -> None:
         half = "x" * 600_000
         for replica in (self.stock, self.ours):
-            with objects.administration(replica.start()) as (made, admin):
+            with objects.administration(replica.start()) as (client, admin):
                 for name in "ab":
-                    admin.addObjectWithType(objects.target(made, name).ice_facet(half), "::Large")
+                    admin.addObjectWithType(objects.target(client, name).ice_facet(half), "::Large")
                 for _ in range(2):
                     self.assertEqual(len(admin.getObjectInfosByType("::Large")), 2)
-                self.assertEqual(len(locator_of(made).getLocalQuery().findAllObjectsByType("::Large")), 2)
+                self.assertEqual(len(locator_of(client).getLocalQuery().findAllObjectsByType("::Large")), 2)
                 admin.addApplication(descriptors.application())
                 for name in "ab":
                     admin.updateApplication(IceGrid.ApplicationUpdateDescriptor("app", variables={name: half}))

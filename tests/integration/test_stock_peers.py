@@ -1,4 +1,4 @@
-"""IceGrid's own replicas and nodes use another protocol. They are refused with a reason, and have no other effect."""
+"""Stock replicas and nodes use a different protocol. Muster refuses them with a reason, and is otherwise unaffected."""
 
 import os
 import subprocess

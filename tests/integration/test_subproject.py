@@ -1,4 +1,4 @@
-"""Muster as a part of another CMake project: what is built of it, and what that project is spared."""
+"""Muster inside another CMake project. Only the needed libraries are built, and that project keeps its settings."""
 
 import json
 import os
@@ -15,7 +15,7 @@ include(CTest)
 function(remember into)
   get_cmake_property(names VARIABLES)
   list(FILTER names INCLUDE REGEX "^(CMAKE|CPACK|BUILD)_")
-  # Of the last command, and of FindThreads, which the program needs.
+  # Ignore variables that depend on the current command, and those that FindThreads sets. The program needs FindThreads.
   list(FILTER names EXCLUDE REGEX "^CMAKE_(CURRENT_FUNCTION.*|CURRENT_LIST_.*|HAVE_.*|THREAD_.*)$")
   list(FILTER names EXCLUDE REGEX "^CMAKE_(USE_.*THREADS.*|FIND_.*)$")
   set(all "")
@@ -60,7 +60,9 @@ int main() {
   const muster::service_key<question> key{"till"};
   const auto services = muster::receptionist::start(system, cluster);
   services.tell(muster::receptionist::register_{
-      key, system.spawn<question>("till", [](const question& one) { one.reply_to.tell(one.text + ", says anna"); })});
+      key, system.spawn<question>("till", [](const question& request) {
+        request.reply_to.tell(request.text + ", says anna");
+      })});
 
   std::promise<std::string> answer;
   const auto asker = system.spawn<std::string>("asker", [&](const std::string& text) { answer.set_value(text); });
@@ -84,7 +86,7 @@ def run(*command, timeout=60):
 
 
 def publish(repository: str) -> str:
-    """Commits the sources as they are now to a new repository, and returns its URL."""
+    """Commits the current working tree to a new repository, and returns its URL."""
     run("git", "init", "--quiet", "--bare", "--initial-branch=main", repository)
     git = ("git", "-C", SOURCES, f"--git-dir={repository}", f"--work-tree={SOURCES}",
            "-c", "user.name=test", "-c", "user.email=test@example.invalid")
@@ -96,7 +98,7 @@ def publish(repository: str) -> str:
 class SubprojectTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        # Always the same folder, so that the compiler cache knows its paths; and nothing in it is of an earlier run.
+        # The folder always has the same path, so that the compiler cache has hits. It is emptied before each run.
         cls.folder = os.path.join(os.environ["MUSTER_BUILD"], "subproject")
         shutil.rmtree(cls.folder, ignore_errors=True)
         os.mkdir(cls.folder)
@@ -112,7 +114,7 @@ class SubprojectTest(unittest.TestCase):
         run("cmake", "-S", cls.folder, "-B", cls.build, "-G", "Ninja", f"-DMUSTER_URL={url}",
             f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}", *launcher, *hidden)
 
-    def test_a_program_that_links_it_joins_a_cluster_and_nothing_of_the_registry_is_built(self):
+    def test_a_program_that_links_muster_joins_a_cluster_and_the_registry_is_not_built(self):
         run("cmake", "--build", self.build, timeout=850)
         self.assertEqual(run(os.path.join(self.build, "shop")), "hello, says anna\n")
         built = {name for _, _, names in os.walk(self.build) for name in names if name.endswith(".a")}
@@ -124,7 +126,7 @@ class SubprojectTest(unittest.TestCase):
                      for name in names]
         self.assertEqual(installed, [os.path.join(self.folder, "installed", "bin", "shop")])
 
-    def test_the_projects_own_targets_tests_and_settings_stay_its_own(self):
+    def test_muster_changes_none_of_the_projects_targets_tests_and_settings(self):
         query = run("ninja", "-C", self.build, "-t", "query", "all")
         self.assertEqual(query.split("input: phony\n")[1].split("outputs:")[0].split(), ["shop"])
         tests = json.loads(run("ctest", "--test-dir", self.build, "--show-only=json-v1"))["tests"]

@@ -42,21 +42,21 @@ class TlsTest(unittest.TestCase):
             adapter.add(Hello(), Ice.stringToIdentity("hello"))
             adapter.activate()
             for replica in (self.master, self.slave):
-                with self.client(self.alice, replica) as made:
-                    self.assertTrue(ping(made, "hello@HelloAdapter"))
-                    for endpoint in locator_of(made).getRegistry().ice_getEndpoints():
+                with self.client(self.alice, replica) as client:
+                    self.assertTrue(ping(client, "hello@HelloAdapter"))
+                    for endpoint in locator_of(client).getRegistry().ice_getEndpoints():
                         self.assertIn("ssl", str(endpoint))
-            with self.client(self.alice) as made, admin_session(made, INSTANCE) as admin:
-                admin.addObjectWithType(made.stringToProxy("added:ssl -h 127.0.0.1 -p 1"), TYPE)
+            with self.client(self.alice) as client, admin_session(client, INSTANCE) as admin:
+                admin.addObjectWithType(client.stringToProxy("added:ssl -h 127.0.0.1 -p 1"), TYPE)
             self.master.kill()
-            with self.client(self.alice) as made:
-                self.assertTrue(ping(made, "hello@HelloAdapter"))
-                self.assertTrue(locator_of(made).findObjectById(Ice.stringToIdentity("added")))
+            with self.client(self.alice) as client:
+                self.assertTrue(ping(client, "hello@HelloAdapter"))
+                self.assertTrue(locator_of(client).findObjectById(Ice.stringToIdentity("added")))
 
     def test_the_user_of_a_secure_connection_is_the_subject_of_its_certificate(self):
         self.start_both(**{"IceGrid.Registry.AdminSSLPermissionsVerifier": f"{INSTANCE}/NullSSLPermissionsVerifier"})
-        with self.client(self.alice) as made:
-            registry = IceGrid.RegistryPrx.uncheckedCast(made.stringToProxy(f"{INSTANCE}/Registry"))
+        with self.client(self.alice) as client:
+            registry = IceGrid.RegistryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Registry"))
             admin = registry.createAdminSessionFromSecureConnection().getAdmin()
             admin.addApplication(IceGrid.ApplicationDescriptor(name="app"))
             self.assertIn("CN=alice", admin.getApplicationInfo("app").createUser)
@@ -67,17 +67,17 @@ class TlsTest(unittest.TestCase):
 
         def client_sessions():
             return self.master.metrics()['muster_sessions{kind="client"}']
-        with self.client(self.alice) as made:
-            registry = IceGrid.RegistryPrx.uncheckedCast(made.stringToProxy(f"{INSTANCE}/Registry"))
+        with self.client(self.alice) as client:
+            registry = IceGrid.RegistryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Registry"))
             session = registry.createSessionFromSecureConnection()
             session.keepAlive()
             self.assertEqual(client_sessions(), 1)
             session.destroy()
             self.assertEqual(client_sessions(), 0)
             with self.assertRaises(IceGrid.PermissionDeniedException):
-                registry.createAdminSessionFromSecureConnection()  # its verifier is another one
+                registry.createAdminSessionFromSecureConnection()  # Administrators need a different verifier.
 
-    def test_a_replica_with_secure_endpoints_follows_no_reports_of_plain_ones(self):
+    def test_a_replica_with_tls_endpoints_does_not_follow_a_master_with_a_plain_internal_endpoint(self):
         # The master's client endpoint uses TLS, but its internal endpoint is plain tcp.
         plain = f"tcp -h 127.0.0.1 -p {self.master.internal_port}"
         any_name = {"IceGrid.Registry.RequireReplicaCertCN": "0"}
@@ -85,16 +85,16 @@ class TlsTest(unittest.TestCase):
                           **{"IceGrid.Registry.Internal.Endpoints": plain})
         self.slave.start(**self.authority.issue("slave1"), **any_name)
         wait_active_slaves(self.master, 1)
-        led = self.grid.add("slave2")
-        led.start(wait=False, **self.authority.issue("slave2"), **any_name,
-                  **{"Ice.Default.Locator": self.grid.locator_of(self.slave)})
-        led.wait_log("no data yet")
-        self.assertFalse(led.answers(), "the slave got a copy")
+        fresh = self.grid.add("slave2")
+        fresh.start(wait=False, **self.authority.issue("slave2"), **any_name,
+                    **{"Ice.Default.Locator": self.grid.locator_of(self.slave)})
+        fresh.wait_log("no data yet")
+        self.assertFalse(fresh.answers(), "the slave got a copy")
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 1)
-        # It is the endpoint alone that keeps it from there.
+        # Only the plain endpoint was the obstacle: once the master's internal endpoint uses TLS, the slave follows it.
         self.master.stop()
         self.master.start(**self.authority.issue("Master"), **any_name)
-        led.wait_serving()
+        fresh.wait_serving()
 
     def test_stock_icegridadmin_works_with_its_certificate(self):
         self.start_both(**{"IceGrid.Registry.AdminSSLPermissionsVerifier": f"{INSTANCE}/NullSSLPermissionsVerifier"})
@@ -106,13 +106,14 @@ class TlsTest(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertEqual(sorted(done.stdout.split()), ["Master", "slave1"])
 
-    def test_muster_ping_asks_with_the_properties_that_it_is_given(self):
+    def test_muster_ping_uses_the_given_tls_properties(self):
         self.master.start(**self.authority.issue("Master"))
 
         def ping(*properties):
             return subprocess.run([MUSTER, "ping", "--locator", self.grid.locator_of(self.master), *properties],
                                   capture_output=True, text=True, timeout=60, check=False)
-        # The properties may also be those in the replica's own file. Its endpoints are not opened then.
+        # The properties may also come from the replica's own configuration file. Ping does not open that file's
+        # endpoints.
         for properties in ([f"--{name}={value}" for name, value in self.alice.items()],
                            [f"--Ice.Config={os.path.join(self.master.directory, 'registry.conf')}"]):
             done = ping(*properties)
@@ -126,8 +127,8 @@ class TlsTest(unittest.TestCase):
         self.start_both()
         self.slave.stop()
         wait_active_slaves(self.master, 0)
-        with self.client(self.alice, self.master) as made, admin_session(made, INSTANCE) as admin:
-            admin.addObjectWithType(made.stringToProxy("lost:ssl -h 127.0.0.1 -p 1"), TYPE)
+        with self.client(self.alice, self.master) as client, admin_session(client, INSTANCE) as admin:
+            admin.addObjectWithType(client.stringToProxy("lost:ssl -h 127.0.0.1 -p 1"), TYPE)
         self.master.kill()
         self.slave.replica_name = "Master"
         self.slave.start(**self.authority.issue("Master"), **{"Ice.Default.Locator": self.grid.locator})
@@ -141,27 +142,28 @@ class TlsTest(unittest.TestCase):
              *(f"--{name}={value}" for name, value in self.alice.items())],
             capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
-        with self.client(self.alice, self.slave) as made:
-            self.assertTrue(locator_of(made).findObjectById(Ice.stringToIdentity("lost")))
+        with self.client(self.alice, self.slave) as client:
+            self.assertTrue(locator_of(client).findObjectById(Ice.stringToIdentity("lost")))
 
     def test_connections_without_a_certificate_of_the_authority_are_refused(self):
         self.start_both()
         stranger = Authority(self.grid.directory, "theirs").issue("stranger")
         stranger["IceSSL.CAs"] = self.authority.path("ca.pem")
         for identity in (self.authority.trust(), stranger):
-            with self.client(identity) as made:
+            with self.client(identity) as client:
                 for replica in (self.master, self.slave):
                     for port in (replica.client_port, replica.server_port, replica.internal_port):
-                        proxy = made.stringToProxy(f"{INSTANCE}/MusterReplica:ssl -h 127.0.0.1 -p {port}")
+                        proxy = client.stringToProxy(f"{INSTANCE}/MusterReplica:ssl -h 127.0.0.1 -p {port}")
                         with self.assertRaises(NOT_LET_IN, msg=f"{replica.name} {port}"):
                             proxy.ice_ping()
                     # The port expects TLS, so a plain-text request is never answered.
-                    plain = made.stringToProxy(f"{INSTANCE}/MusterReplica:tcp -h 127.0.0.1 -p {replica.internal_port}")
+                    plain = client.stringToProxy(
+                        f"{INSTANCE}/MusterReplica:tcp -h 127.0.0.1 -p {replica.internal_port}")
                     with self.assertRaises((*NOT_LET_IN, Ice.InvocationTimeoutException)):
                         plain.ice_invocationTimeout(500).ice_ping()
         # The other connections still work.
-        with self.client(self.alice) as made, admin_session(made, INSTANCE) as admin:
-            admin.addObjectWithType(made.stringToProxy("added:ssl -h 127.0.0.1 -p 1"), TYPE)
+        with self.client(self.alice) as client, admin_session(client, INSTANCE) as admin:
+            admin.addObjectWithType(client.stringToProxy("added:ssl -h 127.0.0.1 -p 1"), TYPE)
         wait_active_slaves(self.master, 1)
 
     def test_a_slave_with_another_name_in_its_certificate_is_refused(self):
@@ -178,8 +180,8 @@ class TlsTest(unittest.TestCase):
 
     def test_a_master_with_another_name_in_its_certificate_is_refused(self):
         self.start_both()
-        with self.client(self.alice) as made, admin_session(made, INSTANCE) as admin:
-            admin.addObjectWithType(made.stringToProxy("kept:ssl -h 127.0.0.1 -p 1"), TYPE)
+        with self.client(self.alice) as client, admin_session(client, INSTANCE) as admin:
+            admin.addObjectWithType(client.stringToProxy("kept:ssl -h 127.0.0.1 -p 1"), TYPE)
         self.master.kill()
         self.slave.kill()
         self.master.start(**self.authority.issue("impostor"))
@@ -188,11 +190,11 @@ class TlsTest(unittest.TestCase):
         self.master.wait_log("question_refused")
         # The slave serves its own copy. That may happen before or after the refusal.
         wait_until(self.slave.answers, "the slave answers")
-        with self.client(self.alice, self.slave) as made:
-            self.assertTrue(locator_of(made).findObjectById(Ice.stringToIdentity("kept")))
+        with self.client(self.alice, self.slave) as client:
+            self.assertTrue(locator_of(client).findObjectById(Ice.stringToIdentity("kept")))
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 0)
 
-    def test_a_slave_without_a_certificate_gets_nothing_and_says_why(self):
+    def test_a_slave_without_a_certificate_gets_no_copy_and_logs_why(self):
         self.master.start(**self.authority.issue("Master"))
         self.slave.protocol = "tcp"  # Its own ssl endpoints would need a certificate.
         self.slave.start(wait=False, **{"IceGrid.Registry.RequireReplicaCertCN": "0"}, **self.authority.trust())
@@ -203,8 +205,8 @@ class TlsTest(unittest.TestCase):
     def test_replicas_need_a_certificate_even_if_clients_do_not(self):
         lenient = {"IceSSL.VerifyPeer": "1", "IceGrid.Registry.RequireReplicaCertCN": "0"}
         self.master.start(**self.authority.issue("Master"), **lenient)
-        with self.client(self.authority.trust(), self.master) as made:
-            locator_of(made).ice_ping()
+        with self.client(self.authority.trust(), self.master) as client:
+            locator_of(client).ice_ping()
         self.slave.protocol = "tcp"
         self.slave.start(wait=False, **self.authority.trust(), **lenient)
         for replica in (self.master, self.slave):
@@ -232,7 +234,7 @@ class TlsTest(unittest.TestCase):
 
 
 class MixedTest(unittest.TestCase):
-    """Replicas with TLS between each other, and clients without."""
+    """The replicas use TLS among themselves, and the clients use plain TCP."""
 
     def setUp(self):
         self.grid = self.enterContext(Grid())
@@ -244,7 +246,7 @@ class MixedTest(unittest.TestCase):
                 "IceGrid.Registry.Internal.Endpoints": f"ssl -h 127.0.0.1 -p {replica.internal_port}"}
 
     def forge(self, **ports):
-        """A false master without a certificate, at ports of the real one."""
+        """Adds a false master, which has no certificate and uses these ports of the real master."""
         forger = self.grid.add("forger")
         forger.replica_name = "Master"
         for name, port in ports.items():
@@ -264,7 +266,7 @@ class MixedTest(unittest.TestCase):
         fresh.wait_log("no data yet")
         self.assertFalse(fresh.answers(), "the slave got a copy")
 
-    def test_a_false_master_at_a_port_from_before_tls_is_not_asked(self):
+    def test_a_false_master_at_the_plain_port_used_before_tls_is_not_contacted(self):
         slave = self.grid.add("slave1")
         self.master.start()
         slave.start()

@@ -1,4 +1,4 @@
-"""The released program beside today's: a rolling upgrade of a cluster of receptionists, and of a registry."""
+"""The released version together with the current one: rolling upgrades of a cluster and of a registry."""
 
 import os
 import signal
@@ -24,7 +24,7 @@ class ClusterTest(unittest.TestCase):
         self.cluster = self.enterContext(Cluster())
 
     def start(self, name, program, port=None):
-        """A node with an actor that is registered while it lives, and one that is registered for good."""
+        """Starts a node with two actors. One is registered while it lives, the other with `--keep`."""
         node = self.cluster.add(name, port)
         node.program = program
         node.start()
@@ -33,7 +33,7 @@ class ClusterTest(unittest.TestCase):
         return node
 
     def check(self, nodes):
-        """All list the same, and each tells all others something."""
+        """Checks that all nodes have the same listings, and that the messages of each node reach all nodes."""
         wait_met(*nodes)
         wait_equal(KEY, nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
         wait_equal("kept", nodes, [f"{node.name}/user/of-{node.name}-too" for node in nodes])
@@ -45,13 +45,13 @@ class ClusterTest(unittest.TestCase):
                     other.wait_event("received", lambda event, node=node: event["from"] == node.name, since=mark)
                     node.wait_event("echoed", lambda event, other=other: event["ref"]["node"] == other.name)
 
-    def test_nodes_are_replaced_one_by_one_and_all_is_listed_and_heard_at_each_step(self):
+    def test_listings_and_messages_work_at_each_step_of_a_rolling_upgrade(self):
         nodes = [self.start(name, RELEASED) for name in "ABCDE"]
         self.check(nodes)
         for number, old in enumerate(nodes):
             old.process.send_signal(signal.SIGTERM)
             self.assertEqual(old.wait_end(), 0)
-            self.cluster.nodes.remove(old)  # which was the seed, perhaps
+            self.cluster.nodes.remove(old)  # The first node of this list is the seed, so it must be running.
             nodes[number] = self.start(old.name, MUSTER, old.port)
             self.check(nodes)
 
@@ -64,7 +64,7 @@ class ClusterTest(unittest.TestCase):
             since = [node.mark() for node in nodes]
             victim.kill()
             for node, mark in zip(nodes, since):
-                node.wait_listing(KEY, [f"{one.name}/user/of-{one.name}" for one in nodes], since=mark)
+                node.wait_listing(KEY, [f"{other.name}/user/of-{other.name}" for other in nodes], since=mark)
 
 
 class RegistryTest(unittest.TestCase):
@@ -77,7 +77,7 @@ class RegistryTest(unittest.TestCase):
         return replica.start()
 
     def admin(self, replica, command):
-        """What stock icegridadmin says, connected to this replica."""
+        """Runs a command of the stock icegridadmin against this replica, and returns its output."""
         done = subprocess.run(
             ["icegridadmin", f"--Ice.Default.Locator={self.grid.locator_of(replica)}", "-u", "test", "-p", "any",
              "--replica", replica.replica_name, "-e", command],
@@ -95,12 +95,12 @@ class RegistryTest(unittest.TestCase):
         self.admin(replica, f'application add "{path}"')
 
     def content(self, replica):
-        """All that was added, as icegridadmin describes it."""
+        """The objects, the application and the adapters, as icegridadmin describes them."""
         names = sorted(self.admin(replica, "object list").split())
         return [self.admin(replica, command) for command in
                 (*(f"object describe {name}" for name in names), "application describe Shop", "adapter list")]
 
-    def changes_reach_both_and_the_slave_goes_on_as_master(self, master_program, slave_program):
+    def check_replication_and_promotion(self, master_program, slave_program):
         master = self.start("Master", master_program)
         self.add(master, "before")
         slave = self.start("slave1", slave_program)
@@ -125,8 +125,8 @@ class RegistryTest(unittest.TestCase):
         master = self.start("Master", MUSTER)
         self.start("old", RELEASED)
         wait_active_slaves(master, 1)
-        with communicator(self.grid.locator_of(master)) as made:
-            session = locator_of(made).getLocalRegistry().createAdminSession("test", "any")
+        with communicator(self.grid.locator_of(master)) as client:
+            session = locator_of(client).getLocalRegistry().createAdminSession("test", "any")
             wait_until(lambda: session.getAdmin().pingRegistry("old"), "the master lists the slave")
             with self.assertRaises(IceGrid.RegistryUnreachableException) as raised:
                 session.openRegistryStdErr("old", 1)
@@ -140,13 +140,13 @@ class RegistryTest(unittest.TestCase):
                         "IceGrid.Registry.AdminPermissionsVerifier": "IceGrid/NullPermissionsVerifier"})
         self.add(master, "hello")
 
-    def test_a_slave_of_today_copies_a_released_master_and_takes_its_place(self):
-        self.changes_reach_both_and_the_slave_goes_on_as_master(RELEASED, MUSTER)
+    def test_a_current_slave_copies_a_released_master_and_replaces_it(self):
+        self.check_replication_and_promotion(RELEASED, MUSTER)
 
-    def test_a_released_slave_copies_a_master_of_today_and_takes_its_place(self):
-        self.changes_reach_both_and_the_slave_goes_on_as_master(MUSTER, RELEASED)
+    def test_a_released_slave_copies_a_current_master_and_replaces_it(self):
+        self.check_replication_and_promotion(MUSTER, RELEASED)
 
-    def test_a_database_of_the_released_program_opens_whole_in_todays(self):
+    def test_the_current_version_reads_a_database_of_the_released_version_completely(self):
         master = self.start("Master", RELEASED)
         self.deploy(master)
         for name in ("one", "two", "three"):
@@ -159,18 +159,18 @@ class RegistryTest(unittest.TestCase):
         master.start()
         self.assertEqual(self.content(master), before)
         self.add(master, "four")
-        wait_until(lambda: "four" in self.admin(master, "object list").split(), "it takes changes")
+        wait_until(lambda: "four" in self.admin(master, "object list").split(), "the master accepts changes")
 
 
 def templated(name: str, server: IceGrid.ServerDescriptor, **variables: str) -> IceGrid.ApplicationDescriptor:
-    """An application with one instance of a template. The released program does not look into it."""
+    """An application with one instance of a template. The released version does not validate template instances."""
     node = IceGrid.NodeDescriptor(serverInstances=[IceGrid.ServerInstanceDescriptor("T")])
     return IceGrid.ApplicationDescriptor(
         name, variables, serverTemplates={"T": IceGrid.TemplateDescriptor(server)}, nodes={"node1": node})
 
 
 class InvalidApplicationsTest(unittest.TestCase):
-    """A released grid with applications that today's master would refuse."""
+    """A grid of the released version, with applications that the current version would refuse."""
 
     def setUp(self) -> None:
         self.grid = self.enterContext(NodeGrid())
@@ -187,7 +187,8 @@ class InvalidApplicationsTest(unittest.TestCase):
         return replica
 
     def add_invalid(self, name: str) -> None:
-        """Adds an undefined variable, a clash with a plain server, and a clash with a dynamic object."""
+        """Adds three invalid applications. One has an undefined variable, one conflicts with a plain server, and one
+        conflicts with a dynamic object."""
         admin = self.grid.admin(self.master)
         admin.addApplication(templated(f"{name}-undefined", descriptors.server("${missing}")))
         admin.addApplication(templated(f"{name}-twin", descriptors.server(name)))

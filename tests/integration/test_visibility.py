@@ -23,10 +23,10 @@ class VisibilityTest(unittest.TestCase):
                          for slave in self.slaves]
 
     def test_an_added_object_is_found_and_a_removed_one_is_not(self):
-        with Stream(self.master, "noise"), administration(self.master) as (made, admin):
+        with Stream(self.master, "noise"), administration(self.master) as (client, admin):
             for number in range(ROUNDS):
                 identity = Ice.Identity(name=f"object{number}")
-                admin.addObjectWithType(target(made, identity.name), TYPE)
+                admin.addObjectWithType(target(client, identity.name), TYPE)
                 for locator in self.locators:
                     self.assertTrue(locator.findObjectById(identity))
                 admin.removeObject(identity)
@@ -35,22 +35,22 @@ class VisibilityTest(unittest.TestCase):
                         locator.findObjectById(identity)
 
     def test_an_adapter_registered_through_one_slave_is_found_through_the_other(self):
-        with Stream(self.master, "noise"), communicator(self.grid.locator_of(self.slaves[0])) as made:
-            registry = registry_at(made, self.slaves[0])
+        with Stream(self.master, "noise"), communicator(self.grid.locator_of(self.slaves[0])) as client:
+            registry = registry_at(client, self.slaves[0])
             for number in range(ROUNDS):
-                registry.setAdapterDirectProxy("moving", proxy(made, 10000 + number))
+                registry.setAdapterDirectProxy("moving", proxy(client, 10000 + number))
                 for locator in self.locators:
                     endpoint, = locator.findAdapterById("moving").ice_getEndpoints()
                     self.assertEqual(endpoint.getInfo().port, 10000 + number)
 
     def test_repeating_a_pending_registration_also_waits_for_every_slave(self):
-        with communicator(self.grid.locator_of(self.master)) as made:
-            registry = registry_at(made, self.master)
+        with communicator(self.grid.locator_of(self.master)) as client:
+            registry = registry_at(client, self.master)
             self.slaves[0].suspend()
-            first = registry.setAdapterDirectProxyAsync("adapter", proxy(made))
-            wait_until(lambda: locator_of(made).findAdapterById("adapter"), "the master has it")
-            registry.setAdapterDirectProxy("adapter", proxy(made))
-            self.assertTrue(first.done(), "the second to register the same was answered before the first")
+            first = registry.setAdapterDirectProxyAsync("adapter", proxy(client))
+            wait_until(lambda: locator_of(client).findAdapterById("adapter"), "the master has the adapter")
+            registry.setAdapterDirectProxy("adapter", proxy(client))
+            self.assertTrue(first.done(), "the repeated registration was answered before the first one")
 
     def test_slaves_that_come_and_go_under_load_end_with_the_same_objects(self):
         streams = [Stream(self.master, f"stream{number}") for number in range(3)]
@@ -66,22 +66,22 @@ class VisibilityTest(unittest.TestCase):
         for stream in streams:
             self.assertEqual(stream.acknowledged - expected, set())
         for slave in self.slaves:
-            wait_until(lambda asked=slave: names(asked) == expected, f"{slave.name} has all of it")
+            wait_until(lambda asked=slave: names(asked) == expected, f"{slave.name} has all objects")
 
     def test_many_clients_change_the_same_object_and_all_replicas_agree(self):
-        with administration(self.master) as (made, admin):
-            admin.addObjectWithType(target(made, "contended"), TYPE)
+        with administration(self.master) as (client, admin):
+            admin.addObjectWithType(target(client, "contended"), TYPE)
 
         def update(first_port):
-            with administration(self.master) as (made, admin):
+            with administration(self.master) as (client, admin):
                 for port in range(first_port, first_port + 50):
-                    admin.updateObject(made.stringToProxy(f"contended:tcp -h 127.0.0.1 -p {port}"))
+                    admin.updateObject(client.stringToProxy(f"contended:tcp -h 127.0.0.1 -p {port}"))
 
         with concurrent.futures.ThreadPoolExecutor(6) as clients:
             for done in clients.map(update, range(10000, 10600, 100)):
                 self.assertIsNone(done)
-        with communicator(self.grid.locator_of(self.master)) as made:
-            last = str(locator_of(made).findObjectById(Ice.Identity(name="contended")))
+        with communicator(self.grid.locator_of(self.master)) as client:
+            last = str(locator_of(client).findObjectById(Ice.Identity(name="contended")))
         for locator in self.locators:
             self.assertEqual(str(locator.findObjectById(Ice.Identity(name="contended"))), last)
 

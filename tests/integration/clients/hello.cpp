@@ -1,10 +1,10 @@
 // An ordinary Ice program, as a user would write it. It is built with the stock headers and libraries, and finds the
 // registry only by `Ice.Default.Locator`.
 //
-//   hello_client serve IDENTITY   activates the adapter `Hello`, says "ready", and serves until SIGTERM
-//   hello_client ping PROXY       reads numbers from standard input, one in each line. For each it sends as many pings,
-//                                 and locates the object again every time. It prints how many pings succeeded, how many
-//                                 failed, and the milliseconds of the slowest.
+//   hello_client serve IDENTITY   activates the adapter `Hello`, prints "ready", and serves until SIGTERM
+//   hello_client ping PROXY       reads one number per line from standard input, and sends that many pings. It locates
+//                                 the object again for every ping. Then it prints how many pings succeeded, how many
+//                                 failed, and how many milliseconds the slowest took.
 
 #include <algorithm>
 #include <chrono>
@@ -59,15 +59,15 @@ int ping(const Ice::CommunicatorPtr& communicator, const std::string& text) {
 
 int main(int argc, char* argv[]) {
   try {
-    // This comes before any thread exists, because threads inherit the blocked signals.
+    // The handler must exist before any thread, because threads inherit the signals that it blocks.
     Ice::CtrlCHandler interrupts;
     Ice::InitializationData start;
     start.properties = Ice::createProperties(argc, argv);
-    const auto rest = start.properties->parseCommandLineOptions("Hello", Ice::argsToStringSeq(argc, argv));
+    const auto arguments = start.properties->parseCommandLineOptions("Hello", Ice::argsToStringSeq(argc, argv));
     const Ice::CommunicatorHolder holder{start};
-    const std::string verb = rest.size() == 3 ? rest[1] : "";
-    if (verb == "serve") return serve(holder.communicator(), rest[2], interrupts);
-    if (verb == "ping") return ping(holder.communicator(), rest[2]);
+    const std::string verb = arguments.size() == 3 ? arguments[1] : "";
+    if (verb == "serve") return serve(holder.communicator(), arguments[2], interrupts);
+    if (verb == "ping") return ping(holder.communicator(), arguments[2]);
     std::cerr << "usage: hello_client serve IDENTITY | ping PROXY\n";
   } catch (const std::exception& cause) {
     std::cerr << cause.what() << '\n';

@@ -49,7 +49,7 @@
           <object identity="desks/${server}" type="::Library::Desk" property="Desk.Identity" proxy-options="-o"/>
           <object identity="untyped"/>
           <allocatable identity="room" type="::Library::Room" property="Room.Identity" proxy-options="-t"/>
-          <!-- These belong to the server and to the node. -->
+          <!-- This property belongs to the server, and this variable to the node. -->
           <property name="Inside" value="adapter"/>
           <variable name="floor" value="2"/>
         </adapter>

@@ -26,7 +26,7 @@ std::string to_json(const std::map<std::string, std::size_t>& counts) {
 
 namespace {
 
-/// Each argument is a property: NAME=VALUE. The node leaves at "quit", or at the end of the input.
+/// Each argument is a property: NAME=VALUE. The node leaves the cluster at the command "quit", or when the input ends.
 void serve(const std::vector<std::string>& arguments) {
   cluster::join_options options;
   options.more.drain_quiet = std::chrono::seconds{1};  // a busy machine may stall a sender for longer than the default

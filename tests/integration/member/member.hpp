@@ -17,18 +17,21 @@ struct member {
   actor_system& system;
   std::shared_ptr<cluster::node> node;
   receptionist::handle services;
-  /// The input line "NAME ARGUMENT" runs a command. It returns a JSON value, which is reported as the event NAME.
+  /// The input line "NAME ARGUMENT" runs a command. The command returns a JSON value, which is reported as the event
+  /// NAME.
   std::map<std::string, std::function<std::string(const std::string& argument)>> commands{};
-  /// "load NAME" repeats one of these on several threads. It waits for an answer and returns who gave it.
+  /// The command "load NAME" repeats one of these requests on several threads. A request waits for its answer, which
+  /// names the responder.
   std::map<std::string, std::function<result<std::string>()>> requests{};
 };
 
-/// Prints {"event": name, "value": json}. Any thread.
+/// Prints {"event": name, "value": json}. May be called from any thread.
 void report(std::string_view name, std::string_view json);
-/// A JSON object. The keys must need no escapes.
+/// Formats the counts as a JSON object. The keys must not contain characters that need escaping.
 [[nodiscard]] std::string to_json(const std::map<std::string, std::size_t>& counts);
 
-/// "load NAME" starts requests and "rest" ends them. "tally" counts their outcomes since the last tally.
+/// Adds three commands. "load NAME" starts to repeat a request, and "rest" stops that. "tally" counts the outcomes of
+/// the requests since the previous "tally".
 void add_load_commands(member& self);
 void add_routing_commands(member& self);
 void add_placement_commands(member& self);

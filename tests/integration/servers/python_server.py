@@ -1,4 +1,4 @@
-"""A server with the stock Python run time. Every identity of its adapter `Hello` is its `Ice::PropertiesAdmin`."""
+"""A server with the stock Python run time. An `Ice::PropertiesAdmin` serves every identity of its adapter `Hello`."""
 
 import sys
 

@@ -59,7 +59,7 @@ int serve(const Ice::PropertiesPtr& properties, Ice::CtrlCHandler& interrupts) {
 
 int main(int argc, char* argv[]) {
   try {
-    // This comes before any thread exists, because threads inherit the blocked signals.
+    // The handler must exist before any thread, because threads inherit the signals that it blocks.
     Ice::CtrlCHandler interrupts;
     return serve(Ice::createProperties(argc, argv), interrupts);
   } catch (const std::exception& cause) {

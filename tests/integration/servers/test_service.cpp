@@ -1,5 +1,5 @@
-// An IceBox service for the tests of nodes, built with the stock headers and libraries. It activates the adapters
-// whose names begin with its own.
+// An IceBox service for the tests of nodes, built with the stock headers and libraries. It activates the adapters whose
+// names begin with the name of the service.
 
 #include <string>
 

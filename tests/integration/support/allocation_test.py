@@ -1,4 +1,4 @@
-"""The base of the tests in which clients allocate objects."""
+"""The base class of the tests in which clients allocate objects."""
 
 from typing import Any
 
@@ -25,21 +25,21 @@ def granted(call: Ice.Future) -> Ice.Identity:
 
 class AllocationTest(NodeTest):
     def registry(self, replica: Replica | None = None) -> IceGrid.RegistryPrx:
-        """The master's Registry, for a new client that sends heartbeats."""
-        made = self.enterContext(communicator(
+        """The Registry of this replica (by default the master), through a new client that sends heartbeats."""
+        client = self.enterContext(communicator(
             self.grid.locator_of(replica or self.master), Ice__Default__LocatorCacheTimeout=0,
             Ice__ACM__Client__Timeout=1, Ice__ACM__Client__Close=0, Ice__ACM__Client__Heartbeat=3,
             Ice__Default__InvocationTimeout=int(PATIENCE_S * 1000), Ice__Override__CloseTimeout=100))
-        return IceGrid.RegistryPrx.uncheckedCast(made.stringToProxy(f"{INSTANCE}/Registry"))
+        return IceGrid.RegistryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Registry"))
 
     def sessions(self, *users: str) -> list[IceGrid.SessionPrx]:
         return [self.registry().createSession(user, "any") for user in users]
 
-    def wait_figure(self, name: str, value: int) -> None:
+    def wait_metric(self, name: str, value: int) -> None:
         wait_until(lambda: self.master.metrics()[name] == value, f"{name} is {value}")
 
     def waiting(self, session: IceGrid.SessionPrx, target: Ice.Identity | str) -> Ice.Future:
-        """Asks for an object or a type, and returns once the request waits."""
+        """Starts to allocate an object by identity or by type, and returns once the registry has queued the request."""
         allocate = session.allocateObjectByTypeAsync if isinstance(target, str) else session.allocateObjectByIdAsync
         call = allocate(target)
         session.keepAlive()  # The registry handles the requests of a connection in order.

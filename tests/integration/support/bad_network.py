@@ -1,7 +1,7 @@
-"""A simulated network that delays and loses messages, and can be cut. It needs no privileges.
+"""A simulated network that delays and loses messages, and can be partitioned. It needs no privileges.
 
-Each node publishes the address of a proxy, through which the other nodes connect. The proxy understands the frames of
-Ice and of the cluster. So it can drop whole messages, as a network with datagrams would, and knows their senders.
+Each node publishes the address of a proxy, through which the other nodes connect. The proxy parses the frames of Ice
+and of the cluster. So it can drop whole messages, as a datagram network would, and it knows the sender of each.
 """
 
 import asyncio
@@ -30,7 +30,7 @@ def _skip_text(data, at):
 
 
 def sender(message):
-    """The name of the node that sent a request of the cluster's transport. None for other requests."""
+    """The name of the node that sent a request of the cluster's transport, or None for other requests."""
     with contextlib.suppress(IndexError, struct.error, UnicodeDecodeError):
         at = HEADER_BYTES + 4  # the request's number
         at = _skip_text(message, _skip_text(message, at))  # identity
@@ -41,17 +41,17 @@ def sender(message):
         entries, at = _size(message, at)
         for _ in range(2 * entries):
             at = _skip_text(message, at)
-        _, at = _size(message, at + 6)  # the encapsulation's head, then the frame's size
+        _, at = _size(message, at + 6)  # the encapsulation's header, then the frame's size
         frame = message[at:]
         if frame[0] != 1:
             return None
-        size = frame[10]  # after version, about and the cluster's key; a name has less than 128 bytes
+        size = frame[10]  # The name's size follows 10 bytes of header. It is below 128, so it takes one byte.
         return frame[11:11 + size].decode()
     return None
 
 
 class BadNetwork:
-    """The proxies of all nodes, in one thread."""
+    """Runs the proxies of all nodes in one thread."""
 
     def __init__(self, loss=0.0, delay_s=0.0, seed=1):
         self.loss = loss
@@ -66,7 +66,7 @@ class BadNetwork:
         self._thread.start()
 
     def add(self, node):
-        """Makes a proxy for a node that has not started. The other nodes will connect through it."""
+        """Makes a proxy for a node that has not started yet. The other nodes will connect through the proxy."""
         port = free_port()
         self._servers.append(asyncio.run_coroutine_threadsafe(
             asyncio.start_server(lambda reader, writer: self._serve(node, reader, writer), "127.0.0.1", port),
@@ -102,19 +102,19 @@ class BadNetwork:
 
     async def _serve(self, node, reader, writer):
         try:
-            there, back = await asyncio.open_connection("127.0.0.1", node.port)
+            node_reader, node_writer = await asyncio.open_connection("127.0.0.1", node.port)
         except OSError:
             writer.close()
             return
         connection = {"from": None, "to": node.name}
-        ways = [asyncio.ensure_future(self._pass(connection, reader, back, True)),
-                asyncio.ensure_future(self._pass(connection, there, writer, False))]
+        directions = [asyncio.ensure_future(self._pass(connection, reader, node_writer, True)),
+                      asyncio.ensure_future(self._pass(connection, node_reader, writer, False))]
         try:
-            await asyncio.wait(ways, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait(directions, return_when=asyncio.FIRST_COMPLETED)
         finally:
-            for way in ways:
-                way.cancel()
-            back.close()
+            for direction in directions:
+                direction.cancel()
+            node_writer.close()
             writer.close()
 
     async def _pass(self, connection, reader, writer, is_forward):

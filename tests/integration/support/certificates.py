@@ -1,4 +1,4 @@
-"""Certificates for the tests, made by a certificate authority of their own."""
+"""Certificates for the tests, issued by a temporary certificate authority."""
 
 import os
 import subprocess
@@ -23,7 +23,7 @@ class Authority:
         _openssl("ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", self.path(f"{name}.key"))
 
     def issue(self, common_name, days=2):
-        """Makes a certificate, and returns the IceSSL properties of its owner. With negative `days` it has expired."""
+        """Makes a certificate, and returns the IceSSL properties that use it. Negative `days` make an expired one."""
         self._new_key(common_name)
         request = self.path(f"{common_name}.csr")
         _openssl("req", "-new", "-key", self.path(f"{common_name}.key"), "-subj", f"/O=Test/CN={common_name}",
@@ -38,7 +38,7 @@ class Authority:
 
     @staticmethod
     def encrypt(key_file, password):
-        """Makes an encrypted copy of a key, which needs the password."""
+        """Makes a copy of a key that is encrypted with the password, and returns its path."""
         encrypted = f"{key_file}.encrypted"
         _openssl("pkey", "-in", key_file, "-aes256", "-passout", f"pass:{password}", "-out", encrypted)
         return encrypted

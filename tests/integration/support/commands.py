@@ -1,4 +1,4 @@
-"""Commands that end by themselves."""
+"""Runs commands and waits until they exit."""
 
 import os
 import subprocess
@@ -12,7 +12,7 @@ def run(*command: str | os.PathLike[str]) -> subprocess.CompletedProcess[str]:
 
 
 def muster(*arguments: str | os.PathLike[str], status: int = 0) -> str:
-    """Runs muster, which must end with this status. Returns its output and its errors."""
+    """Runs muster, which must exit with this status. Returns its standard output followed by its standard error."""
     done = run(MUSTER, *arguments)
     assert done.returncode == status, f"exit status {done.returncode}: {done.stdout}{done.stderr}"
     return done.stdout + done.stderr

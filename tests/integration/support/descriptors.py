@@ -1,4 +1,4 @@
-"""Application descriptors for the programs in servers/. Further keyword arguments are members of the descriptor.
+"""Application descriptors for the programs in servers/. Extra keyword arguments set members of the descriptor.
 
 Paths are relative to `${node.data}`, so one descriptor fits any `NodeGrid`.
 """
@@ -11,10 +11,10 @@ from support.ice_client import IceGrid
 
 PROGRAMS = "${node.data}/../../programs"
 SCRATCH = "${node.data}/../../scratch"
-# For `Test.StartGate` and `Test.StopGate`: see `NodeGrid.open_gate`.
+# A value for `Test.StartGate` and `Test.StopGate`. The server waits until `NodeGrid.open_gate` creates this file.
 GATE = SCRATCH + "/${server}.gate"
 
-# The application `app` with the server `a`, as a file has it.
+# The XML descriptor of the application `app` with the server `a`.
 XML = """<icegrid><application name="app">
   <server-template id="Hello">
     <parameter name="id"/>
@@ -56,7 +56,7 @@ def server(name: str, properties: Properties | None = None, **members: Any) -> I
 
 def member(name: str, properties: Properties | None = None, priority: str = "",
            **members: Any) -> IceGrid.ServerDescriptor:
-    """The same, as a member of the replica group `group`."""
+    """Like `server`, but the adapter is a member of the replica group `group`."""
     return server(name, properties, adapters=[adapter(replicaGroupId="group", priority=priority)], **members)
 
 
@@ -65,7 +65,7 @@ def python_server(name: str, **members: Any) -> IceGrid.ServerDescriptor:
 
 
 def script(name: str, text: str, *arguments: str, **members: Any) -> IceGrid.ServerDescriptor:
-    """A manual server that runs a shell script and then becomes the test server."""
+    """A server with manual activation that runs a shell script and then executes the test server."""
     options = ["-c", f'{text}; exec "$0" "$@"', f"{PROGRAMS}/test_server", *arguments]
     return server(name, **{"exe": "/bin/sh", "options": options, "activation": "manual", **members})
 
@@ -84,7 +84,7 @@ def icebox(name: str, services: Sequence[IceGrid.ServiceInstanceDescriptor], pro
 
 
 def group(policy: IceGrid.LoadBalancingPolicy | None = None, **members: Any) -> IceGrid.ReplicaGroupDescriptor:
-    """The replica group `group`. By default it gives all members, in random order."""
+    """The replica group `group`. By default a locate request returns all members, in random order."""
     policy = policy or IceGrid.RandomLoadBalancingPolicy("0")
     return IceGrid.ReplicaGroupDescriptor(**{"id": "group", "loadBalancing": policy, **members})
 

@@ -6,7 +6,7 @@ import threading
 
 
 class ForgetfulFirewall:
-    """Forwards connections from a port of its own to one port of this machine."""
+    """Listens on a free port, and forwards each connection to the given port on loopback."""
 
     def __init__(self, port):
         self._to = port
@@ -16,7 +16,7 @@ class ForgetfulFirewall:
         threading.Thread(target=self._accept, daemon=True).start()
 
     def forget(self):
-        """Drops all further data of the present connections. Both ends still see them as open."""
+        """Drops all further data of the existing connections. Both ends still see them as open."""
         for connection in self._remembered:
             connection.clear()
         self._remembered = []

@@ -18,12 +18,13 @@ from support.ports import free_port
 MUSTER = os.environ["MUSTER_BINARY"]
 INSTANCE = "TestGrid"
 
-# This is long, because sanitizers and a busy machine slow everything down. Only a failing test waits for all of it.
+# The default timeout of every wait. It is long, because sanitizers and a busy machine slow everything down. Only a
+# failing test waits that long.
 PATIENCE_S = float(os.environ.get("MUSTER_TEST_PATIENCE_S", "60"))
 
 
 def wait_until(condition, expectation, timeout_s=PATIENCE_S):
-    """Calls `condition` until it returns a true value, and returns that. An exception counts as "not yet"."""
+    """Calls `condition` until it returns a true value, and returns that value. An exception counts as "not yet"."""
     deadline = time.monotonic() + timeout_s
     last = None
     while True:
@@ -35,15 +36,15 @@ def wait_until(condition, expectation, timeout_s=PATIENCE_S):
         except Exception as failed:  # pylint: disable=broad-except
             last = failed
         if time.monotonic() > deadline:
-            raise AssertionError(f"waited {timeout_s} s in vain until {expectation}; last: {last!r}")
-        time.sleep(0.02)  # between two calls; the condition decides
+            raise AssertionError(f"timed out after {timeout_s} s waiting until {expectation}; last result: {last!r}")
+        time.sleep(0.02)  # the polling interval
 
 
 CRASHES = ("ERROR: AddressSanitizer", "runtime error: ", "invariant broken", "terminate called")
 
 
 def suspend(process):
-    """Returns when all threads of the process have stopped. It must not be stopped already."""
+    """Sends SIGSTOP, and returns when all threads of the process have stopped. It must not be stopped already."""
     process.send_signal(signal.SIGSTOP)
     os.waitid(os.P_PID, process.pid, os.WSTOPPED)
 
@@ -69,7 +70,7 @@ class Member:
         return self.configuration_file
 
     def _launch(self, command, settings, options, env):
-        assert self.process is None, f"{self.name} runs already"
+        assert self.process is None, f"{self.name} is already running"
         path = self.write_configuration(settings)
         with open(self.log_file, "ab") as log:
             self.process = subprocess.Popen(
@@ -204,7 +205,7 @@ class Replica(Member):
         return self
 
     def wait_serving(self, timeout_s=PATIENCE_S):
-        """Waits until this is a master that accepts changes, or an active slave, and its client endpoint is open."""
+        """Waits until the client endpoint is open, and the replica is a serving master or an active slave."""
         deadline = time.monotonic() + timeout_s
         while True:
             if not self.is_running():
@@ -217,7 +218,7 @@ class Replica(Member):
                 pass
             if time.monotonic() > deadline:
                 raise AssertionError(f"{self.name} does not serve:\n{self.grid.last_logs()}")
-            time.sleep(0.02)  # between two questions
+            time.sleep(0.02)  # the polling interval
 
     def answers(self):
         """Whether the client endpoint accepts connections."""
@@ -245,7 +246,7 @@ class Grid:
 
     @property
     def locator(self):
-        """The locator with the client endpoints of all replicas that were added so far."""
+        """A locator proxy with the client endpoints of all replicas that were added so far."""
         endpoints = ":".join(replica.client_endpoint for replica in self.replicas)
         return f"{self.instance}/Locator:{endpoints}"
 

@@ -19,23 +19,23 @@ def communicator(locator=None, **properties):
         data.properties.setProperty("Ice.Default.Locator", locator)
     for name, value in properties.items():
         data.properties.setProperty(name.replace("__", "."), str(value))
-    made = Ice.initialize(data)
+    client = Ice.initialize(data)
     try:
-        yield made
+        yield client
     finally:
-        made.destroy()
+        client.destroy()
 
 
-def locator_of(made):
-    return IceGrid.LocatorPrx.uncheckedCast(made.getDefaultLocator())
+def locator_of(client):
+    return IceGrid.LocatorPrx.uncheckedCast(client.getDefaultLocator())
 
 
 @contextlib.contextmanager
-def admin_session(made, instance, replica="Master", user="test", password="any"):
-    """An administrative session with one replica. Its connection keeps it alive."""
+def admin_session(client, instance, replica="Master", user="test", password="any"):
+    """Opens an administrative session with one replica, and yields its Admin object."""
     suffix = "" if replica == "Master" else f"-{replica}"
     registry = IceGrid.RegistryPrx.uncheckedCast(
-        made.stringToProxy(f"{instance}/Registry{suffix}").ice_locatorCacheTimeout(0))
+        client.stringToProxy(f"{instance}/Registry{suffix}").ice_locatorCacheTimeout(0))
     session = registry.createAdminSession(user, password)
     # Heartbeats keep an idle session alive. There are two heartbeats in each timeout.
     session.ice_getConnection().setACM(registry.getSessionTimeout(), Ice.ACMClose.CloseOff,

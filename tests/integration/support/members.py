@@ -9,12 +9,15 @@ from support.bad_network import BadNetwork
 from support.grid import wait_until
 from support.receptionists import Cluster, Node
 
-# For tests in which nothing may be lost: a busy machine must not make a member seem unreachable.
+# Long timeouts, for tests that must not lose a message. A busy machine must not make a member seem unreachable.
 PATIENT = {"cluster.probe-timeout": "5s", "cluster.suspicion-time": "10s", "cluster.drain-timeout": "8s"}
 
 
 class Member(Node):
-    """One process. `outcomes` counts the requests of its load, by who answered or as "failed: WHY"."""
+    """One process of the cluster. `outcomes` counts the requests of its `load` command.
+
+    An answered request counts under the name of the responder, and a failed one under "failed: REASON".
+    """
 
     def __init__(self, cluster: Cluster, name: str) -> None:
         super().__init__(cluster, name)
@@ -43,7 +46,7 @@ class Member(Node):
         return self.outcomes
 
     def wait_answers(self, name: str, count: int = 10) -> None:
-        """Waits until that node has answered so many more requests of the load."""
+        """Waits until the responder `name` has answered `count` more requests of the `load` command."""
         goal = self.tally()[name] + count
         wait_until(lambda: self.tally()[name] >= goal, f"{name} answers the requests of {self.name}")
 
@@ -52,14 +55,14 @@ class Member(Node):
 
 
 def once_each(nodes: list[Node]) -> dict[str, int]:
-    """What a command answers that counts these nodes by name."""
+    """Maps the name of each node to 1. This is the expected answer of a command that counts these nodes by name."""
     return {node.name: 1 for node in nodes}
 
 
 class MemberTest(unittest.TestCase):
     def start_members(self, names: str = "ABCDE", properties: dict[str, str] | None = None,
                       network: BadNetwork | None = None) -> list[Member]:
-        """Starts a member for each letter, in this order, and waits until all have met."""
+        """Starts a member for each letter, in this order, and waits until each member reaches all others."""
         self.cluster = self.enterContext(Cluster(properties=properties))
         members = []
         for name in names:

@@ -1,4 +1,7 @@
-"""A virtual network: each node has a network namespace, and one bridge connects them. Needs the right to make both."""
+"""A virtual network: each node has a network namespace, and one bridge connects them.
+
+The process needs the privileges to create namespaces and bridges.
+"""
 
 import itertools
 import os
@@ -12,7 +15,7 @@ def _ip(*arguments):
 
 
 class Namespaces:
-    """A network that can be cut. Frames between separated nodes are dropped silently, so connections stay open."""
+    """A network that can be partitioned. A partition drops frames silently, so connections stay open."""
 
     # States of a port of the bridge: 0 drops all frames, 3 forwards them.
     CUT, WHOLE = "0", "3"
@@ -28,8 +31,8 @@ class Namespaces:
         _ip("link", "set", self._name, "up")
 
     @staticmethod
-    def why_not():
-        """Why this process may not create namespaces; None if it may."""
+    def unavailable_reason():
+        """The reason why this process cannot create namespaces, or None if it can."""
         name = f"mu-try-{os.getpid()}"
         try:
             _ip("netns", "add", name)
@@ -41,7 +44,7 @@ class Namespaces:
         return None
 
     def add(self, node):
-        """Gives a node that has not started its own namespace and address. Returns its endpoint."""
+        """Creates a namespace and an address for a node that has not started yet. Returns the node's endpoint."""
         number = len(self._nodes) + 1
         namespace, port = f"{self._name}-{number}", f"{self._name}p{number}"
         self._nodes[node.name] = (namespace, port)

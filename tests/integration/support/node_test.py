@@ -1,4 +1,4 @@
-"""The base of the tests of nodes. With MUSTER_TEST_STOCK=1 they run the stock programs, to show what those do."""
+"""The base class of the tests of nodes. With MUSTER_TEST_STOCK=1 the tests run the stock programs, for comparison."""
 
 import contextlib
 import os
@@ -17,12 +17,13 @@ from support.nodes import NodeGrid
 State = IceGrid.ServerState
 IS_ROOT = os.geteuid() == 0
 IS_SANITIZED = bool(os.environ.get("MUSTER_SANITIZED"))
-# The bound of a step that waits for no timeout. It is generous for a busy machine, and below those timeouts.
-AT_ONCE_S = 8 if IS_SANITIZED else 4
+# The time limit for a step that must not wait for a timeout. It is long enough for a busy machine, and shorter than the
+# timeouts of the programs.
+IMMEDIATE_S = 8 if IS_SANITIZED else 4
 
 
 class NodeTest(unittest.TestCase):
-    """Has an empty grid, and prints its logs if the test fails."""
+    """Provides an empty grid, and prints the grid's logs if the test fails."""
 
     protocol = "tcp"
     _logs = ""
@@ -42,7 +43,7 @@ class NodeTest(unittest.TestCase):
         return result
 
     def start_grid(self, has_slave: bool = False, **node_options: Any) -> None:
-        """Starts `self.master`, perhaps `self.slave`, and `self.node`, whose name is `node1`."""
+        """Starts `self.master`, `self.slave` if `has_slave` is true, and `self.node`, whose name is `node1`."""
         self.master = self.grid.add("Master").start()
         if has_slave:
             self.slave = self.grid.add("slave1").start()
@@ -63,7 +64,7 @@ class NodeTest(unittest.TestCase):
         return self.grid.client(*replicas).getDefaultLocator()
 
     def ask(self, adapter: str, *replicas: Replica, about: str = "Ice.ProgramName") -> str:
-        """Locates an adapter or a group, and asks the test server there for a property: by default, for its name."""
+        """Locates an adapter or a group, and returns a property of its test server: by default, the server's name."""
         proxy = self.grid.client(*replicas).stringToProxy(f'any@"{adapter}"')
         return Ice.PropertiesAdminPrx.uncheckedCast(proxy).getProperty(about)
 
@@ -71,15 +72,16 @@ class NodeTest(unittest.TestCase):
         wait_until(lambda: self.grid.admin(replica).getServerState(server) == state, f"{server} is {state}")
 
     def wait_new_process(self, server: str, old_pid: int = 0) -> int:
-        """Waits until the server is active in another process, and returns that."""
+        """Waits until the server is active in a process other than `old_pid`, and returns the new process id."""
         wait_until(lambda: self.admin.getServerPid(server) not in (0, old_pid), f"{server} has a new process")
         self.wait_state(server, State.Active)
         return self.admin.getServerPid(server)
 
     def wait_registered(self, server: str) -> None:
-        """A server counts as active just before it has the answer to its registration, and serves only afterwards.
+        """Waits until the server has received the reply to its registration, and serves requests.
 
-        Call this before a replica or the node fails. Otherwise the answer may be lost, and the server ends or hangs.
+        The server counts as active shortly before that reply arrives. So call this before the test kills or suspends a
+        replica or the node. Otherwise the reply may be lost, and the server exits or hangs.
         """
         self.assertEqual(self.ask(f"{server}.Hello", self.master), server)
 
@@ -87,16 +89,16 @@ class NodeTest(unittest.TestCase):
         wait_until(lambda: self.grid.journal(server).count(event) >= count, f"{server} records {count} × {event}")
 
     def start_failure(self, server: str) -> str:
-        """The reason why the server does not start."""
+        """Expects that the server fails to start, and returns the reason."""
         with self.assertRaises(IceGrid.ServerStartException) as raised:
             self.admin.startServer(server)
         return raised.exception.reason
 
     @contextlib.contextmanager
     def takes(self, at_least_s: float = 0, at_most_s: float | None = None) -> Iterator[None]:
-        """Checks the duration of a block. The upper bound defaults to `AT_ONCE_S` above the lower one."""
+        """Checks the duration of a block. The upper bound defaults to the lower bound plus `IMMEDIATE_S`."""
         begun = time.monotonic()
         yield
         duration_s = time.monotonic() - begun
         self.assertGreaterEqual(duration_s, at_least_s)
-        self.assertLess(duration_s, at_most_s or at_least_s + AT_ONCE_S)
+        self.assertLess(duration_s, at_most_s or at_least_s + IMMEDIATE_S)

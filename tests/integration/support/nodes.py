@@ -1,4 +1,4 @@
-"""A grid with nodes, of muster or of the stock programs, and the clients that a test needs for it."""
+"""A grid with nodes, and the clients that a test needs for it. The grid runs either muster or the stock programs."""
 
 import contextlib
 import os
@@ -18,7 +18,7 @@ BUILT = Path(os.environ["MUSTER_CLIENTS"])
 
 
 def is_alive(pid: int) -> bool:
-    """Whether the process exists and is no zombie."""
+    """Whether the process exists and is not a zombie."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in "ZX"
     except OSError:
@@ -40,13 +40,13 @@ def _dotted(properties: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _stop_stock(member: Member) -> int:
-    """Repeats SIGTERM every 2 s. A stock program serves a moment before it handles signals, and drops earlier ones."""
+    """Repeats SIGTERM every 2 s, because a stock program drops signals during its first moments of serving."""
     wait_until(lambda: member.process.terminate() or member.process.wait(2) is not None, f"{member.name} ends")
     return member.wait_end()
 
 
 class StockReplica(Replica):
-    """A process of icegridregistry. It has no health and no metrics."""
+    """A process of icegridregistry. It has no HTTP endpoint for health and metrics."""
 
     def command(self) -> list[str]:
         os.makedirs(self.database, exist_ok=True)
@@ -123,10 +123,11 @@ class Node(Member):
 
 
 class NodeGrid(Grid):
-    """Replicas and nodes. Closing it ends the servers, too.
+    """Replicas and nodes. Closing the grid also ends the servers.
 
-    Under root, servers run as `nobody`, a user that may be unable to read the checkout. So the grid's directory has
-    copies of the test servers in `programs`, and any user may write to `scratch`.
+    Under root, servers run as the user `nobody`, who may be unable to read the source and build directories. So the
+    grid keeps copies of the test servers in its directory `programs`, and any user may write to its directory
+    `scratch`.
     """
 
     def __init__(self, is_stock: bool = False, **options: Any) -> None:
@@ -162,7 +163,7 @@ class NodeGrid(Grid):
         return [replica for replica in self.replicas if replica.is_running()]
 
     def client(self, *replicas: Replica) -> Ice.Communicator:
-        """A communicator that asks these replicas, or all, and caches no answer. It ends with the grid."""
+        """A communicator that uses these replicas (by default all) without a locator cache. The grid destroys it."""
         locator = self.locator_of(*(replicas or self.replicas))
         if locator not in self._clients:
             self._clients[locator] = self._resources.enter_context(communicator(
@@ -171,7 +172,10 @@ class NodeGrid(Grid):
         return self._clients[locator]
 
     def admin(self, replica: Replica | None = None) -> IceGrid.AdminPrx:
-        """The Admin of a session with this replica, or with the first running one. A restart gets a new session."""
+        """The Admin object of a session with this replica, by default the first running one.
+
+        The session is reused until the replica restarts.
+        """
         replica = replica or self.running_replicas()[0]
         key = (replica, replica.process)
         if key not in self._admins:
@@ -181,10 +185,10 @@ class NodeGrid(Grid):
 
     def session(self, replica: Replica) -> IceGrid.AdminSessionPrx:
         """A new administrative session, with a communicator of its own."""
-        made = self._resources.enter_context(communicator(
+        client = self._resources.enter_context(communicator(
             self.locator_of(replica), Ice__ACM__Client__Heartbeat=3, Ice__ACM__Client__Timeout=20,
             Ice__ACM__Client__Close=0, **self.client_properties))
-        return locator_of(made).getLocalRegistry().createAdminSession("test", "any")
+        return locator_of(client).getLocalRegistry().createAdminSession("test", "any")
 
     def icegridadmin(self, *commands: str) -> str:
         """Runs commands of the stock tool, which must succeed. Returns their output."""
@@ -201,7 +205,7 @@ class NodeGrid(Grid):
         return file.read_text().splitlines() if file.exists() else []
 
     def open_gate(self, server: str) -> None:
-        """Lets a test server go on that waits at `descriptors.GATE`."""
+        """Releases a test server that waits for the file `descriptors.GATE`."""
         (self.scratch / f"{server}.gate").touch()
 
     def close(self) -> None:

@@ -12,34 +12,34 @@ TYPE = "::Test::Object"
 IN_FLIGHT = 16
 
 
-def target(made, name):
-    """A proxy with this identity and an endpoint that does not exist."""
-    return made.stringToProxy("x:tcp -h 127.0.0.1 -p 10000").ice_identity(Ice.Identity(name=name))
+def target(client, name):
+    """A proxy with this identity, and with an endpoint at which no server listens."""
+    return client.stringToProxy("x:tcp -h 127.0.0.1 -p 10000").ice_identity(Ice.Identity(name=name))
 
 
 def add(replica, name):
-    with administration(replica) as (made, admin):
-        admin.addObjectWithType(target(made, name), TYPE)
+    with administration(replica) as (client, admin):
+        admin.addObjectWithType(target(client, name), TYPE)
 
 
 def names(replica):
-    """The names of the objects with the tests' type that this replica knows."""
+    """The names of all objects of type `TYPE` on this replica."""
     with administration(replica) as (_, admin):
         return {info.proxy.ice_getIdentity().name for info in admin.getObjectInfosByType(TYPE)}
 
 
 def locate(replica, name):
-    with communicator(replica.grid.locator_of(replica)) as made:
-        return locator_of(made).findObjectById(Ice.Identity(name=name))
+    with communicator(replica.grid.locator_of(replica)) as client:
+        return locator_of(client).findObjectById(Ice.Identity(name=name))
 
 
 @contextlib.contextmanager
 def administration(replica, **properties):
-    """A communicator, and the Admin object of a session with this replica. A lost connection raises at once."""
+    """Yields a communicator and the Admin object of a session with this replica. Failed calls are not retried."""
     properties = {"Ice__RetryIntervals": "-1", "Ice__MessageSizeMax": "0", **properties}
-    with communicator(replica.grid.locator_of(replica), **properties) as made, \
-            admin_session(made, replica.grid.instance, replica.replica_name) as admin:
-        yield made, admin
+    with communicator(replica.grid.locator_of(replica), **properties) as client, \
+            admin_session(client, replica.grid.instance, replica.replica_name) as admin:
+        yield client, admin
 
 
 def duration_s(work):
@@ -53,7 +53,7 @@ def wait_active_slaves(master, count):
 
 
 class Stream:
-    """Adds objects, many at a time, until the `with` block ends or a call fails. Records which calls have returned."""
+    """Adds objects, many at a time, until the `with` block ends or a call fails. Records which calls succeeded."""
 
     def __init__(self, replica, prefix):
         self.replica = replica
@@ -82,14 +82,14 @@ class Stream:
         wait_until(lambda: len(self.acknowledged_now()) >= count, f"{count} objects of {self.prefix} are acknowledged")
 
     def _run(self):
-        with contextlib.suppress(Ice.LocalException), administration(self.replica) as (made, admin):
+        with contextlib.suppress(Ice.LocalException), administration(self.replica) as (client, admin):
             while not self.over.is_set():
                 self.room.acquire()
-                self._begin(made, admin)
+                self._begin(client, admin)
             for _ in range(IN_FLIGHT):
                 self.room.acquire()
 
-    def _begin(self, made, admin):
+    def _begin(self, client, admin):
         name = f"{self.prefix}-{len(self.begun)}"
         self.begun.add(name)
 
@@ -102,7 +102,7 @@ class Stream:
             self.room.release()
 
         try:
-            admin.addObjectWithTypeAsync(target(made, name), TYPE).add_done_callback(done)
+            admin.addObjectWithTypeAsync(target(client, name), TYPE).add_done_callback(done)
         except Ice.Exception:
             self.over.set()
             self.room.release()

@@ -32,11 +32,11 @@ def admin_of(session: IceGrid.AdminSessionPrx) -> IceGrid.AdminPrx:
 
 
 class Observers:
-    """One observer of each kind. `calls[kind]` has a tuple of the operation and its arguments for each call."""
+    """One observer of each kind. `calls[kind]` lists the received calls, each as a tuple (operation, *arguments)."""
 
     def __init__(self, adapter: Ice.ObjectAdapter, category: str = "observer") -> None:
         self.calls: dict[str, list[tuple]] = {kind: [] for kind in OPERATIONS}
-        self.answer: Ice.Future | None = None  # if set, calls end with this future
+        self.answer: Ice.Future | None = None  # if set, a call returns only when this future completes
         self.proxies = []
         for kind, operations in OPERATIONS.items():
             methods = {name: self._recorder(kind, name) for name in operations}
@@ -53,12 +53,12 @@ class Observers:
         return record
 
     def wait(self, kind: str, operation: str, count: int = 1) -> tuple:
-        """Waits for this many calls of the operation, and returns the arguments of the last of them."""
+        """Waits until the operation has been called `count` times, and returns the arguments of call number `count`."""
         return wait_until(lambda: [call[1:] for call in self.calls[kind] if call[0] == operation][count - 1],
                           f"{operation} is called {count} times")
 
-    def wait_first_pictures(self) -> None:
-        wait_until(lambda: all(self.calls.values()), "each observer has its first picture")
+    def wait_initial_states(self) -> None:
+        wait_until(lambda: all(self.calls.values()), "each observer has received its initial state")
 
 
 def observe(session: IceGrid.AdminSessionPrx) -> Observers:
@@ -67,5 +67,5 @@ def observe(session: IceGrid.AdminSessionPrx) -> Observers:
     observers = Observers(adapter)
     session.ice_getConnection().setAdapter(adapter)
     session.setObserversByIdentity(*(proxy.ice_getIdentity() for proxy in observers.proxies))
-    observers.wait_first_pictures()
+    observers.wait_initial_states()
     return observers

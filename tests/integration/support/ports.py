@@ -1,4 +1,4 @@
-"""Ports for servers that a test restarts. No other process takes them meanwhile."""
+"""Reserves ports, so that no other test takes the port of a server while that server restarts."""
 
 import atexit
 import contextlib
@@ -12,10 +12,10 @@ atexit.register(_held.close)
 
 
 def free_ports(count):
-    """Reserves `count` ports in a row, free for TCP and UDP on loopback, and returns the first.
+    """Reserves `count` consecutive ports that are free for TCP and UDP on loopback, and returns the first.
 
-    No other test gets them while this process lives, because it holds an abstract socket (unix(7)) for each port.
-    tests/support/free_port.hpp uses the same names.
+    No other test gets these ports while this process lives, because the process holds an abstract socket (unix(7)) for
+    each port. tests/support/free_port.hpp uses the same socket names.
     """
     while True:
         first = random.randrange(_FIRST, _END - count)
@@ -30,5 +30,5 @@ def free_ports(count):
 
 
 def free_port():
-    """Reserves one port in the same way."""
+    """Reserves one port, like `free_ports`."""
     return free_ports(1)

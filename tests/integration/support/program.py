@@ -8,7 +8,7 @@ from support.grid import PATIENCE_S
 
 
 class Program:
-    """A running program, which ends at the latest with the `with` block. A test can wait for any line of its output."""
+    """A running program. A test can wait for any line of its output. The end of the `with` block kills the program."""
 
     def __init__(self, *command, stdin=subprocess.PIPE, **options):
         self.process = subprocess.Popen(
@@ -52,11 +52,11 @@ class Program:
             return list(self._lines)
 
     def wait_line(self, pattern, after=0):
-        """Waits for a line, from number `after` on, that matches the pattern. Returns the match."""
-        fits = re.compile(pattern)
+        """Waits for a line that matches the pattern, and returns the match. The first `after` lines are ignored."""
+        regex = re.compile(pattern)
 
         def first():
-            return next((found for line in self._lines[after:] if (found := fits.search(line))), None)
+            return next((found for line in self._lines[after:] if (found := regex.search(line))), None)
 
         with self._changed:
             self._changed.wait_for(lambda: first() or self.process.poll() is not None, PATIENCE_S)

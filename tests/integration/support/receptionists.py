@@ -1,6 +1,6 @@
-"""Real nodes for the integration tests: processes of `muster receptionist --json`, driven by their commands.
+"""Real nodes for the integration tests: processes of `muster receptionist --json`, driven by console commands.
 
-A test gives commands, does real harm to processes and the network between them, and waits for events, never for time.
+A test sends commands, kills or suspends processes, disturbs the network, and waits for events instead of fixed times.
 """
 
 import contextlib
@@ -15,8 +15,8 @@ import time
 
 from support.grid import MUSTER, PATIENCE_S, free_port, suspend
 
-# Short times for detecting and removing silent nodes keep the tests short. If a busy machine exceeds them, the awaited
-# state still comes, only later.
+# Short timeouts for detecting silent nodes keep the tests fast. If a busy machine exceeds these timeouts, the cluster
+# still reaches the expected state, only later.
 QUICK = {
     "cluster.probe-interval": "100ms",
     "cluster.probe-timeout": "100ms",
@@ -29,7 +29,7 @@ QUICK = {
 
 
 class Node:
-    """One node: its settings, and its process while there is one. Events are kept in their order."""
+    """One node: its settings, its process while it runs, and the events that the process has printed, in order."""
 
     def __init__(self, cluster, name, port=None, properties=None):
         self.cluster = cluster
@@ -38,12 +38,12 @@ class Node:
         self.host = "127.0.0.1"
         self.program = MUSTER
         self.verb = ["receptionist"]
-        self.prefix = []  # what runs the program
+        self.prefix = []  # an optional command that runs the program, such as `ip netns exec`
         self.properties = dict(properties or {})
         self.errors_file = os.path.join(cluster.directory, f"{name}-{self.port}.err")
         self.process = None
-        self.lines_told = 0
-        self.on_event = None  # is called with each event as it comes
+        self.lines_sent = 0
+        self.on_event = None  # an optional callback for each new event
         self._events = []
         self._changed = threading.Condition()
         self._reader = None
@@ -53,8 +53,8 @@ class Node:
         return f"{self.cluster.protocol} -h {self.host} -p {self.port}"
 
     def start(self, *options, seeds=None, wait=True, **more):
-        """Starts the process; with `wait`, returns when it has joined."""
-        assert self.process is None, f"{self.name} runs already"
+        """Starts the process. With `wait` it returns once the node has joined the cluster."""
+        assert self.process is None, f"{self.name} is already running"
         seeds = [self.cluster.nodes[0]] if seeds is None else seeds
         settings = {**self.cluster.properties, **self.properties, **more}
         command = ["--json", "--name", self.name, "--listen", self.endpoint]
@@ -67,10 +67,10 @@ class Node:
         return self
 
     def run(self, arguments):
-        """Starts the process with these arguments, and reads what it says."""
+        """Starts the process with these arguments, and a thread that reads its events."""
         with self._changed:
             self._events = []
-        self.lines_told = 0
+        self.lines_sent = 0
         with open(self.errors_file, "ab") as errors:
             self.process = subprocess.Popen([*self.prefix, self.program, *self.verb, *arguments],
                                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors,
@@ -94,7 +94,7 @@ class Node:
             return file.read()
 
     def tell(self, *lines):
-        self.lines_told += len(lines)
+        self.lines_sent += len(lines)
         self.process.stdin.write("".join(line + "\n" for line in lines).encode())
         self.process.stdin.flush()
 
@@ -103,12 +103,12 @@ class Node:
             return [event for event in self._events if kind is None or event["event"] == kind]
 
     def mark(self):
-        """Where the events end now, to wait for what comes after."""
+        """The number of events so far. Pass it as `since` to wait only for later events."""
         with self._changed:
             return len(self._events)
 
     def wait_event(self, kind, condition=lambda event: True, since=0, timeout_s=PATIENCE_S):
-        """The first event of this kind (after `since`) for which the condition holds."""
+        """Waits for an event of this kind that meets the condition, and returns it. Skips the first `since` events."""
         deadline = time.monotonic() + timeout_s
         seen = since
         with self._changed:
@@ -119,12 +119,12 @@ class Node:
                 seen = max(since, len(self._events))
                 has_ended = not self._reader.is_alive()
                 if has_ended or time.monotonic() > deadline or not self._changed.wait(deadline - time.monotonic()):
-                    raise AssertionError(f"{self.name} did not show such a {kind} "
-                                         f"{'before its end' if has_ended else f'within {timeout_s} s'}; last events: "
+                    raise AssertionError(f"{self.name} printed no such {kind} event "
+                                         f"{'before its exit' if has_ended else f'within {timeout_s} s'}; last events: "
                                          f"{self._events[-8:]}; standard error: {self.errors()[-2000:]}")
 
     def ask(self, command, kind, timeout_s=PATIENCE_S):
-        """Gives a command and the first event of this kind that comes after it."""
+        """Sends a command, and returns the next event of this kind."""
         since = self.mark()
         self.tell(command)
         return self.wait_event(kind, since=since, timeout_s=timeout_s)
@@ -138,11 +138,11 @@ class Node:
         return self.wait_event("listing", lambda event: event["answers"] == "find" and event["key"] == key, since=since)
 
     def follow(self, key):
-        """Subscribes, once for each start."""
+        """Subscribes to the key. The subscription ends with the process, so repeat it after a restart."""
         self.ask(f"subscribe {key}", "listing")
 
     def wait_listing(self, key, refs, field="refs", since=0, timeout_s=PATIENCE_S):
-        """Waits until a listing that this node was sent has these refs (`node/path`), and gives it."""
+        """Waits until a subscription delivers a listing with exactly these refs (`node/path`), and returns it."""
         return self.wait_event("listing", lambda event: event["answers"] == "subscribe" and event["key"] == key
                                and shown(event[field]) == sorted(refs), since=since, timeout_s=timeout_s)
 
@@ -150,7 +150,7 @@ class Node:
         return self.wait_event("member", lambda event: event["node"] == name and event["status"] == status, since=since)
 
     def kill(self):
-        """kill -9: no last word."""
+        """Kills the process with SIGKILL, so the node cannot announce that it leaves."""
         self.process.kill()
         self._forget()
 
@@ -161,7 +161,7 @@ class Node:
         self.process.send_signal(signal.SIGCONT)
 
     def wait_end(self, timeout_s=PATIENCE_S):
-        """The exit code of a process that ends by itself. Its events stay."""
+        """Waits until the process exits, and returns its exit code. Its events remain available."""
         try:
             code = self.process.wait(timeout_s)
         except subprocess.TimeoutExpired as late:
@@ -183,7 +183,7 @@ class Node:
 
 
 class Cluster:
-    """Nodes of one cluster, in a directory that goes with them."""
+    """The nodes of one cluster, in a temporary directory."""
 
     def __init__(self, protocol="tcp", properties=None):
         self.protocol = protocol
@@ -197,7 +197,7 @@ class Cluster:
         return node
 
     def start(self, *names):
-        """Adds and starts these nodes; returns when all have met."""
+        """Adds and starts these nodes, and waits until each node reaches all others."""
         nodes = [self.add(name) for name in names]
         for node in nodes:
             node.start()
@@ -222,7 +222,7 @@ def shown(refs):
 
 
 def members_of(node):
-    """The names of the members that this node can reach, itself among them."""
+    """The names of the members that this node can reach, including its own."""
     members = node.ask("members", "members")["members"]
     return sorted(member["node"] for member in members if member["status"] == "up")
 
@@ -233,18 +233,21 @@ def wait_met(*nodes, timeout_s=PATIENCE_S):
     deadline = time.monotonic() + timeout_s
     while any(members_of(node) != names for node in nodes):
         assert time.monotonic() < deadline, f"{names} have not met: {[members_of(node) for node in nodes]}"
-        time.sleep(0.02)  # between two questions
+        time.sleep(0.02)  # the polling interval
 
 
 def wait_equal(key, nodes, refs, all_refs=None, timeout_s=PATIENCE_S):
-    """Waits until all nodes give the same listing for the key, to the incarnation and in one order: these refs, and
-    nothing more that cannot be reached unless `all_refs` says so."""
+    """Waits until all nodes return the same listing for the key, including the incarnations and the order.
+
+    The listing's reachable actors must be `refs`. Its reachable and unreachable actors together must be `all_refs`,
+    which defaults to `refs`.
+    """
     all_refs = refs if all_refs is None else all_refs
     deadline = time.monotonic() + timeout_s
     while True:
         listings = [node.listing(key) for node in nodes]
-        if all(shown(one[field]) == sorted(wanted) and one[field] == listings[0][field]
-               for one in listings for field, wanted in (("refs", refs), ("all_refs", all_refs))):
+        if all(shown(listing[field]) == sorted(wanted) and listing[field] == listings[0][field]
+               for listing in listings for field, wanted in (("refs", refs), ("all_refs", all_refs))):
             return
         assert time.monotonic() < deadline, f"listings of {key} are not {refs} of {all_refs}: {listings}"
-        time.sleep(0.02)  # between two questions
+        time.sleep(0.02)  # the polling interval

@@ -27,7 +27,7 @@ class Terminal(contextlib.AbstractContextManager):
         os.write(self._fd, keys.encode())
 
     def shows(self, text: str, within_s: float = PATIENCE_S) -> bool:
-        """Whether the text is among the unread output before the program falls silent for so long."""
+        """Whether the text appears in the unread output. Gives up when the program prints nothing for `within_s`."""
         while text not in self._unread and select.select([self._fd], [], [], within_s)[0]:
             self._unread += os.read(self._fd, 65536).decode(errors="replace").replace("\r", "")
         return text in self._unread
