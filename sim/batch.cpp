@@ -31,7 +31,7 @@ constexpr unsigned jobs_max = 256;
 /// Lives in shared memory, so it holds only plain values and atomics.
 struct shared_results {
   struct failure {
-    std::atomic<bool> whole;
+    std::atomic<bool> is_complete;
     std::uint64_t seed;
     std::array<char, sentence_bytes_max> violation;
   };
@@ -64,7 +64,7 @@ void report(shared_results& shared, std::uint64_t seed, std::string_view text) {
   const std::size_t length = std::min(text.size(), sentence_bytes_max - 1);
   std::copy_n(text.data(), length, place.violation.data());
   place.violation[length] = '\0';
-  place.whole.store(true);
+  place.is_complete.store(true);
 }
 
 void work(shared_results& shared, shared_results::worker& worker, const batch_options& options) {
@@ -95,7 +95,7 @@ void work(shared_results& shared, shared_results::worker& worker, const batch_op
 pid_t begin_worker(shared_results& shared, unsigned index, const batch_options& options) {
   std::fflush(nullptr);
   const pid_t child = fork();
-  MUSTER_INVARIANT(child >= 0, "the system lets us make a process for each job");
+  MUSTER_INVARIANT(child >= 0, "fork() succeeds for each job");
   if (child == 0) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);  // Ends the worker with its parent.
     work(shared, shared.workers[index], options);
@@ -119,7 +119,7 @@ batch_outcome collect(const shared_results& shared) {
     }
   }
   for (const auto& failure : shared.failures) {
-    if (failure.whole.load()) out.failures.push_back({failure.seed, failure.violation.data()});
+    if (failure.is_complete.load()) out.failures.push_back({failure.seed, failure.violation.data()});
   }
   std::ranges::sort(out.failures, {}, &batch_failure::seed);
   return out;
@@ -129,7 +129,7 @@ batch_outcome collect(const shared_results& shared) {
 
 batch_outcome run_batch(const batch_options& options) {
   void* memory = mmap(nullptr, sizeof(shared_results), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-  MUSTER_INVARIANT(memory != MAP_FAILED, "the system gives us memory that processes share");
+  MUSTER_INVARIANT(memory != MAP_FAILED, "mmap() provides the shared memory");
   auto& shared = *::new (memory) shared_results{};
   shared.next.store(options.first);
 

@@ -31,7 +31,7 @@ struct batch_outcome {
   double virtual_seconds{0};
   double cpu_seconds_max{0};  ///< of the slowest seed
   std::uint64_t slowest{0};
-  std::vector<batch_failure> failures;  ///< by seed
+  std::vector<batch_failure> failures;  ///< sorted by seed
 };
 
 /// Runs the seeds first, first + 1, ... in `jobs` child processes. A broken invariant aborts only one child, so its

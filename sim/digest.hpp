@@ -7,8 +7,8 @@
 
 namespace muster::sim {
 
-/// 64-bit FNV-1a with a final mix (Fowler, Noll, Vo; the mix is that of splitmix64): the same on every machine, unlike
-/// std::hash. Good enough to tell two states apart that differ by a defect, and not meant against an adversary.
+/// 64-bit FNV-1a (Fowler, Noll, Vo) with the final mix of splitmix64. Unlike std::hash, it gives the same value on
+/// every machine. It detects accidental differences between two states; it is not a cryptographic hash.
 class digest {
  public:
   void add(std::uint8_t octet) noexcept { value_ = (value_ ^ octet) * 0x100000001b3U; }
@@ -45,8 +45,8 @@ class digest {
   return sum.value();
 }
 
-/// A row's share of the digest of a whole table set. The digest of a set of rows is the sum of their shares, so it
-/// follows each write in constant time and does not depend on the order of the writes.
+/// The hash of one row. The digest of a set of rows is the sum of their hashes, so a write updates it in constant time,
+/// and the order of the writes does not matter.
 [[nodiscard]] inline std::uint64_t digest_of_row(std::uint8_t table, std::uint64_t key, byte_view value) noexcept {
   digest sum;
   sum.add(table);

@@ -8,10 +8,10 @@
 /// Fault injection shared by the worlds.
 namespace muster::sim {
 
-/// The length of a fault: 20 ms plus up to `most`.
-[[nodiscard]] inline duration fault_length(prng& random, duration most) {
+/// The length of a fault: 20 ms plus a random time of up to `extra_max`.
+[[nodiscard]] inline duration fault_length(prng& random, duration extra_max) {
   return std::chrono::milliseconds{20} +
-         duration{static_cast<duration::rep>(random.below(static_cast<std::uint64_t>(most.count())))};
+         duration{static_cast<duration::rep>(random.below(static_cast<std::uint64_t>(extra_max.count())))};
 }
 
 /// A random delay until the next fault, with mean `about`.
@@ -20,29 +20,29 @@ namespace muster::sim {
   return duration{static_cast<duration::rep>(mean / 4 + random.below(mean * 3 / 2))};
 }
 
-/// Runs a random action on `on`. `choices` are (weight, action) pairs whose weights add up to `total`.
-template <typename Choices, typename On>
-void do_one_of(const Choices& choices, std::uint64_t total, prng& random, On& on) {
+/// Calls a random action with `injector`. `choices` are (weight, action) pairs whose weights add up to `total`.
+template <typename Choices, typename Injector>
+void do_one_of(const Choices& choices, std::uint64_t total, prng& random, Injector& injector) {
   auto drawn = random.below(total);
-  for (const auto& [share, make] : choices) {
-    if (drawn < share) {
-      make(on);
+  for (const auto& [weight, action] : choices) {
+    if (drawn < weight) {
+      action(injector);
       return;
     }
-    drawn -= share;
+    drawn -= weight;
   }
 }
 
 /// Runs a world until the condition holds, checking every `interval`. Returns false after `bound` or a violation.
 template <typename World, typename Condition>
-[[nodiscard]] bool step_until(World& on, const Condition& holds, duration bound, duration interval) {
-  const instant end = on.clock().now() + bound;
-  instant look = on.clock().now();
-  while (on.clock().now() < end) {
-    if (!on.step()) return false;
-    if (on.clock().now() >= look) {
+[[nodiscard]] bool step_until(World& simulation, const Condition& holds, duration bound, duration interval) {
+  const instant end = simulation.clock().now() + bound;
+  instant next_check = simulation.clock().now();
+  while (simulation.clock().now() < end) {
+    if (!simulation.step()) return false;
+    if (simulation.clock().now() >= next_check) {
       if (holds()) return true;
-      look = on.clock().now() + interval;
+      next_check = simulation.clock().now() + interval;
     }
   }
   return holds();

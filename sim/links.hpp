@@ -28,7 +28,7 @@ class links {
  public:
   links(std::size_t nodes, prng& random) : nodes_{nodes}, random_{random}, cuts_(nodes * nodes, false) {}
 
-  void set_quality(const link_quality& all) noexcept { quality_ = all; }
+  void set_quality(const link_quality& new_quality) noexcept { quality_ = new_quality; }
   [[nodiscard]] const link_quality& quality() const noexcept { return quality_; }
   void set_cut(node_index from, node_index to, bool cut) { cuts_[from * nodes_ + to] = cut; }
   void heal_all() { std::fill(cuts_.begin(), cuts_.end(), false); }

@@ -1,4 +1,4 @@
-// muster-sim: runs the cores under a seeded faulty network, disk and clock. See docs/simulation.md.
+// muster-sim runs the cores on a simulated network, disk and clock with seeded faults. See docs/simulation.md.
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -39,45 +39,45 @@ struct arguments {
 };
 
 /// The command that replays one seed.
-std::string replay_command(std::uint64_t seed, const world& in, const arguments& given) {
-  return fmt::format("./dev sim --world {} --seed {}{}{}", in.name, seed, given.is_long ? " --long" : "",
+std::string replay_command(std::uint64_t seed, const world& simulated, const arguments& given) {
+  return fmt::format("./dev sim --world {} --seed {}{}{}", simulated.name, seed, given.is_long ? " --long" : "",
                      given.sabotage_name == "none" ? "" : " --sabotage " + given.sabotage_name);
 }
 
-bool run_one(const world& in, std::size_t defect, const arguments& given) {
-  const auto out = in.run(given.seed, {defect, given.is_long, given.quiet ? nullptr : stdout});
-  fmt::print("{} seed {}: {} events, {} {}, {} s of virtual time, trace {:016x}\n", in.name, out.seed, out.events,
-             out.achieved, in.achieves, std::chrono::duration_cast<std::chrono::seconds>(out.virtual_time).count(),
-             out.trace_hash);
+bool run_one(const world& simulated, std::size_t defect, const arguments& given) {
+  const auto out = simulated.run(given.seed, {defect, given.is_long, given.quiet ? nullptr : stdout});
+  fmt::print("{} seed {}: {} events, {} {}, {} s of virtual time, trace {:016x}\n", simulated.name, out.seed,
+             out.events, out.achieved, simulated.achieves,
+             std::chrono::duration_cast<std::chrono::seconds>(out.virtual_time).count(), out.trace_hash);
   if (out.violation.empty()) return true;
-  fmt::print(stderr, "FAILED {} seed {} {}\n", in.name, out.seed, out.violation);
+  fmt::print(stderr, "FAILED {} seed {} {}\n", simulated.name, out.seed, out.violation);
   return false;
 }
 
-bool run_many(const world& in, std::size_t defect, const arguments& given) {
+bool run_many(const world& simulated, std::size_t defect, const arguments& given) {
   const auto out = muster::sim::run_batch({.first = given.first,
                                            .seeds = given.seeds,
                                            .jobs = given.jobs,
                                            .failures_max = given.failures_max,
                                            .shows_progress = !given.quiet,
                                            .run = [&](std::uint64_t seed) {
-                                             return in.run(seed, {defect, given.is_long, nullptr});
+                                             return simulated.run(seed, {defect, given.is_long, nullptr});
                                            }});
-  fmt::print("{}: {} seeds, {} events, {} {}, {:.0f} s of virtual time, slowest seed {} with {:.2f} s\n", in.name,
-             out.seeds_run, out.events, out.achieved, in.achieves, out.virtual_seconds, out.slowest,
-             out.cpu_seconds_max);
+  fmt::print("{}: {} seeds, {} events, {} {}, {:.0f} s of virtual time, slowest seed {} with {:.2f} s\n",
+             simulated.name, out.seeds_run, out.events, out.achieved, simulated.achieves, out.virtual_seconds,
+             out.slowest, out.cpu_seconds_max);
   for (const auto& failure : out.failures) {
-    fmt::print(stderr, "FAILED {} seed {} {}\n  replay it: {}\n", in.name, failure.seed, failure.violation,
-               replay_command(failure.seed, in, given));
+    fmt::print(stderr, "FAILED {} seed {} {}\n  replay it: {}\n", simulated.name, failure.seed, failure.violation,
+               replay_command(failure.seed, simulated, given));
   }
   return out.failures.empty();
 }
 
 /// The index of the requested sabotage in this world, if it has one of that name.
-std::optional<std::size_t> find_defect(const world& in, const arguments& given) {
-  const auto found = std::ranges::find(in.sabotages, std::string_view{given.sabotage_name});
-  if (found == in.sabotages.end()) return std::nullopt;
-  return static_cast<std::size_t>(found - in.sabotages.begin());
+std::optional<std::size_t> find_defect(const world& simulated, const arguments& given) {
+  const auto found = std::ranges::find(simulated.sabotages, std::string_view{given.sabotage_name});
+  if (found == simulated.sabotages.end()) return std::nullopt;
+  return static_cast<std::size_t>(found - simulated.sabotages.begin());
 }
 
 bool check_defect(const std::vector<const world*>& chosen, const arguments& given) {
@@ -85,8 +85,8 @@ bool check_defect(const std::vector<const world*>& chosen, const arguments& give
     return true;
   }
   fmt::print(stderr, "--sabotage takes one of");
-  for (const world* one : chosen) {
-    for (const auto name : one->sabotages) fmt::print(stderr, " {}", name);
+  for (const world* candidate : chosen) {
+    for (const auto name : candidate->sabotages) fmt::print(stderr, " {}", name);
   }
   fmt::print(stderr, ", not \"{}\"\n", given.sabotage_name);
   return false;
@@ -104,21 +104,21 @@ std::string processor_time_and_memory() {
 /// Runs large clusters one after another, and prints a table for each.
 bool run_scales(const arguments& given) {
   std::vector<muster::sim::peers::scale_report> all;
-  bool is_whole = true;
+  bool all_converged = true;
   for (const std::size_t nodes : given.scales) {
     all.push_back(muster::sim::peers::run_scale({.nodes = nodes, .seed = given.first}));
     fmt::print("{}\nSo far: {}.\n\n", table_of(all.back()), processor_time_and_memory());
     std::fflush(stdout);
-    for (const auto& phase : all.back().phases) is_whole = is_whole && phase.is_whole;
+    for (const auto& phase : all.back().phases) all_converged = all_converged && phase.is_whole;
   }
-  if (given.plot.empty()) return is_whole;
+  if (given.plot.empty()) return all_converged;
   std::ofstream out{given.plot};
   out << picture_of(all);
   if (!out.flush()) {
     fmt::print(stderr, "--plot: the file {} cannot be written\n", given.plot);
     return false;
   }
-  return is_whole;
+  return all_converged;
 }
 
 }  // namespace
@@ -126,16 +126,15 @@ bool run_scales(const arguments& given) {
 int main(int argc, char** argv) {
   arguments given;
   CLI::App app{
-      "Runs the cores under a simulated network, disk and clock that fail, and checks after every step that no "
-      "promise\n"
-      "is broken: of a registry's replicas, that no acknowledged change is lost; of a cluster's peers, that every\n"
-      "listing is what was registered; of a grid's nodes, that they run what is deployed.\n"
-      "Once the faults stop all must become equal."};
+      "Runs Muster's logic on a simulated network, disk and clock with random faults.\n"
+      "After every step it checks promises such as these: a registry loses no acknowledged change,\n"
+      "a cluster lists exactly the registered actors, and a grid's nodes run the deployed servers.\n"
+      "When the faults stop, all replicas or nodes must converge."};
   app.name("muster-sim");
   auto* seed_option = app.add_option("--seed", given.seed, "Run this seed alone and show its trace");
   app.add_option("--seeds", given.seeds, "How many seeds to run")->capture_default_str()->check(CLI::PositiveNumber);
   app.add_option("--first", given.first, "The first seed")->capture_default_str();
-  app.add_option("--jobs", given.jobs, "Processes at once")->capture_default_str()->check(CLI::Range(1U, 256U));
+  app.add_option("--jobs", given.jobs, "Parallel processes")->capture_default_str()->check(CLI::Range(1U, 256U));
   app.add_option("--failures", given.failures_max, "Stop after this many failures")
       ->capture_default_str()
       ->check(CLI::Range(1, 256));
@@ -160,8 +159,8 @@ int main(int argc, char** argv) {
 
   if (!given.scales.empty()) return run_scales(given) ? 0 : 1;
   std::vector<const world*> chosen;
-  for (const world& in : muster::sim::worlds()) {
-    if (given.world_name == "all" || given.world_name == in.name) chosen.push_back(&in);
+  for (const world& simulated : muster::sim::worlds()) {
+    if (given.world_name == "all" || given.world_name == simulated.name) chosen.push_back(&simulated);
   }
   if (!check_defect(chosen, given)) return 1;
   if (given.nightly) {
@@ -169,10 +168,11 @@ int main(int argc, char** argv) {
     if (app.get_option("--seeds")->count() == 0) given.seeds = 200'000;
   }
   bool passed = true;
-  for (const world* in : chosen) {
-    const auto defect = find_defect(*in, given);
+  for (const world* simulated : chosen) {
+    const auto defect = find_defect(*simulated, given);
     if (!defect) continue;
-    passed = (seed_option->count() != 0 ? run_one(*in, *defect, given) : run_many(*in, *defect, given)) && passed;
+    passed = (seed_option->count() != 0 ? run_one(*simulated, *defect, given) : run_many(*simulated, *defect, given)) &&
+             passed;
   }
   return passed ? 0 : 1;
 }

@@ -17,9 +17,9 @@ struct run_outcome {
   std::string scenario;   ///< a description of the seed's scenario
   std::uint64_t trace_hash{0};
   std::uint64_t events{0};
-  std::uint64_t achieved{0};  ///< useful work done, such as changes answered or listings sent
+  std::uint64_t achieved{0};  ///< the amount of useful work, such as changes answered or listings sent
   duration virtual_time{};
-  std::vector<std::uint64_t> events_of_kind;  ///< how often each kind of event of the world's core came up
+  std::vector<std::uint64_t> events_of_kind;  ///< how often each kind of event occurred in this world
 };
 
 /// Completes the outcome at the end of a run.

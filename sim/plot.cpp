@@ -25,8 +25,8 @@ constexpr std::array<std::string_view, 7> colours{"#0072b2", "#d55e00", "#009e73
                                                   "#e69f00", "#56b4e9", "#888888"};
 
 /// The step between ticks: 1, 2 or 5 times a power of ten, giving about six ticks.
-double tick_of(double whole) {
-  const double about = whole / 6;
+double tick_of(double range) {
+  const double about = range / 6;
   const double power = std::pow(10, std::floor(std::log10(about)));
   for (const double step : {1.0, 2.0, 5.0}) {
     if (about <= step * power) return step * power;

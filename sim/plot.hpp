@@ -6,7 +6,7 @@
 
 namespace muster::sim {
 
-/// One line of a plot, by rising x.
+/// One line of a plot. Its points are sorted by x.
 struct plot_line {
   std::string name;
   std::vector<std::pair<double, double>> points;
@@ -19,7 +19,7 @@ struct plot_frame {
   double y_max{100};
 };
 
-/// A plot from the origin on, as an SVG picture for light and dark pages. Equal input gives equal bytes.
+/// Draws a plot as SVG, with both axes starting at 0. It suits light and dark pages. The output is deterministic.
 [[nodiscard]] std::string svg_of(const plot_frame& frame, const std::vector<plot_line>& lines);
 
 }  // namespace muster::sim

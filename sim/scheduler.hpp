@@ -8,8 +8,8 @@
 
 namespace muster::sim {
 
-/// The virtual clock and everything that is still to happen. Time moves only from one event to the next, and events at
-/// one instant run in the order in which they were planned, so a run depends on nothing but its seed.
+/// The virtual clock and the queue of future events. Time jumps from one event to the next. Events at the same instant
+/// run in the order in which they were scheduled, so a run depends only on its seed.
 class scheduler {
  public:
   [[nodiscard]] instant now() const noexcept { return now_; }

@@ -9,7 +9,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-TEST(scheduler, runs_events_by_time_and_equal_times_in_the_order_of_planning) {
+TEST(scheduler, runs_events_by_time_and_then_in_the_order_of_scheduling) {
   scheduler clock;
   std::string ran;
   clock.after(milliseconds{2}, [&] { ran += 'c'; });
@@ -21,7 +21,7 @@ TEST(scheduler, runs_events_by_time_and_equal_times_in_the_order_of_planning) {
   EXPECT_EQ(clock.now(), instant{} + milliseconds{2});
 }
 
-TEST(scheduler, an_event_may_plan_another_and_the_past_means_now) {
+TEST(scheduler, an_event_scheduled_in_the_past_runs_next) {
   scheduler clock;
   std::string ran;
   clock.after(milliseconds{5}, [&] {

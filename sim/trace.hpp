@@ -15,7 +15,7 @@ namespace muster::sim {
 /// printed, so equal hashes mean equal runs.
 class trace {
  public:
-  /// Lines go to `out`; nowhere if that is null.
+  /// Prints the lines to `out`, unless it is null.
   explicit trace(std::FILE* out = nullptr) noexcept : out_{out} {}
 
   template <typename... Args>

@@ -35,7 +35,7 @@ run_outcome run_nodes(std::uint64_t seed, const run_style& style) {
 const std::vector<world>& worlds() {
   static const std::vector<world> all{
       {"replicas", "changes answered", names_of<replicas::sabotage>(replicas::sabotages), &run_replicas},
-      {"peers", "listings told", names_of<peers::sabotage>(peers::sabotages), &run_peers},
+      {"peers", "listings sent", names_of<peers::sabotage>(peers::sabotages), &run_peers},
       {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotages), &run_nodes},
       {"allocations", "objects allocated", allocations::sabotage_names(), &allocations::run_seed},
       {"placement", "messages handled", placement::sabotage_names(), &placement::run_seed},

@@ -20,13 +20,12 @@ struct run_style {
 /// A kind of simulated system.
 struct world {
   std::string_view name;
-  std::string_view achieves;                ///< what `run_outcome::achieved` counts, in the plural
+  std::string_view achieves;                ///< the unit of `run_outcome::achieved`, in the plural
   std::vector<std::string_view> sabotages;  ///< the first is "none"
   run_outcome (*run)(std::uint64_t seed, const run_style& style){nullptr};
 };
 
-/// `replicas`: a registry's master and slaves; `peers`: a cluster's nodes with their receptionists; `nodes`: a grid's
-/// nodes with their servers.
+/// All worlds. docs/simulation.md describes each of them.
 [[nodiscard]] const std::vector<world>& worlds();
 
 }  // namespace muster::sim

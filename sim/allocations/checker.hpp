@@ -8,7 +8,8 @@
 
 namespace muster::sim::allocations {
 
-/// A slow and plain model of allocation. It gets the same inputs as the table, and judges the table's effects.
+/// A slow but simple model of allocation. It gets the same inputs as the allocation table, and checks the table's
+/// effects.
 class checker {
  public:
   struct request {
@@ -23,7 +24,7 @@ class checker {
   [[nodiscard]] bool handle_release(session::session_id holder, const Ice::Identity& id);
   void handle_ended(session::session_id ended);
 
-  /// To be called after each input. The error names the broken promise.
+  /// Call this after each input. The error names the broken promise.
   [[nodiscard]] result<void> judge(const session::allocation_effects& effects, instant now);
 
  private:

@@ -30,7 +30,7 @@ class master {
     for (std::uint64_t i = 0; i < clients; ++i) act({});
     while (violation_.empty() && clock_.run_one()) plan_tick();
     if (sessions_.size() + table_.held() + table_.waiting() != 0) {
-      violate("vanished clients have left something behind");
+      violate("sessions, allocations or requests remain after all clients have vanished");
     }
     close(out_, violation_, clock_, log_);
     return std::move(out_);
@@ -67,7 +67,7 @@ class master {
     if (clock_.now() < clients_vanish_at_) clock_.after(up_to_ms(1000), [this] { update(); });
   }
 
-  // One step of a client. After a long pause it finds that its session has ended.
+  // One step of a client. If its session has expired during a long pause, the client creates a new one.
   void act(session::session_id id) {
     if (!sessions_.keep_alive(id, clock_.now())) {
       id = sessions_.create(session::session_kind::client, "user", std::chrono::seconds{1}, clock_.now()).value();

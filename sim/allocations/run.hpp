@@ -8,14 +8,14 @@
 
 namespace muster::sim::allocations {
 
-/// Defects outside the cores, which the checker must find.
+/// Defects that the simulator can inject outside the cores. The checker must find each of them.
 enum class sabotage : std::uint8_t { none, keeps_ended_sessions, misses_updates, reverses_answers, loses_owners };
 
-/// In the order of the enumerators.
+/// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
 
-/// Runs one master's sessions and allocations. Clients allocate, release, leave and vanish, while updates move and
-/// remove objects and servers fail. At the end all clients vanish, and nothing of them may remain.
+/// Runs one master's sessions and allocations. Clients allocate, release, leave and vanish. Meanwhile updates move and
+/// remove objects, and servers fail. At the end all clients vanish, and the master must keep no state of them.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_style& style);
 
 }  // namespace muster::sim::allocations

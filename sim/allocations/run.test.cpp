@@ -18,7 +18,7 @@ TEST(simulated_allocations, give_the_same_trace_for_the_same_seed_and_grant_obje
   EXPECT_GT(once.achieved, 10U);
 }
 
-TEST(simulated_allocations, show_each_sabotage_as_the_promise_that_it_breaks) {
+TEST(simulated_allocations, report_the_promise_that_each_sabotage_breaks) {
   using ::testing::HasSubstr;
   EXPECT_THAT(violations_with(sabotage::keeps_ended_sessions), HasSubstr("is forgotten"));
   EXPECT_THAT(violations_with(sabotage::misses_updates), HasSubstr("not free"));

@@ -29,7 +29,7 @@ class actors {
   /// Stops the actor and returns its key.
   cluster::actor_key stop(std::size_t index);
 
-  /// The node starts or stops watching an actor. Returns true if it watches one that has already ended.
+  /// Starts or stops the node's watch on a local actor. Returns true if the watch starts on an actor that has ended.
   [[nodiscard]] bool follow(const cluster::local_watch& request);
   [[nodiscard]] bool is_followed(const cluster::actor_key& key) const { return followed_.contains(key); }
   /// Returns whether the node still watches this ended actor, and removes the watch.
@@ -44,7 +44,7 @@ class actors {
   [[nodiscard]] std::vector<watch_number> take_terminated();
 
  private:
-  std::vector<std::uint64_t> present_;  ///< incarnations
+  std::vector<std::uint64_t> present_;  ///< the current incarnation of each watchable actor
   std::set<cluster::actor_key> followed_;
   std::map<watch_number, death_watch> watches_;
   std::shared_ptr<std::vector<watch_number>> terminated_;

@@ -11,7 +11,7 @@ namespace muster::sim::peers {
 
 namespace {
 
-// The second byte of each payload, as docs/protocols/ has them.
+// The names of the message kinds, indexed by the second byte of a payload (see docs/protocols/).
 constexpr std::array<std::string_view, 11> membership_kinds{
     "?", "ping", "ack", "ping_request", "nack", "gossip", "hello", "refused", "digest", "records", "removed_notice"};
 constexpr std::array<std::string_view, 9> gossip_kinds{"update", "root",  "buckets",     "digest",   "greeting",
@@ -30,7 +30,7 @@ std::string_view kind(const std::array<std::string_view, N>& names, byte_view pa
 
 std::string brief(const bytes& frame) {
   const auto read = cluster::decode_frame(frame);
-  if (!read) return fmt::format("{} bytes that are no frame", frame.size());
+  if (!read) return fmt::format("{} bytes that are not a valid frame", frame.size());
   std::string_view text = "?";
   if (read->header.about == cluster::channel::actors) {
     const auto envelope = cluster::decode_actor_envelope(read->payload);

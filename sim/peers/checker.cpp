@@ -81,10 +81,10 @@ void checker::on_turn(node_index at, const cluster::node_core& core, const ready
   if (!effects.news.empty()) state.listings->expect(state.others_sum);
 }
 
-bool checker::has_later_neighbour(const actor_node& than) const {
-  const auto address = addresses_.find(than);
+bool checker::has_later_neighbour(const actor_node& node) const {
+  const auto address = addresses_.find(node);
   return address != addresses_.end() && std::ranges::any_of(addresses_, [&](const auto& entry) {
-           return entry.second == address->second && entry.first.incarnation > than.incarnation;
+           return entry.second == address->second && entry.first.incarnation > node.incarnation;
          });
 }
 
@@ -143,9 +143,10 @@ std::uint64_t checker::listings_told() const noexcept {
 
 void checker::check_name(view& state, const cluster::node_core& core, const ready& effects) {
   require(core.self() == state.self || effects.renamed == core.self(), state,
-          "it has incarnation {} without having reported it", core.self().incarnation);
+          "it changed its incarnation to {} without reporting the change", core.self().incarnation);
   if (core.self() == state.self) return;
-  require(core.self().incarnation > state.self.incarnation, state, "it goes on as {} after {}", core.self().incarnation,
+  require(core.self().incarnation > state.self.incarnation, state,
+          "its new incarnation {} is not higher than the previous one, {}", core.self().incarnation,
           state.self.incarnation);
   note(situation::came_back);
   state.self = core.self();
@@ -163,7 +164,7 @@ void checker::check_name(view& state, const cluster::node_core& core, const read
 
 bool checker::is_past_horizon(const std::string& name, std::uint64_t life) const {
   const auto since = ledger_.gone_since(gossip::make_origin(name, life));
-  return since && clock_.now() - *since >= settings_.core.membership.removed_horizon / 2;
+  return since && clock_.now() - *since >= settings_.node_options.membership.removed_horizon / 2;
 }
 
 void checker::follow(view& state, const cluster::member_event& event) {
@@ -175,8 +176,8 @@ void checker::follow(view& state, const cluster::member_event& event) {
           "{}#{} is reported at {}, which was never its address", event.node.name, life, event.address);
   switch (event.kind) {
     case member_event_kind::up: {
-      require(known == state.members.end(), state, "{}#{} is up and #{} has not gone", event.node.name, life,
-              known == state.members.end() ? 0 : known->second.life);
+      require(known == state.members.end(), state, "{}#{} is up although incarnation {} has not departed",
+              event.node.name, life, known == state.members.end() ? 0 : known->second.life);
       const auto gone = state.gone.find(event.node.name);
       require(gone == state.gone.end() || !gone->second.contains(life) || is_past_horizon(event.node.name, life), state,
               "{}#{} is up again after it was gone", event.node.name, life);
@@ -197,7 +198,8 @@ void checker::follow(view& state, const cluster::member_event& event) {
     }
     case member_event_kind::left:
     case member_event_kind::removed: {
-      require(is_this, state, "{}#{} has {} and is no member", event.node.name, life, to_string(event.kind));
+      require(is_this, state, "{}#{} is reported as {} but is not a member", event.node.name, life,
+              to_string(event.kind));
       if (is_this) state.members.erase(known);
       state.just_gone.insert(event.node);
       if (const auto old = state.old.find(event.node.name); old != state.old.end() && old->second == life) {
@@ -220,24 +222,26 @@ void checker::check_members(view& state, const cluster::node_core& core, const r
     state.old.clear();
     for (const auto& [name, member] : state.members) state.old[name] = member.life;
   }
-  require(effects.events.empty() || effects.members_changed, state, "members change and it does not say so");
+  require(effects.events.empty() || effects.members_changed, state,
+          "it reports member events without setting members_changed");
   if (!effects.members_changed) return;
   const auto made = core.members();
   const auto& list = *made;
   require(list.self == core.self() && list.members.size() == state.members.size() + 1, state,
-          "its list has {} members and its events tell of {}", list.members.size(), state.members.size() + 1);
+          "its list has {} members but its events imply {}", list.members.size(), state.members.size() + 1);
   const std::string* before = nullptr;
   for (const auto& member : list.members) {
-    require(before == nullptr || *before < member.node.name, state, "its list of members is not in the order of names");
+    require(before == nullptr || *before < member.node.name, state, "its list of members is not sorted by name");
     before = &member.node.name;
     const auto lived = addresses_.find(member.node);
     require(lived != addresses_.end() && lived->second == member.address, state,
-            "its list has {}#{} at {}, where it never was", member.node.name, member.node.incarnation, member.address);
+            "its list has {}#{} at {}, which was never its address", member.node.name, member.node.incarnation,
+            member.address);
     if (member.node == core.self()) continue;
     const auto known = state.members.find(member.node.name);
     require(known != state.members.end() && known->second.life == member.node.incarnation.value() &&
                 known->second.is_reachable == member.is_reachable,
-            state, "its list shows {}#{} as {}reachable and its events do not", member.node.name,
+            state, "its list shows {}#{} as {}reachable, but its events say the opposite", member.node.name,
             member.node.incarnation, member.is_reachable ? "" : "un");
   }
   require(list.phase == core.phase(), state, "its member list has a stale phase");
@@ -245,7 +249,7 @@ void checker::check_members(view& state, const cluster::node_core& core, const r
     note(situation::ended_by_others);
   }
   state.phase = list.phase;
-  require(state.phase != phase::ended || state.members.empty(), state, "it has ended and has members");
+  require(state.phase != phase::ended || state.members.empty(), state, "it has ended but still has members");
 }
 
 void checker::note_verdicts(node_index at, const cluster::node_core& core, const ready& effects) {
@@ -287,9 +291,9 @@ void checker::check_reach(view& state, const cluster::node_core& core, const rea
     const bool is_hidden = core.hidden().contains({name, node_incarnation{member.life}});
     // With keep_majority a silent member counts as reachable until it has certainly stopped.
     require(is_hidden ? !core.serves() || !member.is_reachable
-                      : core.serves() && (member.is_reachable || settings_.core.membership.keep_majority),
-            state, "its observers see {} {}, which is {}reachable", name, is_hidden ? "hidden" : "shown",
-            member.is_reachable ? "" : "un");
+                      : core.serves() && (member.is_reachable || settings_.node_options.membership.keep_majority),
+            state, "member {} is {} in its listings, although that member is {}reachable", name,
+            is_hidden ? "hidden" : "shown", member.is_reachable ? "" : "un");
   }
 }
 
@@ -300,7 +304,7 @@ void checker::show(view& state, const gossip::change& change) {
   origin_view& origin = state.origins[change.origin];
   const bool is_shown = origin.shown.contains(registration);
   require(is_shown == change.vanished, state, "{} of {} under '{}' {}", change.entry.path, change.origin, change.key,
-          change.vanished ? "vanishes and was not visible" : "appears and was visible");
+          change.vanished ? "vanishes but was not visible" : "appears but was already visible");
   if (is_shown != change.vanished) return;
   const bool is_own = change.origin.node.view() == state.name;
   const std::uint64_t share = share_of(registration);
@@ -316,7 +320,7 @@ void checker::show(view& state, const gossip::change& change) {
   origin.sum += share;
   state.others_sum += row_share;
   require(ledger_.ever_registered(change.origin, registration), state,
-          "{} under '{}' is visible, and {} never registered it", change.entry.path, change.key, change.origin);
+          "{} under '{}' is visible, but {} never registered it", change.entry.path, change.key, change.origin);
   const auto gone = state.gone.find(std::string{change.origin.node.view()});
   require(gone == state.gone.end() || change.origin.life.value() > *gone->second.rbegin() ||
               is_past_horizon(gone->first, *gone->second.rbegin()),
@@ -349,31 +353,32 @@ void checker::check_origins(view& state, const cluster::node_core& core) {
       ++item;
       continue;
     }
-    require(item->second.shown.empty(), state, "{} registrations of {} are visible, and it is not known", shown,
+    require(item->second.shown.empty(), state, "{} registrations of {} are visible, but that origin is unknown", shown,
             item->first);
     item = state.origins.erase(item);
   }
-  require(visible == shown, state, "{} registrations are visible and its news tell of {}", visible, shown);
+  require(visible == shown, state, "{} registrations are visible but its news imply {}", visible, shown);
 }
 
 void checker::check_origin(view& state, const cluster::node_core& core, const gossip::origin_status& status) {
   origin_view& seen = state.origins[status.origin];
   require(status.origin == core.registrations().self() || core.is_member(to_node(status.origin)), state,
-          "it knows registrations of {}, which is no member", status.origin);
+          "it has registrations of {}, which is not a member", status.origin);
   require(status.at >= seen.at, state, "{} falls from version {} to {}", status.origin, seen.at, status.at);
   const auto latest = ledger_.latest(status.origin);
-  require(status.at <= latest, state, "it knows version {} of {}, which has made {}", status.at, status.origin, latest);
+  require(status.at <= latest, state, "it has version {} of {}, whose latest version is {}", status.at, status.origin,
+          latest);
   if (!violation_.empty()) return;
   const ledger::at_version truth = ledger_.at(status.origin, status.at);
-  require(status.registrations == seen.shown.size(), state, "{} has {} registrations and the news tell of {}",
+  require(status.registrations == seen.shown.size(), state, "{} has {} registrations but the news imply {}",
           status.origin, status.registrations, seen.shown.size());
   if (status.complete) {
     require(truth.count == seen.shown.size() && truth.sum == seen.sum, state,
             "the visible state of {} at version {} ({} registrations) differs from the true one ({})", status.origin,
             status.at, seen.shown.size(), truth.count);
   } else {
-    require(settings_.has_tight_bounds(), state, "{} is incomplete, and no bound is near", status.origin);
-    require(seen.shown.size() <= truth.count, state, "more of {} is visible than it had", status.origin);
+    require(settings_.has_tight_bounds(), state, "{} is incomplete although the bounds are generous", status.origin);
+    require(seen.shown.size() <= truth.count, state, "{} has fewer registrations than are visible", status.origin);
     note(situation::left_out);
   }
   seen.at = status.at;
@@ -393,7 +398,7 @@ void checker::check_reappearances(view& state, const registration_news& news) {
       continue;
     }
     require(ledger_.added_between(change.origin, registration, before->second, at), state,
-            "{} of {} under '{}' has vanished at version {} and is back at {} without having been registered anew",
+            "{} of {} under '{}' has vanished at version {} and is back at {} without having been registered again",
             change.entry.path, change.origin, change.key, before->second, at);
     vanished.erase(before);
   }
@@ -402,15 +407,17 @@ void checker::check_reappearances(view& state, const registration_news& news) {
 // --- frames, messages, bounds ---
 
 void checker::check_frames(view& state, const ready& effects) {
-  const auto& membership = settings_.core.membership;
-  const auto& gossip = settings_.core.gossip;
+  const auto& membership = settings_.node_options.membership;
+  const auto& gossip = settings_.node_options.gossip;
   for (const auto& frame : effects.frames) {
-    std::size_t most = settings_.core.frame_bytes_max;
-    if (frame.on == cluster::channel::membership) most = membership.message_bytes_max;
-    if (frame.on == cluster::channel::gossip) most = std::max(membership.chunk_bytes_max, gossip.message_bytes_max);
-    require(frame.content->size() <= most + cluster::frame_overhead_bytes_max, state,
+    std::size_t bytes_max = settings_.node_options.frame_bytes_max;
+    if (frame.on == cluster::channel::membership) bytes_max = membership.message_bytes_max;
+    if (frame.on == cluster::channel::gossip) {
+      bytes_max = std::max(membership.chunk_bytes_max, gossip.message_bytes_max);
+    }
+    require(frame.content->size() <= bytes_max + cluster::frame_overhead_bytes_max, state,
             "it sends {} bytes on the channel of {}, where {} are allowed", frame.content->size(), to_string(frame.on),
-            most);
+            bytes_max);
   }
 }
 
@@ -419,28 +426,28 @@ void checker::check_deliveries(view& state, const ready& effects) {
     std::uint64_t number = 0;
     for (const std::uint8_t octet : delivery.message.content) number = number << 8U | octet;
     auto& last = state.delivered[delivery.from];
-    require(number > last, state, "message {} of {}#{} is handed over after message {}", number, delivery.from.name,
+    require(number > last, state, "message {} of {}#{} is delivered after message {}", number, delivery.from.name,
             delivery.from.incarnation, last);
     last = number;
     messages_.on_delivered(delivery.from, number);
     const auto told = told_.find(delivery.from);
-    require(told != told_.end() && number <= told->second, state,
-            "a message of {}#{} is handed over that was never sent", delivery.from.name, delivery.from.incarnation);
+    require(told != told_.end() && number <= told->second, state, "a message of {}#{} is delivered but was never sent",
+            delivery.from.name, delivery.from.incarnation);
     note(situation::message_delivered);
   }
 }
 
 void checker::check_bounds(view& state, const cluster::node_core& core) {
   const auto status = core.membership_status();
-  const auto& membership = settings_.core.membership;
+  const auto& membership = settings_.node_options.membership;
   require(status.up + status.unreachable <= membership.members_max, state, "it has {} members",
           status.up + status.unreachable);
   require(status.remembered <= membership.removed_max, state, "it remembers {} departed members", status.remembered);
   const auto& registrations = core.registrations();
-  const auto& gossip = settings_.core.gossip;
+  const auto& gossip = settings_.node_options.gossip;
   require(registrations.registration_count() <= gossip.registrations_max, state,
-          "it has {} registrations, of {} at most", registrations.registration_count(), gossip.registrations_max);
-  require(registrations.key_count() <= gossip.keys_max, state, "it has {} keys, of {} at most",
+          "it has {} registrations, but the bound is {}", registrations.registration_count(), gossip.registrations_max);
+  require(registrations.key_count() <= gossip.keys_max, state, "it has {} keys, but the bound is {}",
           registrations.key_count(), gossip.keys_max);
 }
 

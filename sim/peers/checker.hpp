@@ -20,13 +20,13 @@
 
 namespace muster::sim::peers {
 
-/// Checks each node's state and effects after every turn. It trusts a node only for the version that it reports of each
-/// origin.
+/// Checks each node's state and effects after every turn. An *origin* is a node incarnation that has registrations. The
+/// checker trusts only the version that a node reports for each origin, and verifies these rules:
 ///
 /// 1. The visible registrations of an origin are exactly those that it had at that version (a subset if a bound is
 ///    exceeded). Versions never decrease, and never exceed the origin's own.
 /// 2. Only members have visible registrations. Those of a departed or replaced incarnation vanish in the same turn.
-///    Neither they nor the incarnation return within the horizon.
+///    Neither the registrations nor the incarnation return within `removed_horizon`.
 /// 3. A vanished registration returns only if its origin registers it again.
 /// 4. Each incarnation is up, then alternately unreachable and reachable, then left or removed. The member list and the
 ///    registration news agree with these events.
@@ -49,16 +49,16 @@ class checker {
   ~checker() = default;
 
   void on_started(node_index at, const cluster::node_core& core);
-  /// The node has just made a local operation.
+  /// The node has just added or removed one of its own registrations.
   void on_operation(node_index at, const cluster::node_core& core, const gossip::registration& registration,
                     bool removes);
   void on_turn(node_index at, const cluster::node_core& core, const cluster::ready& effects);
   /// A watch got `terminated` in the last reported turn.
   void on_terminated(node_index at, const cluster::node_core& core, watch_number number);
   void on_ended(node_index at);
-  /// Returns the next message number of this incarnation.
+  /// Returns the number for the next message that this incarnation sends.
   [[nodiscard]] std::uint64_t on_tell(const cluster::node_core& from) { return ++told_[from.self()]; }
-  /// The message goes over lossless links to an actor that the sender's receptionist lists as reachable.
+  /// Tracks a message that travels over lossless links to an actor which the sender's receptionist lists as reachable.
   void on_told_by_listing(node_index at, std::uint64_t number, const actor_address& to);
   void on_violation(node_index at, std::string text);
 
@@ -74,19 +74,19 @@ class checker {
   /// The number of occurrences of each `situation`.
   [[nodiscard]] const std::vector<std::uint64_t>& coverage() const noexcept { return coverage_; }
 
-  /// The situations that the seeds must cover for the simulation to prove anything.
+  /// The situations that the seeds must reach. Otherwise some rules would never be tested.
   enum class situation : std::uint8_t {
     up,
     unreachable,
     reachable,
     left,
     removed,
-    came_back,        ///< under a new incarnation
-    ended_by_others,  ///< no majority, or a successor
-    whole_installed,  ///< all registrations of an origin at once
+    came_back,        ///< a node rejoined under a new incarnation
+    ended_by_others,  ///< a node stopped because it lacked a majority or had a successor
+    whole_installed,  ///< a node installed all registrations of an origin in one step
     in_chunks,
     gap,
-    left_out,  ///< over a bound
+    left_out,  ///< registrations were omitted because of a bound
     message_delivered,
     told_by_listing,  ///< a message that must arrive
     actor_ended,      ///< a watched actor has stopped
@@ -100,7 +100,7 @@ class checker {
   struct member_view {
     std::uint64_t life{0};
     bool is_reachable{true};
-    instant since{};  ///< of the last change
+    instant since{};  ///< the time of the last change
   };
   struct origin_view {
     gossip::version at;
@@ -118,12 +118,13 @@ class checker {
     std::map<std::string, std::set<std::uint64_t>> gone;
     /// The members at the last rejoin. They may be dropped and then return.
     std::map<std::string, std::uint64_t> old;
-    std::set<actor_node> just_gone;  ///< in this turn
-    std::set<actor_node> just_met;   ///< in this turn; a watch that waited for one may have just timed out
+    std::set<actor_node> just_gone;  ///< the members that departed in this turn
+    /// The members that came up in this turn. A watch that waited for one of them may just have timed out.
+    std::set<actor_node> just_met;
     std::map<gossip::origin_id, origin_view> origins;
     std::uint64_t root{0};
     std::uint64_t others_sum{0};
-    std::map<actor_node, std::uint64_t> delivered;  ///< the number of the last message
+    std::map<actor_node, std::uint64_t> delivered;  ///< the number of each sender's last delivered message
     gossip::counters counted;
     std::unique_ptr<listing_checker> listings;
   };
@@ -138,7 +139,7 @@ class checker {
   void check_name(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_members(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void follow(view& state, const cluster::member_event& event);
-  /// A fault elsewhere can make nodes misjudge each other, which excuses lost messages.
+  /// Reports the nodes that were declared unreachable or removed. After a fault, such a verdict excuses lost messages.
   void note_verdicts(node_index at, const cluster::node_core& core, const cluster::ready& effects);
   void check_reach(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_changes(view& state, const cluster::node_core& core, const cluster::registration_news& news);
@@ -150,8 +151,8 @@ class checker {
   void check_deliveries(view& state, const cluster::ready& effects);
   void check_bounds(view& state, const cluster::node_core& core);
   void count(view& state, const cluster::node_core& core, const cluster::ready& effects);
-  /// Whether a higher incarnation has used the same address, and so counts as its successor.
-  [[nodiscard]] bool has_later_neighbour(const actor_node& than) const;
+  /// Whether a higher incarnation has used the address of this node, and therefore counts as its successor.
+  [[nodiscard]] bool has_later_neighbour(const actor_node& node) const;
   /// Whether this incarnation departed so long ago that it may return.
   [[nodiscard]] bool is_past_horizon(const std::string& name, std::uint64_t life) const;
 

@@ -31,24 +31,24 @@ void fault_injector::schedule_next() {
 }
 
 void fault_injector::inject() {
-  const fault_weights& t = site_.settings().faults;
-  if (t.total() == 0) return;
+  const fault_weights& weights = site_.settings().faults;
+  if (weights.total() == 0) return;
   const std::array<std::pair<std::uint32_t, void (*)(fault_injector&)>, 13> choices{{
-      {t.kill, [](fault_injector& m) { m.kill_some(); }},
-      {t.lose_host, [](fault_injector& m) { m.lose_host(); }},
-      {t.kill_many, [](fault_injector& m) { m.kill_many(); }},
-      {t.leave, [](fault_injector& m) { m.let_leave(); }},
-      {t.pause, [](fault_injector& m) { m.pause_some(false); }},
-      {t.suspend, [](fault_injector& m) { m.pause_some(true); }},
-      {t.partition, [](fault_injector& m) { m.partition_network(); }},
-      {t.cut_link, [](fault_injector& m) { m.cut_link(); }},
-      {t.reset, [](fault_injector& m) { m.reset_connection(); }},
-      {t.degrade, [](fault_injector& m) { m.degrade_network(); }},
-      {t.clock_jump, [](fault_injector& m) { m.set_clock(); }},
-      {t.move, [](fault_injector& m) { m.move_some(); }},
-      {t.swap, [](fault_injector& m) { m.swap_some(); }},
+      {weights.kill, [](fault_injector& self) { self.kill_some(); }},
+      {weights.lose_host, [](fault_injector& self) { self.lose_host(); }},
+      {weights.kill_many, [](fault_injector& self) { self.kill_many(); }},
+      {weights.leave, [](fault_injector& self) { self.let_leave(); }},
+      {weights.pause, [](fault_injector& self) { self.pause_some(false); }},
+      {weights.suspend, [](fault_injector& self) { self.pause_some(true); }},
+      {weights.partition, [](fault_injector& self) { self.partition_network(); }},
+      {weights.cut_link, [](fault_injector& self) { self.cut_link(); }},
+      {weights.reset, [](fault_injector& self) { self.reset_connection(); }},
+      {weights.degrade, [](fault_injector& self) { self.degrade_network(); }},
+      {weights.clock_jump, [](fault_injector& self) { self.set_clock(); }},
+      {weights.move, [](fault_injector& self) { self.move_some(); }},
+      {weights.swap, [](fault_injector& self) { self.swap_some(); }},
   }};
-  do_one_of(choices, t.total(), site_.random(), *this);
+  do_one_of(choices, weights.total(), site_.random(), *this);
 }
 
 void fault_injector::touch(node_index first, node_index other) {
@@ -76,7 +76,7 @@ void fault_injector::pause_some(bool clock_stands) {
 }
 
 void fault_injector::partition_network() {
-  // Puts each host on one of two sides, or isolates one. The cut is in one direction or both.
+  // Splits the hosts into two random sides, or isolates one host. The cut blocks one direction or both.
   std::vector<bool> sides(site_.hosts());
   if (site_.random().chance(1, 3)) {
     sides[site_.at(any()).host()] = true;
@@ -94,7 +94,7 @@ void fault_injector::partition_network() {
     }
   }
   site_.clock().after(random_length(), [this] {
-    note("net", "is whole");
+    note("net", "is healed");
     if (active_) site_.watch().messages().on_fault_everywhere();
     site_.net().between().heal_all();
   });
@@ -140,7 +140,7 @@ void fault_injector::degrade_network() {
   site_.net().between().set_quality(quality);
   site_.watch().messages().on_fault_everywhere();
   site_.clock().after(random_length(), [this] {
-    note("net", "is as it was");
+    note("net", "is back to normal");
     if (!active_) return;
     site_.net().between().set_quality(site_.settings().quality);
     site_.watch().messages().on_fault_everywhere();
@@ -152,7 +152,7 @@ void fault_injector::set_clock() {
   const node_index index = any();
   const std::uint64_t span = spans_ms[site_.random().below(spans_ms.size())];
   const auto forward_ms = static_cast<std::int64_t>(site_.random().below(2 * span)) - static_cast<std::int64_t>(span);
-  note(name_of(index), fmt::format("has its clock set by {} ms", forward_ms));
+  note(name_of(index), fmt::format("has its clock shifted by {} ms", forward_ms));
   site_.at(index).set_wall_clock(forward_ms);
 }
 

@@ -9,10 +9,10 @@ namespace muster::sim::peers {
 /// Causes the faults of the scenario. Each fault schedules its own end.
 class fault_injector {
  public:
-  explicit fault_injector(site& on) : site_{on} {}
+  explicit fault_injector(site& simulated_site) : site_{simulated_site} {}
 
   void begin();
-  /// Causes no new faults. `recovery` ends those that still last.
+  /// Stops injecting new faults. `recovery` ends the faults that are still active.
   void end() noexcept { active_ = false; }
 
  private:
@@ -34,7 +34,7 @@ class fault_injector {
 
   [[nodiscard]] node_index any() { return site_.random().below(site_.size()); }
   [[nodiscard]] duration random_length();
-  /// Tells the checker that both nodes may lose messages.
+  /// Informs the checker that both nodes may lose messages.
   void touch(node_index first, node_index other);
   void note(std::string_view source, std::string_view text);
 

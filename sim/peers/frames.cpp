@@ -40,7 +40,7 @@ void frames::arrive(node_index from, node_index to, std::uint64_t life, const cl
     if (there.answers) tell_refused(from, to);
     return;
   }
-  if (life != 0 && life != there.life) return;  // It was lost with the connection to the previous process.
+  if (life != 0 && life != there.life) return;  // The frame was lost with the connection to the previous process.
   if (options_.ends_noticed_percent > 0 && machines_[from].life != 0) there.connected.insert(from);
   receiver_.deliver(to, frame);
 }

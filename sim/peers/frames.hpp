@@ -48,7 +48,7 @@ class frames {
   /// If the host is down too, peers see silence instead of broken and refused connections.
   void process_ended(node_index at, bool host_answers);
   void send(node_index from, node_index to, cluster::channel on, cluster::shared_frame frame);
-  /// A reset: both ends are told.
+  /// Simulates a connection reset, which both ends may notice.
   void break_connection(node_index from, node_index to);
   /// From now on, broken and refused connections are always reported.
   void set_faithful() noexcept { options_.ends_noticed_percent = 100; }

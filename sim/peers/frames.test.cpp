@@ -45,11 +45,11 @@ struct rig {
   frames net;
 };
 
-constexpr link_quality wild{.delay_min = milliseconds{1}, .delay_max = milliseconds{100}};
+constexpr link_quality widely_varying_delay{.delay_min = milliseconds{1}, .delay_max = milliseconds{100}};
 
-TEST(frames, keep_their_order_only_where_they_are_told_to) {
+TEST(frames, keep_their_order_only_with_the_keeps_order_option) {
   for (const bool keeps_order : {true, false}) {
-    rig r{keeps_order, wild};
+    rig r{keeps_order, widely_varying_delay};
     for (std::uint8_t i = 0; i < 50; ++i) r.send(0, 1, i);
     r.run();
     EXPECT_EQ(r.seen.arrived.size(), 50U);
@@ -57,9 +57,9 @@ TEST(frames, keep_their_order_only_where_they_are_told_to) {
   }
 }
 
-TEST(frames, in_order_die_with_the_process_that_they_were_for) {
+TEST(frames, reach_a_restarted_process_only_without_keeps_order) {
   for (const bool keeps_order : {true, false}) {
-    rig r{keeps_order, wild};
+    rig r{keeps_order, widely_varying_delay};
     r.send(0, 1, 1);
     r.net.process_ended(1, true);
     r.net.process_started(1);
@@ -68,7 +68,7 @@ TEST(frames, in_order_die_with_the_process_that_they_were_for) {
   }
 }
 
-TEST(frames, cross_no_cut) {
+TEST(frames, do_not_cross_a_cut_link) {
   rig r{false};
   r.net.between().set_cut(0, 1, true);
   r.send(0, 1, 1);
@@ -77,7 +77,7 @@ TEST(frames, cross_no_cut) {
   EXPECT_EQ(r.seen.arrived, (std::vector<std::pair<node_index, std::uint8_t>>{{0, 2}}));
 }
 
-TEST(frames, the_end_of_a_process_is_told_to_those_that_were_connected) {
+TEST(frames, the_end_of_a_process_is_reported_to_its_connected_peers) {
   rig r{false};
   r.send(0, 1, 1);
   r.run();
@@ -96,7 +96,7 @@ TEST(frames, to_a_dead_process_are_refused_unless_the_host_is_down_too) {
   }
 }
 
-TEST(frames, a_reset_is_told_to_both_ends) {
+TEST(frames, a_reset_is_reported_to_both_ends) {
   rig r{false};
   r.net.break_connection(0, 2);
   r.run();

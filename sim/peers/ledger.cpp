@@ -22,7 +22,7 @@ std::string ledger::enter(const gossip::origin_id& by, gossip::version number, c
                           bool removes) {
   life& history = lives_[by];
   if (number.value() != history.versions.size()) {
-    return fmt::format("{} makes its version {} after its version {}", by, number, history.versions.size() - 1);
+    return fmt::format("{} jumps to version {} from version {}", by, number, history.versions.size() - 1);
   }
   at_version next = history.versions.back();
   next.sum += removes ? 0 - share_of(registration) : share_of(registration);

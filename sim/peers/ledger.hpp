@@ -14,8 +14,8 @@ namespace muster::sim::peers {
 /// The hash of one registration. A set's digest is the sum of these, so it is independent of order.
 [[nodiscard]] std::uint64_t share_of(const gossip::registration& registration);
 
-/// The true registrations of every incarnation at every version. Only the origin writes them; the views of all nodes
-/// are checked against them.
+/// The true registrations of every incarnation at every version. Only the origin's own operations are recorded here.
+/// The checker compares the view of every node with this record.
 class ledger {
  public:
   struct at_version {
@@ -27,7 +27,7 @@ class ledger {
   [[nodiscard]] std::string enter(const gossip::origin_id& by, gossip::version number,
                                   const gossip::registration& registration, bool removes);
 
-  /// The highest version that the origin has made; 0 for one that has made none.
+  /// The origin's highest version, or 0 if it has never registered anything.
   [[nodiscard]] gossip::version latest(const gossip::origin_id& origin) const;
   /// The origin's registrations at this version, which must exist.
   [[nodiscard]] at_version at(const gossip::origin_id& origin, gossip::version number) const;

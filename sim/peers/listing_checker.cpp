@@ -32,7 +32,7 @@ void listing_checker::change(const any_key& key, const row_id& id, bool vanished
   wanted_listing& listing = rows_[key];
   const bool is_there = listing.rows.contains(id);
   require(is_there == vanished, "{} of {} under '{}' {}", id.second.path, id.first, key,
-          vanished ? "vanishes and was not there" : "appears and was there");
+          vanished ? "vanishes but was not listed" : "appears but was already listed");
   if (is_there != vanished) return;
   const std::uint64_t share = share_of_row(key.id(), id);
   listing.sum.reset();
@@ -69,11 +69,11 @@ void listing_checker::on_news(const receptionist::directory_news& news) {
   for (const reachability& reach : news.reach) {
     set_reach(reach);
     require(reach.now != reachability::state::gone || !rows_of_.contains(reach.origin),
-            "{} is gone, and {} of its registrations are listed", reach.origin,
+            "{} is gone, but {} of its registrations are still listed", reach.origin,
             rows_of_.contains(reach.origin) ? rows_of_.at(reach.origin) : 0);
   }
-  if (expected_.empty()) return on_violation_("the receptionist hears news that its node did not tell");
-  require(expected_.front() == others_sum_, "the receptionist does not list what its node had told by then");
+  if (expected_.empty()) return on_violation_("the receptionist received news that its node did not send");
+  require(expected_.front() == others_sum_, "the receptionist's listings differ from the news that its node has sent");
   expected_.pop_front();
 }
 
@@ -92,8 +92,8 @@ std::uint64_t listing_checker::sum_of(const roster_ptr& rows) {
     before = &row;
     ++count;
   });
-  require(count > 0 && count == rows->size(), "the listing of '{}' says {} and has {}", rows->key(), rows->size(),
-          count);
+  require(count > 0 && count == rows->size(), "the listing of '{}' reports {} rows but has {}", rows->key(),
+          rows->size(), count);
   last_summed_ = rows;
   last_sum_ = sum;
   return sum;
@@ -146,7 +146,7 @@ void listing_checker::on_unsubscribed(const any_key& key, subscriber_id subscrib
 void listing_checker::on_told(const any_key& key, subscriber_id subscriber, const roster_ptr& rows) {
   const auto subscription = told_[key].find(subscriber);
   if (subscription == told_[key].end()) {
-    on_violation_(fmt::format("{} is told of '{}' and does not subscribe to it", subscriber, key));
+    on_violation_(fmt::format("{} got a listing of '{}' without subscribing to it", subscriber, key));
     return;
   }
   const std::uint64_t sum = sum_of(rows);

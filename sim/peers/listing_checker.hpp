@@ -32,7 +32,7 @@ class listing_checker {
   listing_checker(const scenario& settings, gossip::node_id own, std::function<void(std::string)> on_violation)
       : settings_{settings}, own_{std::move(own), gossip::incarnation{0}}, on_violation_{std::move(on_violation)} {}
 
-  /// Queues the sum of hashes that the remote rows must have after a later `on_news`.
+  /// Queues the expected sum of the hashes of all remote rows. Each call of `on_news` checks the oldest queued sum.
   void expect(std::uint64_t sum) { expected_.push_back(sum); }
 
   void on_own(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
@@ -45,7 +45,7 @@ class listing_checker {
   /// Called after all notifications of a turn.
   void on_turn(const receptionist::published& shown);
 
-  /// Compares everything that is published; O(rows).
+  /// Compares all published listings with the model. Takes O(rows).
   void check_all(const receptionist::published& shown);
   [[nodiscard]] std::uint64_t told() const noexcept { return told_count_; }
 

@@ -31,12 +31,12 @@ class message_checker {
 
   // --- faults ---
 
-  /// A fault begins or ends that may lose this node's messages.
+  /// A fault that may lose this node's messages begins or ends.
   void on_fault(node_index index);
   void on_fault_everywhere();
   void on_paused(node_index index);
   void on_resumed(node_index index);
-  /// One node declares another unreachable or removed. After a fault anywhere, that may hit a healthy node.
+  /// One node declares another unreachable or removed. After a fault anywhere, even a healthy node may be declared so.
   void on_verdict(node_index by, node_index about);
   /// The node has left gracefully.
   void on_left(node_index index);
@@ -54,7 +54,7 @@ class message_checker {
   /// Reports the messages that are overdue.
   void check();
 
-  /// A frame waits at most 2 s for the news of its sender, and 200 ms for earlier frames.
+  /// A frame waits at most 2 s for the receiver to learn of its sender, and 200 ms for earlier frames.
   static constexpr duration arrives_within = std::chrono::seconds{3};
 
  private:
@@ -66,7 +66,7 @@ class message_checker {
     instant told{};
   };
   struct machine {
-    instant last_fault{};  ///< the time of the last fault
+    instant last_fault{};
     bool is_paused{false};
     bool has_left{false};
   };

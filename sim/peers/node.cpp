@@ -18,7 +18,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-// 2026; nothing depends on it.
+// The start of 2026. The value is arbitrary.
 constexpr std::uint64_t wall_clock_begins_ms = 1'767'225'600'000;
 
 std::string text_of(const event& event) {
@@ -53,13 +53,14 @@ struct node::process {
   std::unique_ptr<receptionist_driver> driver;
   actors local_actors;
 
-  // The process's clock: `origin` at the instant `started`, `drift_ppm` too fast; it stood still for `stood_still`.
+  // The process's clock shows `origin` at the instant `started`, and runs too fast by `drift_ppm`. It has been frozen
+  // for `stood_still` in total.
   instant started{};
   instant origin{};
   std::int64_t drift_ppm{0};
   duration stood_still{0};
 
-  std::vector<std::function<void(process&)>> missed;  ///< while it was stopped
+  std::vector<std::function<void(process&)>> missed;  ///< the actions that were delayed by a pause
   bool turn_planned{false};
   instant tick_planned{instant_never};
   instant last_to_node{};
@@ -108,7 +109,7 @@ void node::start() {
   }
   if (!repeats || first_wall_clock_ms_ == 0) first_wall_clock_ms_ = wall_clock_ms();
 
-  cluster::options settings = env_.settings.core;
+  cluster::options settings = env_.settings.node_options;
   settings.name = name_;
   settings.cluster = "site";
   for (node_index seed = 0; seed < env_.settings.seeds; ++seed) settings.seeds.push_back(address_of(seed));
@@ -166,7 +167,7 @@ void node::withdraw_all(process& p) {
 
 void node::pause(bool clock_stands) {
   if (!process_ || paused_) return;
-  env_.log.line(env_.clock.now(), name_, "{}", clock_stands ? "falls asleep" : "is stopped by a signal");
+  env_.log.line(env_.clock.now(), name_, "{}", clock_stands ? "is suspended" : "is stopped by a signal");
   env_.watch.messages().on_paused(index_);
   paused_since_ = env_.clock.now();
   paused_ = true;
@@ -175,7 +176,7 @@ void node::pause(bool clock_stands) {
 
 void node::resume() {
   if (!process_ || !paused_) return;
-  env_.log.line(env_.clock.now(), name_, "goes on");
+  env_.log.line(env_.clock.now(), name_, "resumes");
   env_.watch.messages().on_resumed(index_);
   if (clock_stands_) process_->stood_still += env_.clock.now() - paused_since_;
   paused_ = false;
@@ -286,7 +287,7 @@ void node::turn() {
   apply_effects(effects);
   if (!process_ || process_->life != life) return;
   if (is_over) {
-    // The application notices, and soon ends the process.
+    // The application notices that the node has ended, and exits soon afterwards.
     env_.clock.after(up_to(std::chrono::seconds{2}), [this, life] {
       if (process_ && process_->life == life && !paused_) end_process(true);
     });
@@ -381,7 +382,7 @@ void node::plan_tick() {
   process& p = *process_;
   const instant due = p.core->next_deadline();
   if (due == instant_never) return;
-  // Never early by the process's own clock.
+  // Allow for drift, so that the tick is never early on the process's own clock.
   const duration left = std::max(due - local_now(), duration{0});
   const instant when = env_.clock.now() + left + left / 1'000'000 * std::max<std::int64_t>(-p.drift_ppm, 0) * 2 +
                        std::chrono::microseconds{1};
@@ -457,7 +458,7 @@ void node::tell_by_listing(const any_key& key, const std::string& name) {
 void node::tell_listed(const actor_address& target) {
   post_to_node([this, target](process& p) {
     const std::uint64_t number = env_.watch.on_tell(*p.core);
-    env_.log.line(env_.clock.now(), name_, "tells {} its message {}, by a listing", target, number);
+    env_.log.line(env_.clock.now(), name_, "sends the listed actor {} its message {}", target, number);
     if (has_lossless_link(index_of_address(env_.watch.address_of(target.node)))) {
       env_.watch.on_told_by_listing(index_, number, target);
     }
@@ -468,7 +469,7 @@ void node::tell_listed(const actor_address& target) {
 bool node::has_lossless_link(node_index other_host) const {
   const links& way = env_.net.between();
   return !way.is_cut(host_, other_host) && !way.is_cut(other_host, host_) && way.quality().lost_per_thousand == 0 &&
-         way.quality().delay_max < env_.settings.core.gap_timeout;
+         way.quality().delay_max < env_.settings.node_options.gap_timeout;
 }
 
 void node::watch(const actor_address& target) {
@@ -491,7 +492,7 @@ void node::unwatch() {
     const auto& all = p.local_actors.watches();
     if (all.empty()) return;
     const auto [number, ends] = *std::next(all.begin(), static_cast<std::ptrdiff_t>(env_.random.below(all.size())));
-    env_.log.line(env_.clock.now(), name_, "watches {} no more ({})", ends.target(), number);
+    env_.log.line(env_.clock.now(), name_, "stops watching {} ({})", ends.target(), number);
     env_.watch.watches().on_unwatch(index_, number);
     p.local_actors.forget(number);
     if (!sabotaged(sabotage::forgets_unwatches)) p.core->handle_unwatch(ends, local_now());
@@ -523,7 +524,7 @@ void node::apply_watch_effects(const ready& effects) {
     if (p.local_actors.follow(watch)) report_end(watch.target);
   }
   for (const auto& watcher : effects.terminated) {
-    env_.log.line(env_.clock.now(), name_, "is told of the end of {}", watcher.target());
+    env_.log.line(env_.clock.now(), name_, "learns of the end of {}", watcher.target());
     watcher.terminated();
   }
   for (const watch_number number : p.local_actors.take_terminated()) {

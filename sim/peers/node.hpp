@@ -27,7 +27,7 @@ struct environment {
   trace& log;
   prng& random;
   checker& watch;
-  /// Called when a process is gone, for whatever reason.
+  /// Called when a process has ended, for any reason.
   std::function<void(node_index)> on_ended;
 };
 
@@ -49,14 +49,14 @@ class node {
   [[nodiscard]] bool runs() const noexcept { return process_ != nullptr; }
   [[nodiscard]] bool is_paused() const noexcept { return paused_; }
   [[nodiscard]] bool is_leaving() const;
-  /// Whether the process still runs although it is no longer a member.
+  /// Whether the node has ended its membership while its process still runs.
   [[nodiscard]] bool has_ended() const;
   /// Null while no process runs.
   [[nodiscard]] const cluster::node_core* core() const noexcept;
   [[nodiscard]] const receptionist_driver* driver() const noexcept;
 
   void start();
-  /// kill -9, or a power failure if `host_goes_down`.
+  /// Simulates kill -9, or a power failure if `host_goes_down` is true.
   void kill(bool host_goes_down = false);
   /// Leaves gracefully: withdraws the registrations, drains, and then leaves.
   void leave();
@@ -70,9 +70,10 @@ class node {
 
   /// Runs a function on the receptionist's turn. Does nothing if no process runs.
   void call(std::function<void(receptionist_driver&)> callback);
-  /// Sends a message to an actor of that incarnation.
+  /// Sends a message to an actor on this incarnation of a node.
   void tell(const actor_node& node);
-  /// Sends a message to a reachable actor listed under the key, if any. A non-empty name restricts it to that node.
+  /// Sends a message to a reachable actor listed under the key, if there is one. A non-empty `name` restricts the
+  /// choice to the node of that name.
   void tell_by_listing(const any_key& key, const std::string& name = {});
   /// Watches a remote actor, which may have ended long ago.
   void watch(const actor_address& target);
@@ -128,7 +129,7 @@ class node {
   std::unique_ptr<process> process_;
 };
 
-/// One line about a frame, for the trace.
+/// Describes a frame in one line, for the trace.
 [[nodiscard]] std::string brief(const bytes& frame);
 
 }  // namespace muster::sim::peers

@@ -24,48 +24,48 @@ receptionist_driver::receptionist_driver(const scenario& settings, gossip::node_
       random_{random},
       checker_{checker},
       shown_{std::make_shared<receptionist::published>()},
-      core_{settings.subscribers, shown_, std::move(own), nullptr} {}
+      table_{settings.subscribers, shown_, std::move(own), nullptr} {}
 
 void receptionist_driver::add(const any_key& key, const gossip::entry& entry) {
-  if (core_.has_own(key, entry) || own_.size() >= settings_.core.gossip.registrations_per_origin_max) return;
-  const gossip::registration whole{key.text(), entry};
-  steps_.push_back({whole, false, ++steps_made_});
-  last_added_[whole] = steps_made_;
-  own_.insert(whole);
+  if (table_.has_own(key, entry) || own_.size() >= settings_.node_options.gossip.registrations_per_origin_max) return;
+  const gossip::registration registration{key.text(), entry};
+  steps_.push_back({registration, false, ++steps_made_});
+  last_added_[registration] = steps_made_;
+  own_.insert(registration);
   checker_.on_own(key, entry, false);
-  (void)core_.add_own(key, entry);
+  (void)table_.add_own(key, entry);
 }
 
 void receptionist_driver::remove(const any_key& key, const gossip::entry& entry) {
-  if (!core_.remove_own(key, entry)) return;
-  const gossip::registration whole{key.text(), entry};
+  if (!table_.remove_own(key, entry)) return;
+  const gossip::registration registration{key.text(), entry};
   checker_.on_own(key, entry, true);
-  own_.erase(whole);
+  own_.erase(registration);
   if (defect_ == sabotage::forgets_withdrawals && random_.chance(1, 20)) return;
-  steps_.push_back({whole, true, ++steps_made_});
+  steps_.push_back({registration, true, ++steps_made_});
 }
 
 void receptionist_driver::refuse(const step& step) {
   // The registration may have been withdrawn, or registered again, in the meantime.
   if (last_added_[step.registration] != step.number || own_.erase(step.registration) == 0) return;
   checker_.on_own(any_key{step.registration.key}, step.registration.entry, true);
-  (void)core_.remove_own(any_key{step.registration.key}, step.registration.entry);
+  (void)table_.remove_own(any_key{step.registration.key}, step.registration.entry);
 }
 
 void receptionist_driver::subscribe(const any_key& key, subscriber_id subscriber) {
-  const listing_table::subscribed outcome = core_.subscribe(key, subscriber);
+  const listing_table::subscribed outcome = table_.subscribe(key, subscriber);
   checker_.on_subscribed(key, subscriber, outcome);
   if (outcome.status == listing_table::outcome::subscribed) subscriptions_.emplace(key, subscriber);
 }
 
 void receptionist_driver::unsubscribe(const any_key& key, subscriber_id subscriber) {
-  if (!core_.unsubscribe(key, subscriber)) return;
+  if (!table_.unsubscribe(key, subscriber)) return;
   checker_.on_unsubscribed(key, subscriber);
   subscriptions_.erase({key, subscriber});
 }
 
 void receptionist_driver::forget(subscriber_id subscriber) {
-  core_.forget(subscriber);
+  table_.forget(subscriber);
   std::erase_if(subscriptions_, [&](const auto& entry) {
     if (entry.second != subscriber) return false;
     checker_.on_unsubscribed(entry.first, subscriber);
@@ -73,11 +73,11 @@ void receptionist_driver::forget(subscriber_id subscriber) {
   });
 }
 
-void receptionist_driver::find(const any_key& key) { checker_.on_found(key, core_.current(key)); }
+void receptionist_driver::find(const any_key& key) { checker_.on_found(key, table_.current(key)); }
 
 void receptionist_driver::handle(const receptionist::directory_news& news) {
   checker_.on_news(news);
-  core_.handle(news);
+  table_.handle(news);
   for (const receptionist::reachability& reach : news.reach) {
     if (reach.now != receptionist::reachability::state::reachable) known_.erase(reach.origin);
   }
@@ -114,7 +114,7 @@ std::vector<actor_address> receptionist_driver::take_newcomers() {
 }
 
 std::vector<receptionist_driver::step> receptionist_driver::end_turn() {
-  for (const listing_table::notice& notice : core_.poll_notices()) {
+  for (const listing_table::notice& notice : table_.poll_notices()) {
     for (const auto& [subscriber, told] : notice.to) {
       if (defect_ == sabotage::withholds_listings && random_.chance(1, 50)) continue;
       checker_.on_told(notice.key, subscriber, notice.rows);

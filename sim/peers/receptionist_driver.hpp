@@ -42,12 +42,13 @@ class receptionist_driver {
   // --- the node ---
 
   void handle(const receptionist::directory_news& news);
-  /// The node has refused a registration over a bound.
+  /// The node has refused a registration because it would exceed a bound.
   void refuse(const step& step);
 
-  /// A random reachable remote actor under this key, if any. A non-empty name restricts it to that node.
+  /// A random reachable remote actor under this key, if there is one. A non-empty `name` restricts the choice to the
+  /// node of that name.
   [[nodiscard]] std::optional<actor_address> some_reachable(const any_key& key, std::string_view name);
-  /// One actor of each node that the last turn has begun to list as reachable.
+  /// Returns one actor of each node that became reachable in the listings during the last turn.
   [[nodiscard]] std::vector<actor_address> take_newcomers();
 
   /// Publishes the listings and notifies the subscribers. Returns the changes for the node.
@@ -65,9 +66,9 @@ class receptionist_driver {
   prng& random_;
   listing_checker& checker_;
   const std::shared_ptr<receptionist::published> shown_;
-  receptionist::listing_table core_;
+  receptionist::listing_table table_;
   std::set<gossip::registration> own_;
-  std::map<gossip::registration, std::uint64_t> last_added_;  ///< the number of the step
+  std::map<gossip::registration, std::uint64_t> last_added_;  ///< the number of the last step that added it
   std::set<std::pair<any_key, subscriber_id>> subscriptions_;
   std::vector<step> steps_;
   std::uint64_t steps_made_{0};

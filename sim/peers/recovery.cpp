@@ -15,17 +15,18 @@ using std::chrono::seconds;
 
 namespace {
 
-/// Covers removing dead members (removal_timeout), retrying removed ones a few at a time (heal_interval), and their
-/// rejoining (join_retry_max).
+/// This is enough time to remove dead members (removal_timeout), to contact removed members a few at a time
+/// (heal_interval), and for those to rejoin (join_retry_max).
 duration converges_within(const scenario& settings) {
-  return 2 * settings.core.membership.removal_timeout + settings.core.membership.majority_delay + minutes{2};
+  return 2 * settings.node_options.membership.removal_timeout + settings.node_options.membership.majority_delay +
+         minutes{2};
 }
 
 duration leaves_within(const scenario& settings) {
-  return settings.core.drain_timeout + settings.core.membership.leave_timeout + seconds{1};
+  return settings.node_options.drain_timeout + settings.node_options.membership.leave_timeout + seconds{1};
 }
 
-/// Registrations that were left out over a bound are requested again once a minute.
+/// A node requests registrations that it omitted because of a bound again once a minute.
 constexpr duration fills_within = minutes{2};
 constexpr duration stays_quiet_for = seconds{15};
 constexpr duration comes_up_within = seconds{3};
@@ -43,7 +44,7 @@ void recovery::heal() {
   site_.net().between().set_quality({});
   site_.net().between().heal_all();
   if (site_.defect() == sabotage::stays_cut) {
-    // Cut all its links, because indirect probes would bridge a single cut.
+    // Cut all links of one node, because indirect probes would bridge a single cut.
     const node_index alone = site_.at(0).host();
     for (node_index i = 0; i < site_.hosts(); ++i) {
       if (i == alone) continue;
@@ -140,18 +141,18 @@ void recovery::run() {
   if (site_.settings().has_tight_bounds()) callers_.make_room();
   // Let pending calls and leaves finish.
   static_cast<void>(wait_until([] { return false; }, leaves_within(site_.settings())));
-  const auto is_whole = [this] {
+  const auto has_converged = [this] {
     restart_ended();
     return is_one_cluster() && listings_are_correct();
   };
   const duration bound =
       converges_within(site_.settings()) + (site_.settings().has_tight_bounds() ? fills_within : duration{});
-  if (!wait_until(is_whole, bound)) {
-    site_.watch().on_violation(0, fmt::format("the cluster has not become equal to the truth within {} s: {}",
+  if (!wait_until(has_converged, bound)) {
+    site_.watch().on_violation(0, fmt::format("the cluster has not converged to the true registrations within {} s: {}",
                                               std::chrono::duration_cast<seconds>(bound).count(), describe_all()));
     return;
   }
-  site_.log().line(site_.clock().now(), "sim", "** all is equal, after {} ms",
+  site_.log().line(site_.clock().now(), "sim", "** all nodes have converged after {} ms",
                    std::chrono::duration_cast<milliseconds>(site_.clock().now() - began).count());
 
   const std::uint64_t told = site_.watch().listings_told();
@@ -161,7 +162,7 @@ void recovery::run() {
     site_.watch().on_violation(0, fmt::format("the cluster converged and then diverged: {}", describe_all()));
   } else if (site_.watch().listings_told() != told) {
     site_.watch().on_violation(
-        0, fmt::format("{} listings were told though nothing changed", site_.watch().listings_told() - told));
+        0, fmt::format("{} listings were sent although nothing changed", site_.watch().listings_told() - told));
   } else {
     end_watches();
     if (site_.watch().violation().empty()) serve_listings();
@@ -185,7 +186,8 @@ void recovery::serve_listings() {
     static_cast<void>(wait_until([] { return false; }, seconds{1}));
   }
   const auto own = site_.at(leaver).driver()->own();
-  site_.log().line(site_.clock().now(), "sim", "** {} leaves while others tell it something", site_.at(leaver).name());
+  site_.log().line(site_.clock().now(), "sim", "** {} leaves while others send messages to it",
+                   site_.at(leaver).name());
   for (std::size_t k = 0; k < site_.settings().keys; ++k) site_.at(leaver).tell_by_listing(any_key{key_of(k)});
   // Let the last messages reach the node before it leaves.
   const duration hops = 2 * site_.settings().hop_time_max;
@@ -225,8 +227,7 @@ void recovery::end_watches() {
   if (const std::string overdue = site_.watch().watches().overdue(); !overdue.empty()) {
     site_.watch().on_violation(0, overdue);
   } else if (remembered() != 0) {
-    site_.watch().on_violation(
-        0, fmt::format("all that was watched has ended, and {} watches are remembered", remembered()));
+    site_.watch().on_violation(0, fmt::format("all watched actors have ended, but {} watches remain", remembered()));
   }
 }
 

@@ -12,9 +12,9 @@ namespace muster::sim::peers {
 /// stop.
 class recovery {
  public:
-  recovery(site& on, workload& callers) : site_{on}, callers_{callers} {}
+  recovery(site& simulated_site, workload& callers) : site_{simulated_site}, callers_{callers} {}
 
-  /// Runs until the end of the phase, or until the checker has a violation.
+  /// Runs until the phase ends or the checker finds a violation.
   void run();
 
  private:
@@ -26,7 +26,7 @@ class recovery {
   void restart_ended();
   [[nodiscard]] bool is_one_cluster();
   [[nodiscard]] bool listings_are_correct();
-  /// Stops all watchable actors. Every watcher must be told, and no watch may remain.
+  /// Stops all watchable actors. Every watcher must get `terminated`, and no watch may remain.
   void end_watches();
   /// All nodes send to listed actors while one node leaves and returns. Every message must arrive.
   void serve_listings();

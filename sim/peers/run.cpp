@@ -17,29 +17,31 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   out.seed = seed;
   out.scenario = settings.describe();
 
-  site all{settings, options.defect, random, log};
-  log.line(all.clock().now(), "sim", "seed {}: {}", seed, out.scenario);
-  fault_injector faults{all};
-  workload callers{all};
-  for (node_index i = 0; i < all.size(); ++i) {
-    all.start_later(i, milliseconds{random.chance(1, 3) ? static_cast<std::int64_t>(random.below(3000)) : 1});
+  site simulation{settings, options.defect, random, log};
+  log.line(simulation.clock().now(), "sim", "seed {}: {}", seed, out.scenario);
+  fault_injector faults{simulation};
+  workload callers{simulation};
+  for (node_index i = 0; i < simulation.size(); ++i) {
+    simulation.start_later(i, milliseconds{random.chance(1, 3) ? static_cast<std::int64_t>(random.below(3000)) : 1});
   }
   callers.begin();
   faults.begin();
-  const instant faults_end = all.clock().now() + settings.safety_lasts;
-  while (all.clock().now() < faults_end && all.step()) {
+  const instant faults_end = simulation.clock().now() + settings.safety_lasts;
+  while (simulation.clock().now() < faults_end && simulation.step()) {
   }
   faults.end();
   callers.end();
-  recovery after{all, callers};
-  if (all.watch().violation().empty()) after.run();
-  if (all.watch().violation().empty()) {
-    for (node_index i = 0; i < all.size(); ++i) all.watch().listings(i).check_all(all.at(i).driver()->shown());
+  recovery after{simulation, callers};
+  if (simulation.watch().violation().empty()) after.run();
+  if (simulation.watch().violation().empty()) {
+    for (node_index i = 0; i < simulation.size(); ++i) {
+      simulation.watch().listings(i).check_all(simulation.at(i).driver()->shown());
+    }
   }
 
-  close(out, all.watch().violation(), all.clock(), log);
-  out.events_of_kind = all.watch().coverage();
-  out.achieved = all.watch().listings_told();
+  close(out, simulation.watch().violation(), simulation.clock(), log);
+  out.events_of_kind = simulation.watch().coverage();
+  out.achieved = simulation.watch().listings_told();
   return out;
 }
 

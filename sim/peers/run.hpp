@@ -14,9 +14,9 @@ struct run_options {
   std::FILE* trace{nullptr};  ///< where the trace goes; nowhere if null
 };
 
-/// Runs one cluster; the seed alone decides everything. In the *safety* phase the workload runs under the seed's
-/// faults. Then the *liveness* phase: faults stop, and within a bound of virtual time all nodes must be one cluster and
-/// list the truth.
+/// Runs one cluster. The seed determines the whole run. In the *safety* phase the workload runs under the seed's
+/// faults. In the *liveness* phase the faults stop. Within a bound of virtual time, all nodes must then form one
+/// cluster and list exactly the true registrations.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_options& options);
 
 }  // namespace muster::sim::peers

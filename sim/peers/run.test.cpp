@@ -48,7 +48,7 @@ TEST(simulation_of_peers, covers_every_situation) {
 /// Proves that the checker works: it must find a deliberate defect within a limited number of seeds.
 class sabotaged_simulation_of_peers : public ::testing::TestWithParam<sabotage> {};
 
-TEST_P(sabotaged_simulation_of_peers, is_found_out) {
+TEST_P(sabotaged_simulation_of_peers, is_detected) {
   const auto out = run_batch({.first = 1, .seeds = 200, .jobs = 2, .run = [](std::uint64_t seed) {
                                 return run_seed(seed, {.defect = GetParam()});
                               }});

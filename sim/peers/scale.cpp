@@ -36,7 +36,7 @@ std::size_t heap_bytes_in_use() {
   return all.uordblks + all.hblkhd;
 }
 
-/// Many nodes without workload, clock drift or network faults, with counters.
+/// A cluster of many nodes that counts their events and traffic. It has no workload, clock drift or network faults.
 class large_cluster final : private frames::receiver {
  public:
   explicit large_cluster(const scale_options& settings)
@@ -109,7 +109,7 @@ class large_cluster final : private frames::receiver {
     const auto wall_clock = std::chrono::duration_cast<milliseconds>(clock_.now().time_since_epoch()).count();
     auto made = node_core::make(std::move(settings), address_of(index),
                                 1'767'225'600'000 + static_cast<std::uint64_t>(wall_clock), *here.random, clock_.now());
-    MUSTER_INVARIANT(made, "the options of the scale run make sense");
+    MUSTER_INVARIANT(made, "the options of the scale run are valid");
     here.core = *std::move(made);
     net_.process_started(index);
     pump(index);
@@ -158,11 +158,11 @@ class large_cluster final : private frames::receiver {
     if (due == instant_never || due >= here.tick_planned) return;
     here.tick_planned = due;
     clock_.at(due, [this, at, due] {
-      machine& now = nodes_[at];
-      if (now.tick_planned != due) return;
-      now.tick_planned = instant_never;
-      if (!now.core) return;
-      now.core->handle_tick(clock_.now());
+      machine& ticking = nodes_[at];
+      if (ticking.tick_planned != due) return;
+      ticking.tick_planned = instant_never;
+      if (!ticking.core) return;
+      ticking.core->handle_tick(clock_.now());
       pump(at);
     });
   }
@@ -177,38 +177,39 @@ class large_cluster final : private frames::receiver {
   totals counted_;
 };
 
-/// Makes a change, then runs until the counter `heard` has risen by `expected` or the time is up.
-scale_phase spread(large_cluster& all, std::string text, const std::function<void()>& happens,
-                   std::uint64_t large_cluster::totals::*heard, std::uint64_t expected, duration bound) {
+/// Calls `make_change`, then runs until `counter` has risen by `expected` or `bound` has passed.
+scale_phase spread(large_cluster& simulated, std::string text, const std::function<void()>& make_change,
+                   std::uint64_t large_cluster::totals::*counter, std::uint64_t expected, duration bound) {
   scale_phase out;
   out.label = std::move(text);
-  const large_cluster::totals before = all.counted();
-  const instant began = all.clock().now();
+  const large_cluster::totals before = simulated.counted();
+  const instant began = simulated.clock().now();
   instant sample = began;
-  const auto so_far = [&] { return all.counted().*heard - before.*heard; };
+  const auto so_far = [&] { return simulated.counted().*counter - before.*counter; };
   const auto note = [&](instant at) {
     const double share = expected == 0 ? 0 : static_cast<double>(so_far()) / static_cast<double>(expected);
     out.spread.push_back({in_seconds(at - began), std::min(share, 1.0)});
   };
-  happens();
-  while ((expected == 0 || so_far() < expected) && all.clock().now() - began < bound && all.clock().run_one()) {
-    for (; all.clock().now() >= sample; sample += sampled_every) note(sample);
+  make_change();
+  while ((expected == 0 || so_far() < expected) && simulated.clock().now() - began < bound &&
+         simulated.clock().run_one()) {
+    for (; simulated.clock().now() >= sample; sample += sampled_every) note(sample);
   }
-  note(all.clock().now());
+  note(simulated.clock().now());
   out.is_whole = expected == 0 || so_far() >= expected;
-  out.took = all.clock().now() - began;
-  out.frames = all.counted().frames - before.frames;
-  out.bytes = all.counted().bytes - before.bytes;
-  out.false_alarms = all.counted().false_alarms - before.false_alarms;
-  out.bytes_of_busiest = all.bytes_of_busiest();
-  all.forget_traffic();
+  out.took = simulated.clock().now() - began;
+  out.frames = simulated.counted().frames - before.frames;
+  out.bytes = simulated.counted().bytes - before.bytes;
+  out.false_alarms = simulated.counted().false_alarms - before.false_alarms;
+  out.bytes_of_busiest = simulated.bytes_of_busiest();
+  simulated.forget_traffic();
   return out;
 }
 
 /// Measures the idle traffic.
-scale_phase rest(large_cluster& all, duration lasts) {
+scale_phase rest(large_cluster& simulated, duration lasts) {
   scale_phase out = spread(
-      all, "nothing", [] {}, &large_cluster::totals::up, 0, lasts);
+      simulated, "nothing", [] {}, &large_cluster::totals::up, 0, lasts);
   out.spreads = false;
   out.spread.clear();
   return out;
@@ -221,38 +222,41 @@ scale_report run_scale(const scale_options& settings) {
   scale_report out;
   out.nodes = settings.nodes;
   const std::size_t heap_before = heap_bytes_in_use();
-  large_cluster all{settings};
-  out.round = all.settings().membership.gossip_interval;
+  large_cluster simulated{settings};
+  out.round = simulated.settings().membership.gossip_interval;
 
   using totals = large_cluster::totals;
   const auto all_join = [&] {
     prng random{settings.seed + 1};
     for (node_index i = 0; i < nodes; ++i) {
-      all.start_later(i, milliseconds{static_cast<std::int64_t>(random.below(1000))});
+      simulated.start_later(i, milliseconds{static_cast<std::int64_t>(random.below(1000))});
     }
   };
-  out.phases.push_back(spread(all, "all join within 1 s", all_join, &totals::up, nodes * (nodes - 1), minutes{5}));
+  out.phases.push_back(
+      spread(simulated, "all join within 1 s", all_join, &totals::up, nodes * (nodes - 1), minutes{5}));
   // Wait until the gossip about the joins has ended.
-  static_cast<void>(rest(all, seconds{30}));
-  while (!all.is_quiet() && all.clock().now() - instant{} < minutes{10}) static_cast<void>(rest(all, seconds{1}));
-  out.quiet_after = all.clock().now() - instant{};
+  static_cast<void>(rest(simulated, seconds{30}));
+  while (!simulated.is_quiet() && simulated.clock().now() - instant{} < minutes{10}) {
+    static_cast<void>(rest(simulated, seconds{1}));
+  }
+  out.quiet_after = simulated.clock().now() - instant{};
   out.heap_bytes = heap_bytes_in_use() - heap_before;
-  out.phases.push_back(rest(all, seconds{10}));
+  out.phases.push_back(rest(simulated, seconds{10}));
 
-  const auto then = [&](std::string text, const std::function<void()>& happens, std::uint64_t totals::*heard,
+  const auto then = [&](std::string text, const std::function<void()>& make_change, std::uint64_t totals::*counter,
                         std::uint64_t expected) {
-    out.phases.push_back(spread(all, std::move(text), happens, heard, expected, minutes{2}));
-    static_cast<void>(rest(all, seconds{10}));
+    out.phases.push_back(spread(simulated, std::move(text), make_change, counter, expected, minutes{2}));
+    static_cast<void>(rest(simulated, seconds{10}));
   };
   then(
-      "one registers", [&] { all.add(nodes / 2, "one-service"); }, &totals::shown, nodes);
+      "one registers", [&] { simulated.add(nodes / 2, "one-service"); }, &totals::shown, nodes);
   then(
-      "one joins", [&] { all.start_later(nodes, duration{}); }, &totals::up, 2 * nodes);
+      "one joins", [&] { simulated.start_later(nodes, duration{}); }, &totals::up, 2 * nodes);
   then(
-      "one leaves", [&] { all.leave(nodes); }, &totals::gone, nodes);
+      "one leaves", [&] { simulated.leave(nodes); }, &totals::gone, nodes);
   const std::uint64_t lost = nodes / 10;
   const auto lose_a_tenth = [&] {
-    for (node_index i = 0; i < lost; ++i) all.lose(nodes - 1 - i * 10);
+    for (node_index i = 0; i < lost; ++i) simulated.lose(nodes - 1 - i * 10);
   };
   then("a tenth is lost", lose_a_tenth, &totals::lost, lost * (nodes - lost));
   out.events = all.clock().events_run();
@@ -274,9 +278,9 @@ std::string byte_size_text(double bytes) {
 std::string table_of(const scale_report& report) {
   const auto nodes = static_cast<double>(report.nodes);
   std::string out = fmt::format(
-      "{} nodes; {:.0f} bytes of memory a node and member, {:.1f} MB a node; {} events; nothing of the "
-      "joins was left to tell after {:.0f} s\n\n"
-      "| what happens | until all know | rounds | messages a node | bytes a node | of the busiest | false alarms |\n"
+      "{} nodes; {:.0f} bytes of memory per node and member, {:.1f} MB per node; {} events; the gossip about the "
+      "joins ended after {:.0f} s\n\n"
+      "| what happens | until all know | rounds | messages per node | bytes per node | busiest node | false alarms |\n"
       "| --- | --- | --- | --- | --- | --- | --- |\n",
       report.nodes, report.bytes_a_pair(), static_cast<double>(report.heap_bytes) / nodes / 1e6, report.events,
       in_seconds(report.quiet_after));

@@ -23,20 +23,20 @@ struct spread_point {
 /// One change, measured until all nodes know it.
 struct scale_phase {
   std::string label;
-  bool spreads{true};   ///< false for an idle period of length `took`
-  bool is_whole{true};  ///< all knew of it within the bound
+  bool spreads{true};   ///< false for an idle period, which lasts `took`
+  bool is_whole{true};  ///< whether all nodes learned of the change within the time limit
   duration took{};
-  std::uint64_t frames{0};  ///< sent by all nodes meanwhile
+  std::uint64_t frames{0};  ///< sent by all nodes during the phase
   std::uint64_t bytes{0};
   std::uint64_t bytes_of_busiest{0};  ///< the most bytes sent by one node
-  std::uint64_t false_alarms{0};      ///< times that a live node was called unreachable by another
+  std::uint64_t false_alarms{0};      ///< how often a running node was declared unreachable
   std::vector<spread_point> spread;
 };
 
 struct scale_report {
   std::size_t nodes{0};
-  duration round{};           ///< of the gossip among members
-  std::size_t heap_bytes{0};  ///< of all nodes together, when all knew each other
+  duration round{};           ///< the interval of the membership gossip
+  std::size_t heap_bytes{0};  ///< used by all nodes together, once all have joined
   duration quiet_after{};     ///< when the gossip about the initial joins ended
   std::uint64_t events{0};
   std::vector<scale_phase> phases;
@@ -46,13 +46,13 @@ struct scale_report {
   }
 };
 
-/// Runs many nodes (`cluster::node_core`) on a network that loses nothing, in virtual time: all of them join at once,
-/// then single things change, then a tenth of them loses power.
+/// Runs many nodes (`cluster::node_core`) on a lossless network, in virtual time. First all nodes join at the same
+/// time. Then single changes are measured one by one. Finally a tenth of the nodes loses power.
 [[nodiscard]] scale_report run_scale(const scale_options& settings);
 
 /// A Markdown table with one row per phase.
 [[nodiscard]] std::string table_of(const scale_report& report);
-/// How the changes spread, as an SVG picture.
+/// Plots how the changes spread, as SVG.
 [[nodiscard]] std::string picture_of(const std::vector<scale_report>& all);
 
 }  // namespace muster::sim::peers

@@ -28,11 +28,11 @@ T one_of(prng& random, const std::array<T, N>& values) {
   return values[random.below(N)];
 }
 
-/// Usually a few nodes; sometimes enough for epidemic spreading and bucket digests.
+/// Usually a few nodes, but sometimes enough to need epidemic spreading and bucket digests.
 std::size_t draw_nodes(prng& random) {
-  const auto sort = random.below(100);
-  if (sort < 80) return 3 + random.below(5);
-  if (sort < 97) return 8 + random.below(13);
+  const auto percentile = random.below(100);
+  if (percentile < 80) return 3 + random.below(5);
+  if (percentile < 97) return 8 + random.below(13);
   return 21 + random.below(80);
 }
 
@@ -54,7 +54,7 @@ fault_weights draw_faults(prng& random) {
   return out;
 }
 
-void draw_core(prng& random, std::size_t nodes, cluster::options& out) {
+void draw_node_options(prng& random, std::size_t nodes, cluster::options& out) {
   auto& membership = out.membership;
   membership.removal_timeout =
       one_of(random, std::array<duration, 4>{seconds{2}, seconds{5}, seconds{15}, seconds{60}});
@@ -64,7 +64,7 @@ void draw_core(prng& random, std::size_t nodes, cluster::options& out) {
   membership.chunk_bytes_max = one_of(random, std::array<std::size_t, 2>{2048, 16'384});
   membership.suspicion_confirmations = random.below(4);
 
-  // Small bounds, so that each is met within seconds by a few hundred changes.
+  // The bounds are small, so that a few hundred changes reach each of them within seconds.
   auto& gossip = out.gossip;
   gossip.message_bytes_max = one_of(random, std::array<std::size_t, 2>{8192, 65'536});
   gossip.reply_bytes_max = gossip.message_bytes_max * one_of(random, std::array<std::size_t, 3>{1, 2, 64});
@@ -150,12 +150,12 @@ scenario scenario::of_seed(prng& random, bool is_long) {
   out.calls.remove = 1 + static_cast<std::uint32_t>(random.below(5));
 
   out.safety_lasts = seconds{10 + static_cast<std::int64_t>(random.below(is_big ? 10 : 40))} * (is_long ? 6 : 1);
-  draw_core(random, out.nodes, out.core);
+  draw_node_options(random, out.nodes, out.node_options);
   if (random.chance(1, 4)) {
     out.subscribers = {.subscribers_per_key_max = 1 + random.below(3), .subscribers_total_max = 1 + random.below(12)};
   }
-  if (random.chance(1, 3)) out.core.gossip.taken_from = gossip::news_source::origin_only;
-  // Not always: a message introduces its sender, which could hide a failure of membership to do so.
+  if (random.chance(1, 3)) out.node_options.gossip.taken_from = gossip::news_source::origin_only;
+  // Some seeds do not greet. A message introduces its sender, and that could hide a defect of the membership protocol.
   out.greets_newcomers = random.chance(2, 3);
   return out;
 }
@@ -163,9 +163,9 @@ scenario scenario::of_seed(prng& random, bool is_long) {
 std::string scenario::describe() const {
   const auto ms = [](duration value) { return duration_cast<milliseconds>(value).count(); };
   const auto us = [](duration value) { return duration_cast<microseconds>(value).count(); };
-  const auto& t = faults;
-  const auto& m = core.membership;
-  const auto& g = core.gossip;
+  const auto& weights = faults;
+  const auto& membership = node_options.membership;
+  const auto& gossip_options = node_options.gossip;
   return fmt::format(
       "{} nodes, {} of them seeds, frames {} with delays up to {} us, lost {}/1000, doubled {}/1000, ends noticed {}%; "
       "faults about every {} ms up to {} ms long: kill {} lose_host {} kill_many {} leave {} pause {} suspend {} "
@@ -174,18 +174,22 @@ std::string scenario::describe() const {
       "{} "
       "B{}; watch {} unwatch {} stop_watched {}, {} watches of a node; membership: "
       "removal {} ms{}, messages {} B, chunks {} B; gossip: messages {} B, replies {} B, log {} / {} B, push {} by {} "
-      "and {}, window {}, transfers {}, of an origin {}, of all {}, keys {}{}; subscribers {} a key, {} in all; {} ms",
+      "and {}, window {}, transfers {}, of an origin {}, of all {}, keys {}{}; subscribers {} per key, {} in all; "
+      "{} ms",
       nodes, seeds, keeps_order ? "in order" : "out of order", us(quality.delay_max), quality.lost_per_thousand,
-      quality.doubled_per_thousand, ends_noticed_percent, ms(fault_interval), ms(fault_length_max), t.kill, t.lose_host,
-      t.kill_many, t.leave, t.pause, t.suspend, t.partition, t.cut_link, t.reset, t.degrade, t.clock_jump, t.move,
-      t.swap, ms(restart_after_max), us(turn_time_max), us(hop_time_max), clock_drift_ppm_max, ms(call_interval),
-      burst_max, keys, actors, path_bytes, greets_newcomers ? ", newcomers are greeted" : "", calls.watch,
-      calls.unwatch, calls.stop_watched, core.watches_per_node_max, ms(m.removal_timeout),
-      m.keep_majority ? " keep_majority" : "", m.message_bytes_max, m.chunk_bytes_max, g.message_bytes_max,
-      g.reply_bytes_max, g.log_operations_max, g.log_bytes_max, g.push_peers_max, g.push_fan_out, g.relay_fan_out,
-      g.transfer_window_chunks, g.transfers_max, g.registrations_per_origin_max, g.registrations_max, g.keys_max,
-      g.taken_from == gossip::news_source::origin_only ? ", of itself alone" : "", subscribers.subscribers_per_key_max,
-      subscribers.subscribers_total_max, ms(safety_lasts));
+      quality.doubled_per_thousand, ends_noticed_percent, ms(fault_interval), ms(fault_length_max), weights.kill,
+      weights.lose_host, weights.kill_many, weights.leave, weights.pause, weights.suspend, weights.partition,
+      weights.cut_link, weights.reset, weights.degrade, weights.clock_jump, weights.move, weights.swap,
+      ms(restart_after_max), us(turn_time_max), us(hop_time_max), clock_drift_ppm_max, ms(call_interval), burst_max,
+      keys, actors, path_bytes, greets_newcomers ? ", newcomers are greeted" : "", calls.watch, calls.unwatch,
+      calls.stop_watched, node_options.watches_per_node_max, ms(membership.removal_timeout),
+      membership.keep_majority ? " keep_majority" : "", membership.message_bytes_max, membership.chunk_bytes_max,
+      gossip_options.message_bytes_max, gossip_options.reply_bytes_max, gossip_options.log_operations_max,
+      gossip_options.log_bytes_max, gossip_options.push_peers_max, gossip_options.push_fan_out,
+      gossip_options.relay_fan_out, gossip_options.transfer_window_chunks, gossip_options.transfers_max,
+      gossip_options.registrations_per_origin_max, gossip_options.registrations_max, gossip_options.keys_max,
+      gossip_options.taken_from == gossip::news_source::origin_only ? ", origin_only" : "",
+      subscribers.subscribers_per_key_max, subscribers.subscribers_total_max, ms(safety_lasts));
 }
 
 std::string key_of(std::size_t number) { return fmt::format("key-{}", number); }

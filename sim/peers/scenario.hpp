@@ -13,7 +13,7 @@
 
 namespace muster::sim::peers {
 
-/// A defect put in on purpose, outside the cores, to prove that the checker sees it. See docs/simulation.md.
+/// A deliberate defect outside the cores, to prove that the checker detects it. See docs/simulation.md.
 enum class sabotage : std::uint8_t {
   none,
   loses_changes,           ///< now and then a change never reaches the receptionist
@@ -22,37 +22,37 @@ enum class sabotage : std::uint8_t {
   forgets_withdrawals,     ///< a deregistration never reaches the cluster
   skips_versions,          ///< an operation of an origin is left out of its state
   repeats_listings,        ///< a subscriber gets the same listing twice
-  withholds_listings,      ///< a subscriber is not told a change
+  withholds_listings,      ///< a subscriber is not notified of a change
   reverses_news,           ///< the receptionist gets two updates in the wrong order
-  swallows_gossip,         ///< the network carries no frame of registrations to one machine
+  swallows_gossip,         ///< the network drops all gossip frames to one machine
   stays_cut,               ///< one machine stays cut off from all others when the faults end
-  reuses_incarnations,     ///< a restarted process takes the incarnation of the one before
-  repeats_messages,        ///< a message between actors is handed over twice
-  loses_ends,              ///< now and then the end of a watched actor is not told
+  reuses_incarnations,     ///< a restarted process reuses its previous incarnation
+  repeats_messages,        ///< an actor message is delivered twice
+  loses_ends,              ///< now and then the end of a watched actor is not reported
   repeats_ends,            ///< the end of a watched actor is reported twice
-  ends_the_unreachable,    ///< actors are said to have ended because their node cannot be reached
+  ends_the_unreachable,    ///< actors are reported as terminated because their node is unreachable
   forgets_unwatches,       ///< a cancelled watch stays active
   swallows_confirmations,  ///< the network drops every `ended_heard`
   confuses_addresses,      ///< a member is reported with another member's address
   ignores_newcomers,       ///< messages from new or future members are lost
-  leaves_at_once,          ///< a node that leaves does not wait for messages that are on their way
+  leaves_at_once,          ///< a leaving node does not wait for messages in flight
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
 inline constexpr std::size_t sabotages = 21;
 
 /// The relative frequency of each kind of fault; 0 excludes it from this seed.
 struct fault_weights {
-  std::uint32_t kill{0};       ///< kill -9, and a restart at the same address, at once or late
+  std::uint32_t kill{0};       ///< kill -9, then a restart at the same address after a random delay
   std::uint32_t lose_host{0};  ///< a power failure of one machine
-  std::uint32_t kill_many{0};  ///< up to all of them
+  std::uint32_t kill_many{0};  ///< kill -9 of many processes, possibly all
   std::uint32_t leave{0};
   std::uint32_t pause{0};       ///< SIGSTOP, and SIGCONT
-  std::uint32_t suspend{0};     ///< the machine sleeps: its steady clock stands still as well
+  std::uint32_t suspend{0};     ///< the machine sleeps, so its steady clock stops too
   std::uint32_t partition{0};   ///< two sides, or one machine alone; in both directions or one
   std::uint32_t cut_link{0};    ///< between two machines
-  std::uint32_t reset{0};       ///< a connection breaks, or is said to be refused, though both processes live
+  std::uint32_t reset{0};       ///< a connection is reported broken or refused although both processes run
   std::uint32_t degrade{0};     ///< the network becomes worse, or better
-  std::uint32_t clock_jump{0};  ///< of the wall clock
+  std::uint32_t clock_jump{0};  ///< the wall clock jumps
   std::uint32_t move{0};        ///< kill -9, and a restart under the same name at an address that was free
   std::uint32_t swap{0};        ///< two processes restart at each other's address
 
@@ -66,26 +66,26 @@ struct fault_weights {
 struct call_weights {
   std::uint32_t add{4};
   std::uint32_t remove{3};
-  std::uint32_t stop_actor{1};  ///< drops its registrations and subscriptions
+  std::uint32_t stop_actor{1};  ///< stop an actor, which drops its registrations and subscriptions
   std::uint32_t subscribe{2};
   std::uint32_t unsubscribe{1};
   std::uint32_t find{1};
-  std::uint32_t tell{2};   ///< a message to an actor elsewhere, listed or not
-  std::uint32_t watch{2};  ///< a current or past remote actor
+  std::uint32_t tell{2};   ///< send a message to a remote actor, listed or not
+  std::uint32_t watch{2};  ///< watch a current or past remote actor
   std::uint32_t unwatch{1};
-  std::uint32_t stop_watched{1};  ///< an actor that may be watched
+  std::uint32_t stop_watched{1};  ///< stop an actor that may be watched
 
   [[nodiscard]] std::uint32_t total() const noexcept {
     return add + remove + stop_actor + subscribe + unsubscribe + find + tell + watch + unwatch + stop_watched;
   }
 };
 
-/// Everything that a seed decides before the run: a random subset of faults in random strengths (swarm testing:
-/// Groce and others, "Swarm Testing", ISSTA 2012), so that rare combinations are not drowned by the usual ones.
+/// Everything that a seed decides before the run. It selects a random subset of faults with random weights, so that
+/// rare combinations also occur often enough (Groce and others, "Swarm Testing", ISSTA 2012).
 struct scenario {
   std::size_t nodes{3};
   std::size_t spare_addresses{0};  ///< initially unused
-  std::size_t seeds{3};            ///< the first addresses are the seeds
+  std::size_t seeds{3};            ///< the number of seed addresses; they are the first addresses
   fault_weights faults;
   duration fault_interval{std::chrono::seconds{3}};  ///< on average
   duration fault_length_max{std::chrono::seconds{6}};
@@ -95,8 +95,8 @@ struct scenario {
   bool keeps_order{false};
   std::uint32_t ends_noticed_percent{100};
 
-  duration turn_time_max{};  ///< from an input until its effects are taken
-  duration hop_time_max{};   ///< between the node and the receptionist of one process
+  duration turn_time_max{};  ///< the longest delay from an input until its effects are polled
+  duration hop_time_max{};   ///< the longest delay between a process's node and its receptionist
   std::int32_t clock_drift_ppm_max{0};
 
   duration call_interval{std::chrono::milliseconds{100}};  ///< the average time between bursts of calls
@@ -106,24 +106,24 @@ struct scenario {
   std::size_t watchable{4};    ///< additional actors per machine that remote actors may watch
   std::size_t path_bytes{10};  ///< the minimum path length; long paths fill messages and chunks
   call_weights calls;
-  bool greets_newcomers{true};  ///< send a message to each newly listed node at once
+  bool greets_newcomers{true};  ///< send a message to each node as soon as it is listed
 
   duration safety_lasts{std::chrono::seconds{40}};
-  /// Name, cluster and seeds are each process's own.
-  cluster::options core;
+  /// The options of every node. Each process sets the name, the cluster and the seeds itself.
+  cluster::options node_options;
   receptionist::listing_table::bounds subscribers;
 
   [[nodiscard]] static scenario of_seed(prng& random, bool is_long);
   [[nodiscard]] std::string describe() const;
   /// Whether the cluster-wide bounds are so tight that nodes may show different registrations.
   [[nodiscard]] bool has_tight_bounds() const noexcept {
-    return core.gossip.registrations_max < 10'000 || core.gossip.keys_max < keys;
+    return node_options.gossip.registrations_max < 10'000 || node_options.gossip.keys_max < keys;
   }
   /// Whether watches may end because of `watches_per_node_max`.
-  [[nodiscard]] bool has_few_watches() const noexcept { return core.watches_per_node_max < 1000; }
+  [[nodiscard]] bool has_few_watches() const noexcept { return node_options.watches_per_node_max < 1000; }
 };
 
-/// The keys that callers use are those of 0 to `scenario::keys` - 1.
+/// The name of a key. Callers use the numbers from 0 to `scenario::keys` - 1.
 [[nodiscard]] std::string key_of(std::size_t number);
 /// The name of a machine.
 [[nodiscard]] std::string name_of(node_index index);

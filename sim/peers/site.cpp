@@ -7,7 +7,7 @@
 namespace muster::sim::peers {
 
 namespace {
-// Far above what the longest run needs.
+// Far more than the longest run needs.
 constexpr std::uint64_t events_max = 50'000'000;
 }  // namespace
 
@@ -46,7 +46,7 @@ site::site(const scenario& settings, sabotage defect, prng& random, trace& log)
 site::~site() = default;
 
 void site::move(node_index index, node_index to_host) {
-  MUSTER_INVARIANT(!residents_[to_host], "an address is that of one machine");
+  MUSTER_INVARIANT(!residents_[to_host], "at most one machine has each address");
   residents_[at(index).host()].reset();
   at(index).set_host(to_host);
   residents_[to_host] = index;
@@ -68,7 +68,8 @@ void site::start_later(node_index index, duration delay) {
 
 bool site::step() {
   if (clock_.events_run() > events_max) {
-    checker_.on_violation(0, fmt::format("after {} events the cluster runs in circles", events_max));
+    checker_.on_violation(
+        0, fmt::format("the run has not ended after {} events, so the cluster is in a livelock", events_max));
   }
   return checker_.violation().empty() && clock_.run_one();
 }

@@ -35,7 +35,7 @@ class site final : private frames::receiver {
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
   [[nodiscard]] node& at(node_index index) { return *nodes_[index]; }
 
-  /// Addresses on the network, and the machine that is at one of them, if any is.
+  /// The number of addresses on the network. `resident` returns the machine at an address, if there is one.
   [[nodiscard]] std::size_t hosts() const noexcept { return residents_.size(); }
   [[nodiscard]] std::optional<node_index> resident(node_index host) const { return residents_[host]; }
   /// Moves a machine without a running process to a free address.
@@ -45,10 +45,10 @@ class site final : private frames::receiver {
 
   /// Sets the longest delay before an ended process restarts.
   void set_restart_after(duration at_most) noexcept { restart_after_max_ = at_most; }
-  /// Starts the process, if none runs then.
+  /// Starts the machine's process after `delay`, unless one is running by then.
   void start_later(node_index index, duration delay);
 
-  /// Runs one event; false when a promise is broken or nothing is left to happen.
+  /// Runs the next event. False if a promise is broken, or if there are no more events.
   bool step();
 
  private:

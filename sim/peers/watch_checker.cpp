@@ -33,9 +33,9 @@ bool watch_checker::has_stopped(const actor_address& address) const {
   return life != lives_.end() && stopped_.contains({life->second, {address.path, address.incarnation.value()}});
 }
 
-bool watch_checker::has_later_incarnation(const actor_node& than) const {
-  const auto latest = latest_.find(than.name);
-  return latest != latest_.end() && latest->second > than.incarnation.value();
+bool watch_checker::has_later_incarnation(const actor_node& node) const {
+  const auto latest = latest_.find(node.name);
+  return latest != latest_.end() && latest->second > node.incarnation.value();
 }
 
 watch_number watch_checker::on_watch(node_index at, const actor_address& target) {
@@ -61,7 +61,7 @@ watch_checker::cause watch_checker::on_terminated(node_index at, watch_number nu
   watch& known = process.watches.at(number);
   const actor_address& target = known.target;
   require(known.is_open || process.just_ended.erase(number) != 0, at,
-          "the end of {} is told to watch {}, which has ended or has been told before", target, number);
+          "the end of {} is reported to watch {}, which was cancelled or already got it", target, number);
   known.is_open = false;
   ++told_;
   if (has_stopped(target)) return cause::stopped;
@@ -71,7 +71,7 @@ watch_checker::cause watch_checker::on_terminated(node_index at, watch_number nu
           target);
   const auto since = process.asked_since.find(target.node);
   require(since != process.asked_since.end() &&
-              clock_.now() - since->second >= settings_.core.unknown_node_timeout * timeout_percent_min / 100,
+              clock_.now() - since->second >= settings_.node_options.unknown_node_timeout * timeout_percent_min / 100,
           at, "{} is reported as terminated, but its node is not known to be gone", target);
   process.just_given_up.insert(target.node);
   return cause::given_up;
@@ -84,7 +84,7 @@ void watch_checker::on_turn(node_index at, bool is_member) {
   process.just_given_up.clear();
   if (is_member) return;
   for (const auto& [number, watch] : process.watches) {
-    require(!watch.is_open, at, "it is no member any more, and watch {} over {} has not ended", number, watch.target);
+    require(!watch.is_open, at, "it is no longer a member, but watch {} on {} has not ended", number, watch.target);
   }
 }
 
@@ -93,9 +93,10 @@ std::string watch_checker::overdue() const {
     for (const auto& [number, watch] : host.watches) {
       if (!watch.is_open) continue;
       const actor_node& where = watch.target.node;
-      const bool lives = std::ranges::any_of(processes_, [&](const process& its) { return its.self == where; });
+      const bool lives =
+          std::ranges::any_of(processes_, [&](const process& candidate) { return candidate.self == where; });
       if (lives && !has_stopped(watch.target)) continue;
-      return fmt::format("{} was never told of the end of {} (watch {})", host.self.name, watch.target, number);
+      return fmt::format("{} never learned of the end of {} (watch {})", host.self.name, watch.target, number);
     }
   }
   return {};

@@ -21,9 +21,10 @@ namespace muster::sim::peers {
 /// Checks every remote watch against the real state of its actor:
 ///
 /// 1. A watch yields `terminated` at most once, and never after the turn of its `unwatch`.
-/// 2. For a running actor it does so only if the actor's node has left, was removed or replaced, or stayed unknown for
-///    `unknown_node_timeout`; or the watching node has ended; or watches are near their bound. An unreachable node is
-///    not a reason.
+/// 2. A watch on a running actor never yields `terminated` just because a node is unreachable. The only reasons are:
+///    - the actor's node has left, was removed or replaced, or stayed unknown for `unknown_node_timeout`;
+///    - the watching node has ended;
+///    - the bound on watches is tight.
 /// 3. A node that is no longer a member has no watches.
 /// 4. Eventually every watch of an ended actor yields `terminated`, and no node keeps any state for it.
 class watch_checker {
@@ -60,7 +61,7 @@ class watch_checker {
 
   [[nodiscard]] const actor_node& node_of(node_index at, watch_number number) const;
   /// Whether this node has had a higher incarnation.
-  [[nodiscard]] bool has_later_incarnation(const actor_node& than) const;
+  [[nodiscard]] bool has_later_incarnation(const actor_node& node) const;
 
   /// Describes the first watch that still lacks its `terminated`; empty if there is none.
   [[nodiscard]] std::string overdue() const;
@@ -92,7 +93,7 @@ class watch_checker {
   std::vector<process> processes_;
   std::map<actor_node, std::uint64_t> lives_;                       ///< the process of each incarnation
   std::map<std::string, std::uint64_t> latest_;                     ///< the greatest incarnation of each name
-  std::set<std::pair<std::uint64_t, cluster::actor_key>> stopped_;  ///< by process
+  std::set<std::pair<std::uint64_t, cluster::actor_key>> stopped_;  ///< the stopped actors of each process
   std::uint64_t lives_given_{0};
   watch_number watches_given_{0};
   std::uint64_t told_{0};

@@ -34,33 +34,33 @@ gossip::entry workload::entry_of(std::uint64_t actor) {
 
 void workload::call_some(node_index at) {
   prng& random = site_.random();
-  const call_weights& c = site_.settings().calls;
+  const call_weights& weights = site_.settings().calls;
   const any_key key = some_key();
   const std::uint64_t actor = random.below(site_.settings().actors);
   const subscriber_id subscriber{1 + actor};
-  auto drawn = random.below(c.total());
+  auto drawn = random.below(weights.total());
   const auto falls_to = [&](std::uint32_t share) {
     const bool chosen = drawn < share;
     drawn -= share;  // May wrap, but only after the choice is made.
     return chosen;
   };
-  if (falls_to(c.add)) {
+  if (falls_to(weights.add)) {
     site_.at(at).call([key, entry = entry_of(actor)](receptionist_driver& driver) { driver.add(key, entry); });
-  } else if (falls_to(c.remove)) {
+  } else if (falls_to(weights.remove)) {
     site_.at(at).call([key, entry = entry_of(actor)](receptionist_driver& driver) { driver.remove(key, entry); });
-  } else if (falls_to(c.stop_actor)) {
+  } else if (falls_to(weights.stop_actor)) {
     stop_actor(at, actor);
-  } else if (falls_to(c.subscribe)) {
+  } else if (falls_to(weights.subscribe)) {
     site_.at(at).call([key, subscriber](receptionist_driver& driver) { driver.subscribe(key, subscriber); });
-  } else if (falls_to(c.unsubscribe)) {
+  } else if (falls_to(weights.unsubscribe)) {
     site_.at(at).call([key, subscriber](receptionist_driver& driver) { driver.unsubscribe(key, subscriber); });
-  } else if (falls_to(c.find)) {
+  } else if (falls_to(weights.find)) {
     site_.at(at).call([key](receptionist_driver& driver) { driver.find(key); });
-  } else if (falls_to(c.tell)) {
+  } else if (falls_to(weights.tell)) {
     tell_random_actor(at);
-  } else if (falls_to(c.watch)) {
+  } else if (falls_to(weights.watch)) {
     watch_random_actor(at);
-  } else if (falls_to(c.unwatch)) {
+  } else if (falls_to(weights.unwatch)) {
     site_.at(at).unwatch();
   } else {
     site_.at(at).stop_watchable(random.below(site_.settings().watchable));

@@ -17,7 +17,7 @@ class workload {
   void end() noexcept { active_ = false; }
   /// Leaves one registration per machine, so that nodes with tight bounds can converge.
   void make_room();
-  /// Deregisters all that is registered on that machine.
+  /// Removes all registrations of this machine.
   void withdraw_all(node_index at);
   /// Stops every actor that may be watched.
   void stop_watched();
@@ -33,7 +33,7 @@ class workload {
 
   site& site_;
   bool active_{false};
-  std::deque<actor_address> known_;  ///< actors that were watched before: refs may be old
+  std::deque<actor_address> known_;  ///< actors that were watched before; they may have ended since
 };
 
 }  // namespace muster::sim::peers

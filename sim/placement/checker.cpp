@@ -12,7 +12,7 @@ std::size_t checker::handle_start(const std::string& key, const programs::proces
   site_.log.line(now, on.name, "starts actor {} for {}", number, key);
   const auto [latest, is_first] = latest_actor_.try_emplace(key, number);
   const instance& former = actors_[std::exchange(latest->second, number)];
-  // After a fault the former actor may still be in the memory of a paused process. `handle_turn` sees if it runs.
+  // After a fault, the former actor may still exist in a paused process. `handle_turn` detects it if it runs again.
   if (!is_first && former.is_alive() && site_.is_fault_free(now, now)) {
     site_.violate("{} has two actors, on {} and {}", key, former.host->name, on.name);
   }
@@ -64,7 +64,7 @@ void checker::check_at_end() {
   }
   std::set<std::string> keys;
   for (const instance& last : actors_) {
-    if (last.is_alive() && !keys.insert(last.key).second) site_.violate("{} keeps two actors", last.key);
+    if (last.is_alive() && !keys.insert(last.key).second) site_.violate("{} still has two actors at the end", last.key);
   }
 }
 

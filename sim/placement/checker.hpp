@@ -12,12 +12,12 @@ namespace muster::sim::placement {
 /// Checks the promises of singletons and entities. The singleton counts as one more key.
 class checker {
  public:
-  /// `is_exclusive`: the cluster promises one actor a key during faults, too.
+  /// With `is_exclusive`, a key must have at most one running actor even during faults.
   checker(programs::site& run, bool is_exclusive) noexcept : site_{run}, is_exclusive_{is_exclusive} {}
 
   /// Returns the number of the new actor.
   [[nodiscard]] std::size_t handle_start(const std::string& key, const programs::process& on);
-  /// The actor runs any code of its user.
+  /// Called whenever the actor runs user code.
   void handle_turn(std::size_t actor_number);
   void handle_end(std::size_t actor_number);
 

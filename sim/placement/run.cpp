@@ -46,7 +46,7 @@ class senders final : public programs::workload {
   }
 
   void start(process& started) override {
-    // In some lives, D only sends and E takes no part.
+    // In some of their processes, node D only sends, and node E takes no part.
     if (started.name == "E" && site_.random.chance(1, 3)) return;
     const auto services = receptionist::start(*started.system, started.node);
     const handles made{services,
@@ -77,7 +77,7 @@ class senders final : public programs::workload {
     entities<numbered> carts;
   };
 
-  /// Targets from `entity_count` on stand for the singleton.
+  /// A target of `entity_count` or more means the singleton.
   void send(const process& from, std::uint64_t target) {
     const auto own = handles_.find(&from);
     if (own == handles_.end()) return;

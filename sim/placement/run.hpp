@@ -11,7 +11,7 @@ namespace muster::sim::placement {
 /// Defects outside the library, which the checker must find.
 enum class sabotage : std::uint8_t { none, ignores_majority, stops_clocks, sends_twice, drops_messages };
 
-/// In the order of the enumerators.
+/// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
 
 /// Runs programs that host a singleton and entities, and send numbered messages to them.

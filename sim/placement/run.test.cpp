@@ -18,7 +18,7 @@ TEST(simulated_placement, gives_the_same_trace_for_the_same_seed) {
   EXPECT_EQ(run_seed(1, {}).trace_hash, run_seed(1, {}).trace_hash);
 }
 
-TEST(simulated_placement, shows_each_sabotage_as_the_promise_that_it_breaks) {
+TEST(simulated_placement, reports_the_promise_that_each_sabotage_breaks) {
   using ::testing::HasSubstr;
   EXPECT_THAT(first_violation(sabotage::ignores_majority), HasSubstr("after its successor has started"));
   EXPECT_THAT(first_violation(sabotage::stops_clocks), HasSubstr("after its successor has started"));

@@ -33,7 +33,7 @@ fleet::fleet(site& run, workload& work)
 
 fleet::~fleet() {
   for (process* last : present_) kill(*last);
-  // Transports refer to the network, so they must end before it.
+  // The transports refer to the network, so they must be destroyed first.
   for (process& ended : site_.processes) {
     ended.system.reset();
     ended.node.reset();
@@ -52,36 +52,36 @@ process* fleet::start(const std::string& name) {
   return &started;
 }
 
-void fleet::join(process& which) {
-  site_.log.line(site_.clock.now(), which.name, "joins");
+void fleet::join(process& target) {
+  site_.log.line(site_.clock.now(), target.name, "joins");
   cluster::options settings;
   settings.cluster = "sim";
   settings.seeds = names_;
-  settings.roles = workload_.roles_of(which);
+  settings.roles = workload_.roles_of(target);
   settings.membership.keep_majority = site_.keeps_majority;
   settings.membership.majority_delay = std::chrono::seconds{3};
   settings.membership.removal_timeout = std::chrono::seconds{8};
   settings.membership.heal_interval = std::chrono::seconds{1};
   const auto since_start = std::chrono::duration_cast<std::chrono::milliseconds>(site_.clock.now().time_since_epoch());
-  which.node = cluster::join(*which.system, std::move(settings),
-                             {.over = network_.make_transport(which.name),
-                              .codecs = message::inbound_messages(),
-                              .wall_clock_ms = 1'000'000 + static_cast<std::uint64_t>(since_start.count()),
-                              .seed = site_.random()});
+  target.node = cluster::join(*target.system, std::move(settings),
+                              {.over = network_.make_transport(target.name),
+                               .codecs = message::inbound_messages(),
+                               .wall_clock_ms = 1'000'000 + static_cast<std::uint64_t>(since_start.count()),
+                               .seed = site_.random()});
 }
 
-void fleet::stop(process& which) {
-  if (which.state != process::life::running) return;
-  site_.log.line(site_.clock.now(), which.name, "shuts down");
-  which.state = process::life::stopping;
-  which.system->begin_shutdown();
+void fleet::stop(process& target) {
+  if (target.state != process::life::running) return;
+  site_.log.line(site_.clock.now(), target.name, "shuts down");
+  target.state = process::life::stopping;
+  target.system->begin_shutdown();
 }
 
-void fleet::kill(process& which) {
-  site_.log.line(site_.clock.now(), which.name, "is killed");
-  which.state = process::life::killed;
-  network_.kill(which.name);
-  which.system->begin_shutdown();
+void fleet::kill(process& target) {
+  site_.log.line(site_.clock.now(), target.name, "is killed");
+  target.state = process::life::killed;
+  network_.kill(target.name);
+  target.system->begin_shutdown();
 }
 
 void fleet::repair() {

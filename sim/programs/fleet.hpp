@@ -20,16 +20,16 @@ class fleet {
   [[nodiscard]] const std::vector<process*>& present() const noexcept { return present_; }
   [[nodiscard]] cluster::testing::memory_network& network() noexcept { return network_; }
 
-  void stop(process& which);
-  void kill(process& which);
-  /// Replaces processes that have ended, and lets those that had to leave join again.
+  void stop(process& target);
+  void kill(process& target);
+  /// Restarts the processes that have ended. A running process whose node had to leave joins again.
   void repair();
   /// True if all nodes run, serve and reach each other.
   [[nodiscard]] bool is_whole() const;
 
  private:
   [[nodiscard]] process* start(const std::string& name);
-  void join(process& which);
+  void join(process& target);
 
   site& site_;
   workload& workload_;

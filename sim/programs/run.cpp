@@ -39,7 +39,7 @@ class fault_injector {
     }
   }
 
-  /// Most races are in the first milliseconds of a change.
+  /// Acts at a high rate for a short time, because most races occur in the first milliseconds of a change.
   void work_hard() { work_for(15ms, 300us); }
 
   void restart_gracefully() {
@@ -70,17 +70,17 @@ class fault_injector {
     work_for(length / 2);
     if (site_.random.chance(1, 3)) fleet_.repair();
     work_for(length / 2);
-    site_.log.line(site_.clock.now(), "net", "is well");
+    site_.log.line(site_.clock.now(), "net", "is healed");
     fleet_.network().heal_all();
     fleet_.network().link_faults = {};
     recover();
     site_.faults.back().second = site_.clock.now();
   }
 
-  void pause(process& which, duration length) {
-    site_.log.line(site_.clock.now(), which.name, "is paused");
-    which.executor->pause(length);
-    if (site_.pauses_stop_clocks) which.executor->lose_time(length);
+  void pause(process& target, duration length) {
+    site_.log.line(site_.clock.now(), target.name, "is paused");
+    target.executor->pause(length);
+    if (site_.pauses_stop_clocks) target.executor->lose_time(length);
   }
 
   void split() {
@@ -96,7 +96,7 @@ class fault_injector {
     }
   }
 
-  /// Returns when the cluster has been whole for so long that no suspicion is pending.
+  /// Returns once all nodes have reached each other for so long that no suspicion is pending.
   void recover() {
     const instant deadline = site_.clock.now() + 120s;
     for (instant whole_since = site_.clock.now(); site_.violation.empty() && site_.clock.now() < whole_since + 4s;) {
@@ -105,7 +105,7 @@ class fault_injector {
       if (site_.processes.size() != lives) work_hard();
       work_for(100ms);
       if (!fleet_.is_whole()) whole_since = site_.clock.now();
-      if (whole_since > deadline) site_.violate("the cluster does not become whole again");
+      if (whole_since > deadline) site_.violate("the cluster has not recovered within 120 s");
     }
   }
 

@@ -11,15 +11,16 @@
 #include "sim/programs/process_executor.hpp"
 #include "sim/trace.hpp"
 
-/// Whole programs in virtual time: real actor systems and nodes on a network in memory. A world adds a `workload`.
+/// Runs whole programs in virtual time, with real actor systems and nodes on an in-memory network. Each world adds a
+/// `workload`.
 namespace muster::sim::programs {
 
-/// One life of a program. The object stays until the end of the run.
+/// One process of a program, from its start to its end. The object exists until the end of the run.
 struct process {
   enum class life : std::uint8_t {
     running,
     stopping,  ///< it shuts down gracefully, or has done so
-    killed,    ///< it is cut off and shuts down; checkers must ignore what its actors still do
+    killed,    ///< it is cut off and shuts down; checkers must ignore its actors from here on
   };
 
   std::string name;
@@ -36,10 +37,10 @@ struct site {
   trace log;
   std::size_t node_count{0};
   bool keeps_majority{false};
-  bool pauses_stop_clocks{false};  ///< a sabotage
+  bool pauses_stop_clocks{false};  ///< set by a sabotage
   scheduler clock{};
   std::deque<process> processes{};
-  /// From each fault until the cluster is whole again. Graceful restarts are no faults.
+  /// The periods from each fault until the cluster has recovered. A graceful restart is not a fault.
   std::vector<std::pair<instant, instant>> faults{};
   std::uint64_t achieved{0};
   std::string violation{};  ///< the first broken promise
@@ -53,7 +54,7 @@ struct site {
   }
 };
 
-/// What the programs do, and the checks of it. It outlives all actors.
+/// Defines the actions of the programs, and checks their results. A workload outlives all actors.
 class workload {
  public:
   workload() = default;

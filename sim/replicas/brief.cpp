@@ -18,37 +18,39 @@ std::string describe_replica(const self_description& replica) {
 }
 
 struct briefly {
-  std::string operator()(const describe& m) const {
-    return fmt::format("describe {} {}", m.round, describe_replica(m.from));
+  std::string operator()(const describe& sent) const {
+    return fmt::format("describe {} {}", sent.round, describe_replica(sent.from));
   }
-  std::string operator()(const description& m) const {
-    return fmt::format("description {} {}", m.round, describe_replica(m.from));
+  std::string operator()(const description& sent) const {
+    return fmt::format("description {} {}", sent.round, describe_replica(sent.from));
   }
-  std::string operator()(const open& m) const {
-    return fmt::format("open {}{}{} {}", m.attempt, m.purpose == open_purpose::copy ? " copy" : "",
-                       m.wants_snapshot ? " wants_snapshot" : "", describe_replica(m.from));
+  std::string operator()(const open& sent) const {
+    return fmt::format("open {}{}{} {}", sent.attempt, sent.purpose == open_purpose::copy ? " copy" : "",
+                       sent.wants_snapshot ? " wants_snapshot" : "", describe_replica(sent.from));
   }
-  std::string operator()(const refused& m) const {
-    return fmt::format("refused {} {}: {}", m.attempt, to_string(m.reason), m.sentence);
+  std::string operator()(const refused& sent) const {
+    return fmt::format("refused {} {}: {}", sent.attempt, to_string(sent.reason), sent.sentence);
   }
-  std::string operator()(const opened& m) const {
-    return fmt::format("opened {} session {:x} by {} {}", m.attempt, m.session,
-                       m.plan == catch_up_plan::log ? "log" : "snapshot", describe_replica(m.from));
+  std::string operator()(const opened& sent) const {
+    return fmt::format("opened {} session {:x} by {} {}", sent.attempt, sent.session,
+                       sent.plan == catch_up_plan::log ? "log" : "snapshot", describe_replica(sent.from));
   }
-  std::string operator()(const append& m) const {
-    return fmt::format("append {:x} {}+{} acknowledged {}{} roster {}", m.session, m.previous, m.entries.size(),
-                       m.acknowledged, m.active ? " active" : "", m.roster_version);
+  std::string operator()(const append& sent) const {
+    return fmt::format("append {:x} {}+{} acknowledged {}{} roster {}", sent.session, sent.previous,
+                       sent.entries.size(), sent.acknowledged, sent.active ? " active" : "", sent.roster_version);
   }
-  std::string operator()(const appended& m) const { return fmt::format("appended {:x} {}", m.session, m.last); }
-  std::string operator()(const snapshot_chunk& m) const {
-    return fmt::format("chunk {:x} {} of {} B{} {}", m.session, m.index, m.content.size_bytes(),
-                       m.is_last ? " last" : "", position(m.history));
+  std::string operator()(const appended& sent) const {
+    return fmt::format("appended {:x} {}", sent.session, sent.last);
   }
-  std::string operator()(const snapshot_received& m) const {
-    return fmt::format("received {:x} {}", m.session, m.next_index);
+  std::string operator()(const snapshot_chunk& sent) const {
+    return fmt::format("chunk {:x} {} of {} B{} {}", sent.session, sent.index, sent.content.size_bytes(),
+                       sent.is_last ? " last" : "", position(sent.history));
   }
-  std::string operator()(const closed& m) const {
-    return fmt::format("closed {:x} {}: {}", m.session, to_string(m.reason), m.sentence);
+  std::string operator()(const snapshot_received& sent) const {
+    return fmt::format("received {:x} {}", sent.session, sent.next_index);
+  }
+  std::string operator()(const closed& sent) const {
+    return fmt::format("closed {:x} {}: {}", sent.session, to_string(sent.reason), sent.sentence);
   }
 };
 

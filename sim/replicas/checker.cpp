@@ -39,7 +39,7 @@ void checker::on_barrier(node_index at, ticket id) {
 void checker::on_overwritten(node_index at) {
   const disk_image& image = nodes_[at]->storage().durable();
   const auto meta = replication::decode_meta(image.meta);
-  require(meta.has_value(), at, "got meta that cannot be read");
+  require(meta.has_value(), at, "got a meta record that cannot be read");
   if (!meta) return;
   views_[at].history = meta->history;
   views_[at].rows_digest = image.rows_digest;
@@ -51,7 +51,8 @@ void checker::on_started(node_index at) {
   views_[at].last_success = 0;
   views_[at].held_up_until = clock_.now();
   views_[at].replicas = {};
-  require(nodes_[at]->replica()->history() == views_[at].history, at, "starts with another history than its disk's");
+  require(nodes_[at]->replica()->history() == views_[at].history, at,
+          "starts with a history that differs from its disk's");
   check_deeply(at);
 }
 
@@ -66,14 +67,15 @@ void checker::on_durable(node_index at, const durable_step& step) {
   const disk_image& image = nodes_[at]->storage().durable();
   auto meta = replication::decode_meta(image.meta);
   if (!meta) {
-    require(false, at, "has written meta that cannot be read: {}", meta.error().message);
+    require(false, at, "has written a meta record that cannot be read: {}", meta.error().message);
     return;
   }
   view& seen = views_[at];
   const history before = std::exchange(seen.history, meta->history);
   const std::uint64_t rows_before = std::exchange(seen.rows_digest, image.rows_digest);
   const history& now = seen.history;
-  require(now.acknowledged <= now.last, at, "takes {} for acknowledged and holds only {}", now.acknowledged, now.last);
+  require(now.acknowledged <= now.last, at, "considers change {} acknowledged but holds changes only up to {}",
+          now.acknowledged, now.last);
   if (step.operation == replication::commit::kind::changes) {
     check_extension(at, before, now, step);
   } else {
@@ -82,10 +84,11 @@ void checker::on_durable(node_index at, const durable_step& step) {
   if (!violation_.empty()) return;
   check_position(at);
   if (++seen.steps % 8 == 0 && !step.appended.empty()) check_log_bound(at, step);
-  const phase doing = step.begun_in;
-  if (doing == phase::refused || doing == phase::start_refused || doing == phase::stepped_down) {
+  const phase phase_at_begin = step.begun_in;
+  if (phase_at_begin == phase::refused || phase_at_begin == phase::start_refused ||
+      phase_at_begin == phase::stepped_down) {
     require(before.last == now.last && rows_before == seen.rows_digest, at, "changes its copy while it is {}",
-            to_string(doing));
+            to_string(phase_at_begin));
   }
 }
 
@@ -99,44 +102,45 @@ void checker::check_extension(node_index at, const history& before, const histor
   }
   std::uint64_t expected = before.last.value();
   for (const auto& entry : step.appended) {
-    require(entry.number.value() == ++expected, at, "appends change {} where {} is due", entry.number, expected);
+    require(entry.number.value() == ++expected, at, "appends change {} instead of change {}", entry.number, expected);
     if (!violation_.empty()) return;
     const auto* known = ledger_.find(ledger::at(now, expected));
     if (known != nullptr) {
-      require(known->change == entry.change, at, "holds another change {} of term {} than was first written", expected,
-              now.terms.term_of(entry.number));
+      require(known->change == entry.change, at, "holds a change {} of term {} that differs from the one first written",
+              expected, now.terms.term_of(entry.number));
       continue;
     }
-    require(nodes_[at]->order().role == replication::role::master, at, "is a slave and writes a change {} of its own",
+    require(nodes_[at]->order().role == replication::role::master, at, "is a slave but writes a change {} of its own",
             expected);
     const std::string wrong = ledger_.enter(at, now, expected, entry.change, clock_.now());
     require(wrong.empty(), at, "{}", wrong);
     require(!refused_changes_.contains(digest_of(entry.change.view())), at,
-            "writes change {}, of which the caller was told that nothing changed", expected);
+            "writes change {}, which was refused to its caller", expected);
   }
   require(now.last.value() == expected, at, "says that its last change is {} after writing up to {}", now.last,
           expected);
 }
 
 void checker::check_replacement(node_index at, const history& before, const history& now, const durable_step& step) {
-  require(now.has_copy(), at, "replaces its copy by none");
+  require(now.has_copy(), at, "replaces its copy with an empty one");
   std::uint64_t number = now.last.value() - step.appended.size();
   for (const auto& entry : step.appended) {
     const auto* known = ledger_.find(ledger::at(now, ++number));
     require(entry.number.value() == number && known != nullptr && known->change == entry.change, at,
-            "begins the log of its copy with a change {} that is not the one of its history", number);
+            "begins the log of its copy with a change {} that differs from its history", number);
   }
   if (!before.has_copy() || views_[at].copy_ordered) {
     views_[at].copy_ordered = false;
     views_[at].overwritten = true;
     return;
   }
-  require(before.database == now.database, at, "overwrites its database by another one's copy");
+  require(before.database == now.database, at, "overwrites its database with a copy of a different database");
   if (!violation_.empty()) return;
   const std::uint64_t fork = fork_point(before, now).value();
   if (fork == before.last.value()) return;
   require(before.replicated.value() <= fork, at,
-          "drops changes from {} on, and knows that up to {} they are acknowledged", fork + 1, before.replicated);
+          "drops changes from {} on, although it knows that changes up to {} are acknowledged", fork + 1,
+          before.replicated);
   check_saved_tail(at, before, fork);
 }
 
@@ -155,9 +159,10 @@ void checker::check_saved_tail(node_index at, const history& before, std::uint64
     for (const auto& entry : tail->entries) {
       const auto* known = ledger_.find(ledger::at(before, ++number));
       require(entry.number.value() == number && known != nullptr && known->change == entry.change, at,
-              "saved another change {} in the tail {} than it held", number, name);
+              "saved a change {} in the tail {} that differs from the one it held", number, name);
     }
-    require(number == before.last.value(), at, "saved the tail only up to {} and drops up to {}", number, before.last);
+    require(number == before.last.value(), at, "saved the tail only up to {} but drops changes up to {}", number,
+            before.last);
     return;
   }
   require(false, at, "drops the changes {} to {} and no saved tail holds them", fork + 1, before.last);
@@ -179,8 +184,9 @@ void checker::check_position(node_index at) {
     known->rows_known = true;
     known->rows_digest = seen.rows_digest;
   }
-  require(known->rows_digest == seen.rows_digest, at, "has other rows at change {} of term {} than others had there",
-          last, seen.history.terms.term_of(seen.history.last));
+  require(known->rows_digest == seen.rows_digest, at,
+          "has rows at change {} of term {} that differ from other replicas' rows", last,
+          seen.history.terms.term_of(seen.history.last));
 }
 
 void checker::check_deeply(node_index at) {
@@ -227,13 +233,13 @@ void checker::on_completion(node_index at, ticket id, const result<serial>& outc
     const errc code = outcome.error().code;
     const bool may_have_happened = code == errc::outcome_unknown || code == errc::io_error;
     if (asked.unique && !may_have_happened) {
-      require(!ledger_.holds_change(asked.change), at, "says that nothing changed ({}), and the change was written",
+      require(!ledger_.holds_change(asked.change), at, "says that nothing changed ({}), but the change was written",
               outcome.error().message);
       refused_changes_.insert(digest_of(asked.change));
     }
     return;
   }
-  if (asked.is_barrier || found_it_there(at, asked, *outcome)) {
+  if (asked.is_barrier || had_no_effect(at, asked, *outcome)) {
     require(outcome->value() >= asked.last_then, at, "passes a barrier at {} that had to wait for {}", *outcome,
             asked.last_then);
     static_cast<void>(check_active_slaves_hold(at, nodes_[at]->replica()->history(), outcome->value()));
@@ -253,12 +259,12 @@ bool checker::found_it_there(node_index at, const call& asked, serial number) co
 
 void checker::check_success(node_index at, const call& asked, serial number) {
   const history& held = nodes_[at]->replica()->history();
-  require(nodes_[at]->order().role == replication::role::master, at, "is a slave and takes a change");
+  require(nodes_[at]->order().role == replication::role::master, at, "is a slave but accepts a change");
   require(covers(views_[at].history, held, number.value()), at, "says that change {} is done before its disk holds it",
           number);
   auto* known = ledger_.find(ledger::at(held, number.value()));
   require(known != nullptr && std::ranges::equal(known->change.view(), asked.change), at,
-          "says that a change became {}, and that is another one", number);
+          "answers with serial {}, which belongs to another change", number);
   if (!violation_.empty()) return;
   require(!known->answered, at, "gives the serial {} to two calls", number);
   known->answered = true;
@@ -272,11 +278,11 @@ void checker::check_success(node_index at, const call& asked, serial number) {
   const instant since = std::max(known->since, views_[at].held_up_until);
   require(clock_.now() - since <= bound, at, "answers change {} only {} ms after it was durable", number,
           std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - since).count());
-  require(held.acknowledged >= number, at, "answers change {} and takes only {} for acknowledged", number,
+  require(held.acknowledged >= number, at, "answers change {} but considers only {} acknowledged", number,
           held.acknowledged);
   const std::size_t holders = check_active_slaves_hold(at, held, number.value());
   require(holders >= settings_.options.active_slaves_min || views_[at].slaves_just_left, at,
-          "says that change {} is done with {} active slaves, where {} are the least", number, holders,
+          "says that change {} is done with {} active slaves, but at least {} are required", number, holders,
           settings_.options.active_slaves_min);
   answered_.push_back(ledger::at(held, number.value()));
 }
@@ -290,11 +296,11 @@ std::size_t checker::check_active_slaves_hold(node_index at, const history& held
     const node_index index = (*found)->index();
     if (views_[index].overwritten) continue;  // The master has not noticed yet that this slave is gone.
     require(covers(views_[index].history, held, number), at,
-            "says that change {} is done, and the disk of the active slave {} does not hold it", number, slave.name);
+            "says that change {} is done, but the disk of the active slave {} does not hold it", number, slave.name);
     // The master may not know yet that a slave died or restarted. Such a slave publishes nothing, or is not active yet.
     if (const auto* replica = (*found)->replica(); replica != nullptr && replica->current_phase() == phase::active) {
       require(covers(replica->history(), held, number), at,
-              "says that change {} is done, and the active slave {} does not show it", number, slave.name);
+              "says that change {} is done, but the active slave {} does not show it", number, slave.name);
     }
   }
   return holders;
@@ -318,8 +324,9 @@ void checker::on_turn(node_index at) {
 }
 
 void checker::check_log_bound(node_index at, const durable_step& step) {
-  // Changes that are not known to be acknowledged are always kept, because they may have to be saved as a tail; the
-  // queue of proposals limits them. Changes of the present step, at most one message, are trimmed by the next step.
+  // The bound exempts two kinds of changes. Changes not known to be acknowledged are always kept, because they may have
+  // to be saved as a tail; the queue of proposals limits their number. The changes of the current step fill at most one
+  // message, and the next step trims them.
   const std::uint64_t end = std::min(views_[at].history.acknowledged.value() + 1, step.appended.front().number.value());
   std::size_t kept_bytes = 0;
   for (const auto& [number, change] : nodes_[at]->storage().durable().log) {
@@ -343,19 +350,19 @@ bool checker::holds_all_answered(node_index at) const {
 }
 
 bool checker::may_be_refused(node_index slave, node_index master) const {
-  const history& mine = views_[slave].history;
-  const history& its = views_[master].history;
-  if (!mine.has_copy() || !its.has_copy()) return false;
-  if (mine.database != its.database) return true;
-  const serial fork = fork_point(mine, its);
-  if (mine.replicated > fork) return true;
+  const history& slave_history = views_[slave].history;
+  const history& master_history = views_[master].history;
+  if (!slave_history.has_copy() || !master_history.has_copy()) return false;
+  if (slave_history.database != master_history.database) return true;
+  const serial fork = fork_point(slave_history, master_history);
+  if (slave_history.replicated > fork) return true;
   // If the log no longer holds all changes that only this slave committed, they cannot be saved as a tail. An operator
   // must then decide.
   const auto* replica = nodes_[slave]->replica();
-  if (mine.last > fork && replica != nullptr && replica->status().log_first > next(fork)) return true;
-  const auto my_term = mine.terms.current();
-  const auto its_term = its.terms.current();
-  return my_term.number >= its_term.number && my_term.id != its_term.id;
+  if (slave_history.last > fork && replica != nullptr && replica->status().log_first > next(fork)) return true;
+  const auto slave_term = slave_history.terms.current();
+  const auto master_term = master_history.terms.current();
+  return slave_term.number >= master_term.number && slave_term.id != master_term.id;
 }
 
 void checker::check_finally(node_index at, bool nothing_answered_may_be_lost) {
@@ -363,7 +370,7 @@ void checker::check_finally(node_index at, bool nothing_answered_may_be_lost) {
   if (nothing_answered_may_be_lost) {
     for (const auto& change : answered_) {
       require(held.last.value() >= change.number && held.terms.term_of(serial{change.number}).id == change.term, at,
-              "has lost change {}, which a caller was told is done", change.number);
+              "has lost change {}, which was confirmed to a caller", change.number);
     }
   }
   model replayed;

@@ -17,19 +17,18 @@
 namespace muster::sim::replicas {
 
 /// Checks the state of all machines, after each step, against the promises of the registry. It relies on the content of
-/// the disks and on the answers to callers. It trusts the replicas only where a promise is about their own statement:
-/// which slaves are active.
+/// the disks and on the answers to callers. It trusts a replica in one point only: which slaves are active.
 ///
 /// 1. A change that was confirmed to a caller is on the disks of the master and of every slave that was active then.
-///    They also publish it. The change leaves a disk only as rule 3 allows.
-/// 2. Equal positions have equal changes and equal rows. A disk holds a prefix of the changes of its lineage. Only one
+///    Those replicas also publish it. The change leaves a disk only as rule 3 allows.
+/// 2. Equal positions have equal changes and equal rows. A disk holds a prefix of one history of changes. Only one
 ///    machine ever writes in a term.
 /// 3. A history is only extended, with two exceptions: the operator ordered a copy; or the machine dropped a diverged
 ///    tail, which it did not know to be acknowledged, after it saved exactly these changes to a file.
 /// 4. The published state equals the state that the disk would load, and the result of all changes of the history.
-/// 5. A change that was refused as "nothing changed" exists nowhere. The copy of a refused replica does not change.
+/// 5. A change that was refused as "nothing changed" exists nowhere. A refused replica's data does not change.
 /// 6. Each call is answered once and within a time limit. Successes come in order, each with the serial of its own
-///    change. A call without an effect makes no change, and waits like a barrier for the state that it rests on.
+///    change. A call without an effect makes no change. Like a barrier, it waits until earlier changes are safe.
 /// 7. The log and the queues stay within their limits.
 class checker {
  public:
@@ -61,14 +60,14 @@ class checker {
   [[nodiscard]] const replication::history& durable_history(node_index at) const { return views_[at].history; }
   /// Whether the machine's disk holds every change that was ever confirmed to a caller.
   [[nodiscard]] bool holds_all_answered(node_index at) const;
-  /// Whether the histories of the two justify that `slave` is refused.
+  /// Whether the two histories justify that `master` refuses `slave`.
   [[nodiscard]] bool may_be_refused(node_index slave, node_index master) const;
   /// Compares the published state with the disk and the ledger. O(state).
   void check_deeply(node_index at);
   /// Called at the end: replays the history of `at` through the model, and checks that no caller still waits.
   void check_finally(node_index at, bool nothing_answered_may_be_lost);
 
-  /// The last roster that the process at `at` gave to its driver.
+  /// The last roster (list of replicas) that the replica at `at` has reported.
   [[nodiscard]] const replication::roster& known_replicas(node_index at) const { return views_[at].replicas; }
 
   [[nodiscard]] std::uint64_t answered() const noexcept { return answered_.size(); }
@@ -79,13 +78,13 @@ class checker {
     replication::history history;
     std::uint64_t rows_digest{0};
     bool copy_ordered{false};       ///< the running process was started to replace its database
-    std::uint64_t last_success{0};  ///< the serial of the last success told by the running process
+    std::uint64_t last_success{0};  ///< the serial of the last success that the running process reported
     std::uint64_t turns{0};
     std::uint64_t steps{0};
-    bool overwritten{false};       ///< the operator replaced the database, and the replica was not active since
-    bool slaves_just_left{false};  ///< a slave left in the present effects
-    instant held_up_until{};       ///< until then the process did not run, and could answer no caller
-    replication::roster replicas;  ///< the last one that it gave to its driver
+    bool overwritten{false};       ///< the operator replaced the database, and the replica has not been active since
+    bool slaves_just_left{false};  ///< a slave was dropped in the current effects
+    instant held_up_until{};       ///< before this time the process was not running, so it could not answer
+    replication::roster replicas;  ///< the last roster that the replica reported
   };
   struct call {
     node_index at{0};
@@ -109,8 +108,8 @@ class checker {
                          const durable_step& step);
   void check_saved_tail(node_index at, const replication::history& before, std::uint64_t fork);
   void check_position(node_index at);
-  /// Whether the call had no effect, because the state after change `number` already was as wanted.
-  [[nodiscard]] bool found_it_there(node_index at, const call& asked, replication::serial number) const;
+  /// Whether the call had no effect, because the state after change `number` already contained the requested change.
+  [[nodiscard]] bool had_no_effect(node_index at, const call& asked, replication::serial number) const;
   void check_success(node_index at, const call& asked, replication::serial number);
   /// Returns the number of active slaves.
   [[nodiscard]] std::size_t check_active_slaves_hold(node_index at, const replication::history& held,

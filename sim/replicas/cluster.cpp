@@ -57,7 +57,7 @@ void cluster::start_later(node_index index, duration delay) {
 void cluster::on_ended(node_index index, bool refused_to_start) {
   checker_.on_ended(index);
   if (refused_to_start && refused_start_) {
-    // Not within the present turn of the ending process.
+    // The callback must not run within the current turn of the ending process.
     clock_.after(milliseconds{1}, [this, index] { refused_start_(index); });
   }
   start_later(index, milliseconds{100 + static_cast<std::int64_t>(random_.below(3000))});
@@ -116,7 +116,8 @@ void cluster::call_again() {
 
 bool cluster::step() {
   if (clock_.events_run() > events_max) {
-    checker_.on_violation(fmt::format("after {} events the cluster runs in circles", events_max));
+    checker_.on_violation(
+        fmt::format("the run has not ended after {} events, so the cluster is in a livelock", events_max));
   }
   return checker_.violation().empty() && clock_.run_one();
 }

@@ -36,25 +36,25 @@ class cluster final : private network::receiver, private node_observer {
   /// The role in which the operator wants a machine's replica to run; restarts follow it.
   struct intention {
     start_order order;
-    bool restarts{true};  ///< false: the operator holds the process down for now
+    bool restarts{true};  ///< false while the operator keeps the process stopped
   };
   [[nodiscard]] intention& intended(node_index index) { return intended_[index]; }
-  /// After `delay`, starts the process as `intended`, unless it runs. Options for one start only (--force, a copy) are
-  /// then removed from the intention.
+  /// After `delay`, starts the process as `intended`, unless it is already running. Options that apply to one start
+  /// only (--force, a copy) are then removed from the intention.
   void start_later(node_index index, duration delay);
   void start_now(node_index index);
 
   /// Sets a callback for processes that refused to start. It runs after the process has ended.
   void on_refused_start(std::function<void(node_index)> callback) { refused_start_ = std::move(callback); }
 
-  /// Lets callers propose changes, about as often as the scenario says, until `end_calls`.
+  /// Lets callers propose changes at the scenario's average rate, until `end_calls`.
   void begin_calls();
   void end_calls() noexcept { calling_ = false; }
   /// Proposes one change on a machine, and returns its ticket.
   ticket call(node_index index);
   /// The number of events of each kind (replication::event_kind).
   [[nodiscard]] const std::vector<std::uint64_t>& events() const noexcept { return events_; }
-  /// Whether this call got a success.
+  /// Whether this call has succeeded.
   [[nodiscard]] bool succeeded(ticket id) const { return succeeded_.contains(id); }
 
   /// Runs the next event. False if a promise is broken, or if there are no more events.

@@ -33,9 +33,7 @@ void disk::complain(std::string complaint) {
 
 void disk::check(const replication::commit& step) {
   if (step.operation != kind::changes) {
-    if (!replacement_ && !step.replacement_begins) {
-      complain("a replacement step follows none that begins a replacement");
-    }
+    if (!replacement_ && !step.replacement_begins) complain("a step continues a replacement that was never begun");
     if (step.operation == kind::replacement_rows && !step.log_append.empty()) {
       complain("a step that only adds rows to a replacement carries log entries");
     }
@@ -94,8 +92,7 @@ void disk::settle() {
     durable_.log.insert_or_assign(entry.number.value(), std::move(entry.change));
   }
   durable_.log.erase(durable_.log.begin(), durable_.log.lower_bound(pending_->log_trim_below.value()));
-  // A store that is short of room keeps only the necessary part of the log. This happens at every other value of
-  // `needed`.
+  // A store that is short of room keeps only the necessary part of the log. Simulate that whenever `needed` is odd.
   if (const std::uint64_t needed = pending_->log_needed_from.value(); needed % 2 == 1) {
     durable_.log.erase(durable_.log.begin(), durable_.log.lower_bound(needed));
   }

@@ -13,7 +13,7 @@ namespace muster::sim::replicas {
 
 /// The content of a disk.
 struct disk_image {
-  bytes meta;  ///< empty: never written
+  bytes meta;  ///< empty if never written
   std::map<std::pair<std::uint8_t, std::uint64_t>, bytes> rows;
   std::map<std::uint64_t, replication::shared_bytes> log;
   std::uint64_t rows_digest{0};  ///< the sum of `digest_of_row` over all rows
@@ -25,8 +25,8 @@ struct disk_image {
 /// `commit`, like an LMDB transaction once its fdatasync has returned. A power failure between the two leaves the old
 /// or the new content, never a mixture, and removes an unfinished replacement.
 ///
-/// The simulated process calls `commit`, waits for the time of the write, in which it can be killed, calls `settle`,
-/// and only then reports to its replica. A disk outlives the processes that use it.
+/// The simulated process calls `commit` and waits for the duration of the write, during which it can be killed. It then
+/// calls `settle`, and only after that reports to its replica. A disk outlives the processes that use it.
 class disk final : public replication::store {
  public:
   enum class fault : std::uint8_t {
@@ -48,7 +48,7 @@ class disk final : public replication::store {
   void forget_unsettled() noexcept { pending_.reset(); }
 
   /// Replaces the content while no process runs.
-  void overwrite(disk_image with) { durable_ = std::move(with); }
+  void overwrite(disk_image image) { durable_ = std::move(image); }
 
   void set_fault(fault next) noexcept { fault_ = next; }
   [[nodiscard]] fault present_fault() const noexcept { return fault_; }

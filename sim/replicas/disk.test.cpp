@@ -36,7 +36,7 @@ TEST(disk, a_settled_step_survives_the_loss_of_power) {
   EXPECT_EQ(storage.durable().log.size(), 1U);
 }
 
-TEST(disk, an_unsettled_step_is_there_as_a_whole_or_not_at_all) {
+TEST(disk, an_unsettled_step_survives_completely_or_not_at_all) {
   std::set<bool> seen;
   for (std::uint64_t seed = 0; seed < 40; ++seed) {
     disk storage;
@@ -51,7 +51,7 @@ TEST(disk, an_unsettled_step_is_there_as_a_whole_or_not_at_all) {
   EXPECT_EQ(seen.size(), 2U) << "both outcomes must come up";
 }
 
-TEST(disk, a_full_disk_refuses_a_step_and_keeps_what_it_has) {
+TEST(disk, a_full_disk_refuses_a_step_and_keeps_its_content) {
   disk storage;
   ASSERT_TRUE(storage.commit(step_of(1, 7)));
   storage.settle();

@@ -13,7 +13,8 @@ using replication::role;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-fault_injector::fault_injector(cluster& on, sabotage defect) : cluster_{on}, defect_{defect}, backups_(on.size()) {
+fault_injector::fault_injector(cluster& simulation, sabotage defect)
+    : cluster_{simulation}, defect_{defect}, backups_(simulation.size()) {
   cluster_.on_refused_start([this](node_index index) { refused_start(index); });
 }
 
@@ -50,35 +51,35 @@ void fault_injector::inject() {
     clone_master();
     return;
   }
-  const fault_weights& t = cluster_.settings().faults;
-  if (t.total() == 0) return;
+  const fault_weights& frequencies = cluster_.settings().faults;
+  if (frequencies.total() == 0) return;
   const bool careful = cluster_.settings().habit == operator_habit::careful;
   const std::array<std::pair<std::uint32_t, void (*)(fault_injector&)>, 14> choices{{
-      {t.kill, [](fault_injector& m) { m.kill_some(); }},
-      {t.kill_all, [](fault_injector& m) { m.kill_all(); }},
-      {t.stop, [](fault_injector& m) { m.stop_some(); }},
-      {t.pause, [](fault_injector& m) { m.pause_some(); }},
-      {t.partition, [](fault_injector& m) { m.partition_network(); }},
-      {t.reset_connection, [](fault_injector& m) { m.cluster_.net().break_random_connection(); }},
-      {careful ? t.promote : 0, [](fault_injector& m) { m.promote_carefully(); }},
-      {careful ? 0 : t.promote, [](fault_injector& m) { m.promote_recklessly(); }},
-      {t.disk_full, [](fault_injector& m) { m.fill_disk(); }},
-      {t.disk_broken, [](fault_injector& m) { m.break_disk(); }},
-      {t.disk_slow, [](fault_injector& m) { m.slow_disk(); }},
-      {t.stage_fails + t.new_endpoints,
-       [](fault_injector& m) {
-         const auto& weights = m.cluster_.settings().faults;
-         const node_index index = m.any();
-         if (m.cluster_.random().below(weights.stage_fails + weights.new_endpoints) < weights.stage_fails) {
-           m.cluster_.at(index).fail_next_stage();
+      {frequencies.kill, [](fault_injector& self) { self.kill_some(); }},
+      {frequencies.kill_all, [](fault_injector& self) { self.kill_all(); }},
+      {frequencies.stop, [](fault_injector& self) { self.stop_some(); }},
+      {frequencies.pause, [](fault_injector& self) { self.pause_some(); }},
+      {frequencies.partition, [](fault_injector& self) { self.partition_network(); }},
+      {frequencies.reset_connection, [](fault_injector& self) { self.cluster_.net().break_random_connection(); }},
+      {careful ? frequencies.promote : 0, [](fault_injector& self) { self.promote_carefully(); }},
+      {careful ? 0 : frequencies.promote, [](fault_injector& self) { self.promote_recklessly(); }},
+      {frequencies.disk_full, [](fault_injector& self) { self.fill_disk(); }},
+      {frequencies.disk_broken, [](fault_injector& self) { self.break_disk(); }},
+      {frequencies.disk_slow, [](fault_injector& self) { self.slow_disk(); }},
+      {frequencies.stage_fails + frequencies.new_endpoints,
+       [](fault_injector& self) {
+         const auto& weights = self.cluster_.settings().faults;
+         const node_index index = self.any();
+         if (self.cluster_.random().below(weights.stage_fails + weights.new_endpoints) < weights.stage_fails) {
+           self.cluster_.at(index).fail_next_stage();
          } else {
-           m.cluster_.at(index).change_endpoints();
+           self.cluster_.at(index).change_endpoints();
          }
        }},
-      {t.copy_database, [](fault_injector& m) { m.order_copy(); }},
-      {t.restore_backup, [](fault_injector& m) { m.restore_some(); }},
+      {frequencies.copy_database, [](fault_injector& self) { self.order_copy(); }},
+      {frequencies.restore_backup, [](fault_injector& self) { self.restore_some(); }},
   }};
-  do_one_of(choices, t.total(), cluster_.random(), *this);
+  do_one_of(choices, frequencies.total(), cluster_.random(), *this);
 }
 
 void fault_injector::kill_some() { cluster_.at(any()).kill(); }
@@ -96,20 +97,20 @@ void fault_injector::pause_some() {
 }
 
 void fault_injector::partition_network() {
-  const std::size_t all = cluster_.size();
+  const std::size_t machines = cluster_.size();
   // Puts each machine on one of two sides, and cuts the network between the sides in one direction or both.
-  const std::uint64_t sides = 1 + cluster_.random().below((std::uint64_t{1} << all) - 2);
+  const std::uint64_t sides = 1 + cluster_.random().below((std::uint64_t{1} << machines) - 2);
   const bool one_way = cluster_.random().chance(1, 4);
   cluster_.log().line(cluster_.clock().now(), "net", "** is cut: sides {:b}{}", sides, one_way ? ", one way" : "");
-  for (node_index from = 0; from < all; ++from) {
-    for (node_index to = 0; to < all; ++to) {
+  for (node_index from = 0; from < machines; ++from) {
+    for (node_index to = 0; to < machines; ++to) {
       const bool from_one = ((sides >> from) & 1U) != 0;
       const bool to_one = ((sides >> to) & 1U) != 0;
       if (from_one != to_one && (from_one || !one_way)) cluster_.net().between().set_cut(from, to, true);
     }
   }
   cluster_.clock().after(random_length(), [this] {
-    cluster_.log().line(cluster_.clock().now(), "net", "** is whole");
+    cluster_.log().line(cluster_.clock().now(), "net", "** is healed");
     cluster_.net().between().heal_all();
   });
 }
@@ -126,7 +127,7 @@ void fault_injector::promote_carefully() {
     }
   }
   cluster_.intended(old).restarts = true;
-  if (candidates.empty()) return;  // It comes back as it was.
+  if (candidates.empty()) return;  // The old master restarts as master.
   const node_index chosen = candidates[cluster_.random().below(candidates.size())];
   note(chosen, "is promoted");
   cluster_.intended(old).order = {.role = role::slave, .force = false, .copy_from = std::nullopt};
@@ -211,7 +212,7 @@ void fault_injector::slow_disk() {
   cluster_.at(index).set_commit_time(seconds{1});
   cluster_.clock().after(random_length(), [this, index] {
     if (!active_) return;
-    note(index, "has a disk as quick as before");
+    note(index, "has a fast disk again");
     cluster_.at(index).set_commit_time(cluster_.settings().commit_time_max);
   });
 }

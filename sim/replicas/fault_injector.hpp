@@ -12,10 +12,10 @@ namespace muster::sim::replicas {
 /// its own end.
 class fault_injector {
  public:
-  fault_injector(cluster& on, sabotage defect);
+  fault_injector(cluster& simulation, sabotage defect);
 
   void begin();
-  /// Causes no new faults. `recovery` ends those that still last.
+  /// Stops injecting new faults. `recovery` ends the faults that are still active.
   void end() noexcept { active_ = false; }
 
  private:

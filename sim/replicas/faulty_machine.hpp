@@ -10,8 +10,8 @@
 
 namespace muster::sim::replicas {
 
-/// The catalog with two faults on demand: it can refuse the next change and, as a sabotage, accept changes without
-/// applying them.
+/// The catalog's state machine with two faults that can be switched on. It can refuse the next change. As a sabotage,
+/// it can also accept changes without applying them.
 class faulty_machine final : public replication::state_machine {
  public:
   [[nodiscard]] registry::catalog_machine& catalog() noexcept { return catalog_; }

@@ -29,7 +29,7 @@ class ledger {
     instant since{};  ///< when the change first became durable on a machine
     replication::shared_bytes change;
     catalog::state state;          ///< after the change
-    std::uint64_t rows_digest{0};  ///< of the rows of `state`, as first found on a disk
+    std::uint64_t rows_digest{0};  ///< the digest of the rows of `state`, as first found on a disk
     bool rows_known{false};
     bool answered{false};  ///< a caller has received its serial
   };

@@ -14,7 +14,7 @@ struct overloaded : Fs... {
   using Fs::operator()...;
 };
 template <typename... Fs>
-overloaded(Fs...) -> overloaded<Fs...>;  // clang 14 deduces none for an aggregate
+overloaded(Fs...) -> overloaded<Fs...>;  // clang 14 cannot deduce the arguments of an aggregate
 
 bytes content_of(const catalog::encoded_proxy& proxy) { return {proxy.content().begin(), proxy.content().end()}; }
 
@@ -38,69 +38,73 @@ std::set<std::pair<std::string, std::string>> objects_of(const IceGrid::Applicat
 void model::apply(const catalog::change& change) {
   std::visit(
       overloaded{
-          [&](const catalog::add_object& c) { objects_[identity_of(c.proxy)] = content_of(c.proxy); },
-          [&](const catalog::update_object& c) { objects_[identity_of(c.proxy)] = content_of(c.proxy); },
-          [&](const catalog::remove_object& c) {
-            objects_.erase({c.id.name, c.id.category});
+          [&](const catalog::add_object& step) { objects_[identity_of(step.proxy)] = content_of(step.proxy); },
+          [&](const catalog::update_object& step) { objects_[identity_of(step.proxy)] = content_of(step.proxy); },
+          [&](const catalog::remove_object& step) {
+            objects_.erase({step.id.name, step.id.category});
           },
-          [&](const catalog::set_adapter& c) {
-            adapters_[c.id] = content_of(c.proxy);
-            groups_of_adapters_[c.id] = c.replica_group;
+          [&](const catalog::set_adapter& step) {
+            adapters_[step.id] = content_of(step.proxy);
+            groups_of_adapters_[step.id] = step.replica_group;
           },
-          [&](const catalog::unset_adapter& c) {
-            adapters_.erase(c.id);
-            groups_of_adapters_.erase(c.id);
+          [&](const catalog::unset_adapter& step) {
+            adapters_.erase(step.id);
+            groups_of_adapters_.erase(step.id);
           },
-          [&](const catalog::remove_adapter& c) {
-            if (adapters_.erase(c.id) != 0) {
-              groups_of_adapters_.erase(c.id);
+          [&](const catalog::remove_adapter& step) {
+            if (adapters_.erase(step.id) != 0) {
+              groups_of_adapters_.erase(step.id);
               return;
             }
             for (auto& [adapter, group] : groups_of_adapters_) {
-              if (group == c.id) group.clear();
+              if (group == step.id) group.clear();
             }
           },
-          [&](const catalog::add_application& c) { applications_[c.descriptor->name] = objects_of(*c.descriptor); },
-          [&](const catalog::sync_application& c) { applications_[c.descriptor->name] = objects_of(*c.descriptor); },
-          [&](const catalog::update_application&) {},  // The workload makes none.
-          [&](const catalog::remove_application& c) { applications_.erase(c.name); },
+          [&](const catalog::add_application& step) {
+            applications_[step.descriptor->name] = objects_of(*step.descriptor);
+          },
+          [&](const catalog::sync_application& step) {
+            applications_[step.descriptor->name] = objects_of(*step.descriptor);
+          },
+          [&](const catalog::update_application&) {},  // The workload never updates an application.
+          [&](const catalog::remove_application& step) { applications_.erase(step.name); },
       },
       change);
 }
 
-std::string model::compare(const catalog::state& with) const {
+std::string model::compare(const catalog::state& actual) const {
   std::size_t deployed = 0;
   for (const auto& [name, objects] : applications_) {
-    if (with.find_application(name) == nullptr) return fmt::format("application \"{}\" is missing", name);
+    if (actual.find_application(name) == nullptr) return fmt::format("application \"{}\" is missing", name);
     deployed += objects.size();
     for (const auto& [object, category] : objects) {
-      if (with.find_object({object, category}) == nullptr) {
+      if (actual.find_object({object, category}) == nullptr) {
         return fmt::format("object \"{}\" of application \"{}\" is missing", object, name);
       }
     }
   }
   for (const auto& [id, proxy] : objects_) {
-    const auto* found = with.find_object({id.first, id.second});
+    const auto* found = actual.find_object({id.first, id.second});
     if (found == nullptr) return fmt::format("object \"{}\" is missing", id.first);
     if (!std::ranges::equal(found->proxy(), proxy)) return fmt::format("object \"{}\" has another proxy", id.first);
   }
   for (const auto& [id, proxy] : adapters_) {
-    const auto* found = with.find_adapter(id);
+    const auto* found = actual.find_adapter(id);
     if (found == nullptr) return fmt::format("adapter \"{}\" is missing", id);
     if (!std::ranges::equal(found->proxy(), proxy)) return fmt::format("adapter \"{}\" has another proxy", id);
     if (found->replica_group() != groups_of_adapters_.at(id)) {
-      return fmt::format("adapter \"{}\" is of another group", id);
+      return fmt::format("adapter \"{}\" is in the wrong replica group", id);
     }
   }
   // All expected entries exist, so equal numbers mean that there are no others.
-  if (with.objects().size() != objects_.size() + deployed) {
-    return fmt::format("{} objects, where there must be {}", with.objects().size(), objects_.size() + deployed);
+  if (actual.objects().size() != objects_.size() + deployed) {
+    return fmt::format("{} objects, but {} are expected", actual.objects().size(), objects_.size() + deployed);
   }
-  if (with.adapters().size() != adapters_.size()) {
-    return fmt::format("{} adapters, where there must be {}", with.adapters().size(), adapters_.size());
+  if (actual.adapters().size() != adapters_.size()) {
+    return fmt::format("{} adapters, but {} are expected", actual.adapters().size(), adapters_.size());
   }
-  if (with.applications().size() != applications_.size()) {
-    return fmt::format("{} applications, where there must be {}", with.applications().size(), applications_.size());
+  if (actual.applications().size() != applications_.size()) {
+    return fmt::format("{} applications, but {} are expected", actual.applications().size(), applications_.size());
   }
   return {};
 }

@@ -17,7 +17,7 @@ class model {
  public:
   void apply(const catalog::change& change);
   /// Describes the first difference; empty if there is none.
-  [[nodiscard]] std::string compare(const catalog::state& with) const;
+  [[nodiscard]] std::string compare(const catalog::state& actual) const;
 
  private:
   using identity = std::pair<std::string, std::string>;

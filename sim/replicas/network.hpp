@@ -16,8 +16,8 @@ namespace muster::sim::replicas {
 
 using replication::peer_id;
 
-/// The network between the machines. It delays, loses, duplicates and reorders messages, it can be cut in either
-/// direction, and it reports, sooner or later, that the process at the other end of a connection has ended.
+/// The network between the machines. It delays, loses, duplicates and reorders messages, and it can be cut in either
+/// direction. After a delay it reports that the process at the other end of a connection has ended.
 class network {
  public:
   /// Receives the messages for running processes.
@@ -64,7 +64,7 @@ class network {
  private:
   struct end {
     node_index node{0};
-    std::uint64_t life{0};       ///< of the process; 0 until a process accepts the connection
+    std::uint64_t life{0};       ///< the number of the process; 0 until a process accepts the connection
     bool told{false};            ///< this end knows that the connection is broken, and receives nothing any more
     std::deque<bytes> arriving;  ///< streams: the messages in flight to this end
     instant last_arrival{};

@@ -50,7 +50,7 @@ struct rig {
   network net;
 };
 
-constexpr link_quality wild{.delay_min = milliseconds{1}, .delay_max = milliseconds{100}};
+constexpr link_quality widely_varying_delay{.delay_min = milliseconds{1}, .delay_max = milliseconds{100}};
 
 TEST(network, an_answer_reaches_the_process_that_connected) {
   rig r{network::style::datagrams};
@@ -68,7 +68,7 @@ TEST(network, an_answer_reaches_the_process_that_connected) {
 
 TEST(network, streams_keep_the_order_and_datagrams_do_not) {
   for (const auto style : {network::style::streams, network::style::datagrams}) {
-    rig r{style, wild};
+    rig r{style, widely_varying_delay};
     const peer_id connection = r.net.connect(0, 1);
     for (std::uint8_t i = 0; i < 50; ++i) r.net.send(connection, {i});
     r.run();
@@ -78,7 +78,7 @@ TEST(network, streams_keep_the_order_and_datagrams_do_not) {
   }
 }
 
-TEST(network, datagrams_are_lost_and_doubled_as_often_as_told) {
+TEST(network, datagrams_are_lost_and_doubled_at_the_configured_rates) {
   rig r{network::style::datagrams, {.lost_per_thousand = 300, .doubled_per_thousand = 500}};
   const peer_id connection = r.net.connect(0, 1);
   for (int i = 0; i < 2000; ++i) r.net.send(connection, {1});
@@ -115,7 +115,7 @@ TEST(network, a_stream_that_is_cut_for_long_breaks_and_both_ends_learn_it) {
   EXPECT_EQ(r.seen.arrived.size(), 1U);
 }
 
-TEST(network, the_end_of_a_process_is_told_at_the_other_end) {
+TEST(network, the_end_of_a_process_is_reported_at_the_other_end) {
   rig r{network::style::datagrams};
   const peer_id connection = r.net.connect(0, 1);
   r.net.send(connection, {1});
@@ -137,7 +137,7 @@ TEST(network, a_connection_to_a_stopped_process_breaks) {
 }
 
 TEST(network, a_connection_does_not_reach_the_next_process_on_the_same_machine) {
-  rig r{network::style::datagrams, wild};
+  rig r{network::style::datagrams, widely_varying_delay};
   const peer_id connection = r.net.connect(0, 1);
   r.net.send(connection, {1});
   r.run();

@@ -64,7 +64,7 @@ struct node::process {
   faulty_machine machine;
   std::unique_ptr<replication::replica> replica;
 
-  // The process's clock: `origin` at the instant `started`, `drift_ppm` too fast.
+  // The process's clock shows `origin` at the instant `started`, and runs too fast by `drift_ppm`.
   instant started{};
   instant origin{};
   std::int64_t drift_ppm{0};
@@ -75,8 +75,8 @@ struct node::process {
   instant tick_planned{instant_never};
 
   bool committing{false};
-  std::optional<result<void>> commit_outcome;  ///< the replica gets it once the time of the commit has passed
-  bool commit_due{false};                      ///< that time has passed while the process was paused
+  std::optional<result<void>> commit_outcome;  ///< passed to the replica when the commit's duration has elapsed
+  bool commit_due{false};                      ///< that duration elapsed while the process was paused
   durable_step committed_step;
   replication::commit torn_step;  ///< only for `sabotage::tears_commits`
 
@@ -196,7 +196,7 @@ void node::pause() {
 
 void node::resume() {
   if (!process_ || !paused_) return;
-  world_.log.line(world_.clock.now(), name_, "goes on");
+  world_.log.line(world_.clock.now(), name_, "resumes");
   paused_ = false;
   world_.watch.on_resumed(index_);
   if (std::exchange(process_->commit_due, false)) {
@@ -271,7 +271,7 @@ void node::handle(peer_id from, replication::message message) {
 
 void node::gone(peer_id peer) {
   input([this, peer](process& p) {
-    world_.log.line(world_.clock.now(), name_, "way {} to {} is gone", peer, world_.net.far_end(peer));
+    world_.log.line(world_.clock.now(), name_, "connection {} to {} is gone", peer, world_.net.far_end(peer));
     p.gone.insert(peer);
     p.assemblies.erase(peer);
     p.replica->handle_peer_gone(peer, local_now());
@@ -313,7 +313,7 @@ void node::pump() {
   process& p = *process_;
   for (int round = 0;; ++round) {
     if (round > 10'000) {
-      world_.watch.on_violation(fmt::format("{} hands out effects without end", name_));
+      world_.watch.on_violation(fmt::format("{} produces effects endlessly", name_));
       return;
     }
     replication::ready effects = p.replica->poll_ready(local_now());
@@ -346,7 +346,7 @@ void node::plan_tick() {
   const instant due = p.replica->next_deadline();
   if (due == instant_never) return;
   const duration local_wait = std::max(due - local_now(), duration::zero());
-  // A little late, like a real timer, and never early by the clock of the process, whatever its drift.
+  // Like a real timer, the tick is a little late. It is never early on the process's own clock, despite the drift.
   const duration wait = local_wait - local_wait / 1'000'000 * p.drift_ppm + local_wait / 200 + microseconds{20};
   const instant when = world_.clock.now() + wait;
   if (when >= p.tick_planned) return;
@@ -370,7 +370,7 @@ void node::begin_commit(replication::commit&& step) {
   p.committed_step = {step.operation, step.log_append, p.replica->current_phase()};
   if (sabotaged(sabotage::tears_commits)) p.torn_step = step;
   if (sabotaged(sabotage::forgets_erasures)) {
-    std::erase_if(step.rows, [](const replication::row_write& input) { return !input.value; });
+    std::erase_if(step.rows, [](const replication::row_write& row) { return !row.value; });
   }
   world_.log.line(world_.clock.now(), name_, "commits {} rows, {} changes{}", step.rows.size(), step.log_append.size(),
                   step.operation == replication::commit::kind::changes ? "" : " of a replacement");
@@ -454,7 +454,7 @@ void node::ask(const replication::discover& request) {
     world_.log.line(world_.clock.now(), name_, "-> {} {}", other, brief(request.question));
     send(connection, request.question, replication::handshake_version);
   }
-  // Not within the present turn, because a real driver would not know the outcome so soon.
+  // Report the outcome in a later turn, because a real driver would not know it immediately.
   world_.clock.after(microseconds{50}, [this, life = p.life] {
     if (process_ && process_->life == life) check_discovery();
   });

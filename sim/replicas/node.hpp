@@ -66,8 +66,9 @@ struct world {
   node_observer& watch;
 };
 
-/// One machine: a disk, the files beside the database, and at most one replica process, which is driven like on the
-/// real strand. The process has its own clock, which starts at a random time and runs slightly too fast or too slow.
+/// One machine: a disk, the files beside the database, and at most one replica process. The replica is driven in the
+/// same way as on the real strand. The process has its own clock, which starts at a random time and runs slightly too
+/// fast or too slow.
 class node {
  public:
   node(node_index index, world& around);
@@ -113,7 +114,7 @@ class node {
   struct process;
 
   [[nodiscard]] instant local_now() const;
-  /// Runs `action` in the next turn of the process: at once, or after a pause or commit.
+  /// Runs `action` in the next turn of the process. That turn starts immediately, or when a pause or commit has ended.
   void input(std::function<void(process&)> action);
   void turn();
   void pump();

@@ -15,8 +15,8 @@ using std::chrono::seconds;
 
 namespace {
 // A slave waits at most retry_delay_max between two attempts, and notices a silent master after master_silence_timeout.
-// So one round is enough for a cluster that converges by itself. After each round the operator follows the advice in
-// the refusals.
+// So one round of `refusal_patience` is enough for a cluster that converges without help. After each round the operator
+// follows the advice in the refusals.
 constexpr duration refusal_patience = seconds{15};
 constexpr int rounds_max = 4;
 constexpr duration change_bound = seconds{10};
@@ -35,7 +35,7 @@ void recovery::run() {
       cluster_.watch().on_violation(fmt::format("the cluster has not converged: {}", describe_all()));
       return;
     }
-    treat();
+    follow_refusal_advice();
   }
   check_change_goes_through();
 }
@@ -74,7 +74,7 @@ void recovery::assign_roles() {
       cluster_.start_later(i, i == master_ ? milliseconds{1} : milliseconds{50});
     } else if (cluster_.at(i).order().role != wanted ||
                cluster_.at(i).replica()->current_phase() == phase::stepped_down) {
-      cluster_.at(i).stop();  // It comes back in its role.
+      cluster_.at(i).stop();  // It restarts in the intended role.
     }
   }
 }
@@ -114,16 +114,16 @@ bool recovery::converged() {
     if (replica == nullptr) return false;
     if (i != master_ && replica->current_phase() != phase::active) return false;
     if (!knows_all(i)) return false;
-    const auto& its = replica->history();
-    if (its.database != held.database || its.last != held.last ||
-        its.terms.term_of(its.last) != held.terms.term_of(held.last)) {
+    const auto& own_history = replica->history();
+    if (own_history.database != held.database || own_history.last != held.last ||
+        own_history.terms.term_of(own_history.last) != held.terms.term_of(held.last)) {
       return false;
     }
   }
   return true;
 }
 
-void recovery::treat() {
+void recovery::follow_refusal_advice() {
   if (const auto* replica = cluster_.at(master_).replica();
       replica != nullptr && replica->current_phase() == phase::stepped_down) {
     cluster_.log().line(cluster_.clock().now(), cluster_.at(master_).name(),
@@ -137,14 +137,14 @@ void recovery::treat() {
     const bool refused = replica == nullptr || replica->current_phase() == phase::refused ||
                          replica->current_phase() == phase::start_refused;
     if (!refused || !cluster_.watch().may_be_refused(i, master_)) continue;
-    cluster_.log().line(cluster_.clock().now(), cluster_.at(i).name(), "** is refused with reason and becomes a copy");
+    cluster_.log().line(cluster_.clock().now(), cluster_.at(i).name(), "** is rightly refused and becomes a copy");
     cluster_.intended(i).order.copy_from = cluster_.at(master_).name();
     if (replica != nullptr) cluster_.at(i).stop();
   }
 }
 
 void recovery::check_change_goes_through() {
-  // One of several calls must succeed: a random change may well be refused by the catalog itself.
+  // Try several calls, because the catalog itself may refuse a random change.
   std::vector<ticket> tickets;
   const auto one_succeeded = [&] {
     for (const ticket id : tickets) {
@@ -159,11 +159,12 @@ void recovery::check_change_goes_through() {
     if (!cluster_.watch().violation().empty()) return;
   }
   if (!one_succeeded()) {
-    cluster_.watch().on_violation(fmt::format("no change goes through after all has healed: {}", describe_all()));
+    cluster_.watch().on_violation(fmt::format("no change succeeds after all faults have ended: {}", describe_all()));
     return;
   }
   if (!wait_until([this] { return converged(); }, change_bound) && cluster_.watch().violation().empty()) {
-    cluster_.watch().on_violation(fmt::format("the cluster does not stay whole after a change: {}", describe_all()));
+    cluster_.watch().on_violation(
+        fmt::format("the cluster does not converge again after a change: {}", describe_all()));
   }
 }
 

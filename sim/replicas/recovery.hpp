@@ -8,13 +8,13 @@
 namespace muster::sim::replicas {
 
 /// The liveness phase. All faults end. The operator chooses one master, restarts the replicas that run in another role,
-/// and waits. If a slave is refused with reason, because it has another history, it becomes a copy of the master. If it
-/// is refused without reason, or is not active in time, that is a violation.
+/// and waits. A slave that is rightly refused, because it has another history, becomes a copy of the master. It is a
+/// violation if a slave is refused without a reason, or is not active in time.
 class recovery {
  public:
   explicit recovery(cluster& on) : cluster_{on} {}
 
-  /// Runs until the end of the phase, or until the checker has a violation.
+  /// Runs until the phase ends or the checker finds a violation.
   void run();
 
  private:
@@ -22,7 +22,7 @@ class recovery {
   [[nodiscard]] node_index choose_master();
   void assign_roles();
   void refused_start(node_index index);
-  /// Runs events until `holds` returns true, for at most `bound`. Calls it every few milliseconds.
+  /// Runs events until `holds` returns true, for at most `bound`. Calls `holds` every 20 ms.
   template <typename Condition>
   bool wait_until(Condition holds, duration bound);
   /// Whether this replica's roster has all replicas, the master first, with their present endpoints.
@@ -30,7 +30,7 @@ class recovery {
   [[nodiscard]] bool converged();
   /// Follows the advice in the refusals: a slave with another history becomes a copy, and the master starts with
   /// --force.
-  void treat();
+  void follow_refusal_advice();
   void check_change_goes_through();
   [[nodiscard]] std::string describe_all();
 

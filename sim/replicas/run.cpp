@@ -16,31 +16,31 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   out.seed = seed;
   out.scenario = settings.describe();
 
-  cluster all{settings, options.defect, random, log};
-  log.line(all.clock().now(), "sim", "seed {}: {}", seed, out.scenario);
-  fault_injector faults{all, options.defect};
-  for (node_index i = 0; i < all.size(); ++i) {
-    all.intended(i).order.role = i == 0 ? replication::role::master : replication::role::slave;
-    all.start_later(i, milliseconds{random.chance(1, 3) ? static_cast<std::int64_t>(random.below(3000)) : 1});
+  cluster simulation{settings, options.defect, random, log};
+  log.line(simulation.clock().now(), "sim", "seed {}: {}", seed, out.scenario);
+  fault_injector faults{simulation, options.defect};
+  for (node_index i = 0; i < simulation.size(); ++i) {
+    simulation.intended(i).order.role = i == 0 ? replication::role::master : replication::role::slave;
+    simulation.start_later(i, milliseconds{random.chance(1, 3) ? static_cast<std::int64_t>(random.below(3000)) : 1});
   }
-  all.begin_calls();
+  simulation.begin_calls();
   faults.begin();
-  const instant faults_end = all.clock().now() + settings.safety_lasts;
-  while (all.clock().now() < faults_end && all.step()) {
+  const instant faults_end = simulation.clock().now() + settings.safety_lasts;
+  while (simulation.clock().now() < faults_end && simulation.step()) {
   }
   faults.end();
-  all.end_calls();
-  if (all.watch().violation().empty()) recovery{all}.run();
-  if (all.watch().violation().empty()) {
-    for (node_index i = 0; i < all.size(); ++i) {
-      all.watch().check_deeply(i);
-      all.watch().check_finally(i, settings.habit == operator_habit::careful);
+  simulation.end_calls();
+  if (simulation.watch().violation().empty()) recovery{simulation}.run();
+  if (simulation.watch().violation().empty()) {
+    for (node_index i = 0; i < simulation.size(); ++i) {
+      simulation.watch().check_deeply(i);
+      simulation.watch().check_finally(i, settings.habit == operator_habit::careful);
     }
   }
 
-  close(out, all.watch().violation(), all.clock(), log);
-  out.events_of_kind = all.events();
-  out.achieved = all.watch().answered();
+  close(out, simulation.watch().violation(), simulation.clock(), log);
+  out.events_of_kind = simulation.events();
+  out.achieved = simulation.watch().answered();
   return out;
 }
 

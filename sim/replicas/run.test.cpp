@@ -26,15 +26,15 @@ TEST(simulation, another_seed_gives_another_trace) {
   EXPECT_EQ(traces.size(), 8U);
 }
 
-TEST(simulation, most_seeds_get_changes_through_in_spite_of_all_faults) {
+TEST(simulation, most_seeds_commit_changes_despite_faults) {
   std::uint64_t answered = 0;
   for (std::uint64_t seed = 1; seed <= 8; ++seed) answered += run_seed(seed, {}).achieved;
   EXPECT_GT(answered, 500U) << "a simulation in which nothing happens proves nothing";
 }
 
-TEST(simulation, every_event_of_the_core_comes_up) {
+TEST(simulation, covers_every_event_of_the_core) {
   std::vector<std::uint64_t> seen(static_cast<std::size_t>(replication::event_kind::storage_failed) + 1);
-  // The rarest event occurs only once in some hundred seeds.
+  // The rarest event occurs only once in a few hundred seeds.
   for (std::uint64_t seed = 1; seed <= 2000 && std::ranges::count(seen, 0U) != 0; ++seed) {
     const auto out = run_seed(seed, {});
     for (std::size_t kind = 0; kind < out.events_of_kind.size(); ++kind) seen.at(kind) += out.events_of_kind[kind];
@@ -51,7 +51,7 @@ TEST(simulation, waits_for_a_master_whose_disk_fails_just_as_the_faults_end) {
 /// Proves that the checker works: it must find a deliberate defect within a limited number of seeds.
 class sabotaged_simulation : public ::testing::TestWithParam<sabotage> {};
 
-TEST_P(sabotaged_simulation, is_found_out) {
+TEST_P(sabotaged_simulation, is_detected) {
   const auto out = run_batch({.first = 1, .seeds = 300, .jobs = 2, .run = [](std::uint64_t seed) {
                                 return run_seed(seed, {.defect = GetParam()});
                               }});

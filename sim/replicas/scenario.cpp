@@ -118,7 +118,7 @@ scenario scenario::of_seed(prng& random, bool is_long) {
 
 std::string scenario::describe() const {
   const auto ms = [](duration value) { return std::chrono::duration_cast<milliseconds>(value).count(); };
-  const auto& t = faults;
+  const auto& weights = faults;
   return fmt::format(
       "{} replicas, a {} operator, {} with delays up to {} ms, lost {}/1000, doubled {}/1000, ends noticed {}%, frames "
       "of {} B; "
@@ -131,13 +131,13 @@ std::string scenario::describe() const {
       nodes, habit == operator_habit::careful ? "careful" : "reckless",
       transport == network::style::datagrams ? "datagrams" : "streams", ms(quality.delay_max),
       quality.lost_per_thousand, quality.doubled_per_thousand, ends_noticed_percent, frame_bytes_max,
-      ms(fault_interval), ms(fault_length_max), t.kill, t.kill_all, t.stop, t.pause, t.partition, t.reset_connection,
-      t.promote, t.disk_full, t.disk_broken, t.disk_slow, t.stage_fails, t.copy_database, t.new_endpoints,
-      t.restore_backup, std::chrono::duration_cast<microseconds>(commit_time_max).count(),
-      commit_blocks ? "blocking" : "not blocking", clock_drift_ppm_max, ms(change_interval), burst_max, names,
-      invalid_percent, options.batch_changes_max, options.message_bytes_max, options.snapshot_window_chunks,
-      options.proposals_max, options.log_entries_max, options.log_bytes_max, options.log_bytes_hard_max,
-      options.active_slaves_min, ms(safety_lasts));
+      ms(fault_interval), ms(fault_length_max), weights.kill, weights.kill_all, weights.stop, weights.pause,
+      weights.partition, weights.reset_connection, weights.promote, weights.disk_full, weights.disk_broken,
+      weights.disk_slow, weights.stage_fails, weights.copy_database, weights.new_endpoints, weights.restore_backup,
+      std::chrono::duration_cast<microseconds>(commit_time_max).count(), commit_blocks ? "blocking" : "not blocking",
+      clock_drift_ppm_max, ms(change_interval), burst_max, names, invalid_percent, options.batch_changes_max,
+      options.message_bytes_max, options.snapshot_window_chunks, options.proposals_max, options.log_entries_max,
+      options.log_bytes_max, options.log_bytes_hard_max, options.active_slaves_min, ms(safety_lasts));
 }
 
 }  // namespace muster::sim::replicas

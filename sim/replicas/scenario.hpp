@@ -15,7 +15,7 @@ namespace muster::sim::replicas {
 enum class sabotage : std::uint8_t {
   none,
   answers_before_durable,  ///< a commit is reported done while it can still be lost
-  acknowledges_unread,     ///< the network answers `append` in the slave's place
+  acknowledges_unread,     ///< the network acknowledges an `append` that the slave never received
   forgets_erasures,        ///< the disk keeps rows that were erased
   slave_skips_changes,     ///< a slave's state machine accepts a change without applying it
   tears_commits,           ///< a crash in the middle of a commit leaves its rows without its meta
@@ -31,7 +31,7 @@ inline constexpr std::size_t sabotages = 10;
 struct fault_weights {
   std::uint32_t kill{0};       ///< kill -9 or a power cut, and a restart in the same role
   std::uint32_t kill_all{0};   ///< a power failure of the whole site
-  std::uint32_t stop{0};       ///< a shutdown cleanly, and a restart
+  std::uint32_t stop{0};       ///< a clean shutdown, and a restart
   std::uint32_t pause{0};      ///< SIGSTOP, and SIGCONT
   std::uint32_t partition{0};  ///< two halves, or one machine alone, or one direction only
   std::uint32_t reset_connection{0};
@@ -52,8 +52,9 @@ struct fault_weights {
 
 /// The behaviour of this seed's operator.
 enum class operator_habit : std::uint8_t {
-  careful,   ///< promotes only a slave that holds every acknowledged change, with the old master down; never uses
-             ///< --force
+  /// Promotes only a slave that holds every acknowledged change, and only while the old master is down. Uses --force
+  /// only when no acknowledged change can be lost.
+  careful,
   reckless,  ///< promotes any replica, lets two masters run, and uses --force
 };
 
@@ -63,7 +64,7 @@ struct scenario {
   std::size_t nodes{2};  ///< the first one starts as master
   operator_habit habit{operator_habit::careful};
   fault_weights faults;
-  duration fault_interval{std::chrono::seconds{3}};  ///< about
+  duration fault_interval{std::chrono::seconds{3}};  ///< on average
   duration fault_length_max{std::chrono::seconds{6}};
 
   network::style transport{network::style::datagrams};
@@ -74,15 +75,16 @@ struct scenario {
   bool masters_know_locator{true};
 
   duration commit_time_max{std::chrono::milliseconds{2}};
-  /// True: other input waits while a commit is under way, as on the real strand. False: it continues.
+  /// Whether other input waits while a commit is in progress, as it does on the real strand.
   bool commit_blocks{true};
   std::int32_t clock_drift_ppm_max{0};
 
-  duration change_interval{std::chrono::milliseconds{100}};  ///< about, between bursts of changes
+  duration change_interval{std::chrono::milliseconds{100}};  ///< the average time between bursts of changes
   std::size_t burst_max{1};
-  std::size_t names{20};  ///< how many different objects (and half as many adapters, a quarter applications) there are
+  /// The number of object names. There are half as many adapter names, and a quarter as many application names.
+  std::size_t names{20};
   std::uint32_t invalid_percent{5};
-  std::uint32_t misdirected_percent{5};  ///< calls to any replica, not only to a master
+  std::uint32_t misdirected_percent{5};  ///< the share of calls that go to any replica, not only to a master
   std::uint32_t barrier_percent{5};
 
   duration safety_lasts{std::chrono::seconds{40}};

@@ -58,7 +58,7 @@ wanted_change workload::next() {
   wanted_change out;
   if (random_.chance(invalid_percent_, 100)) {
     out.encoded = next_invalid();
-    out.description = "bytes that make no sense";
+    out.description = "malformed bytes";
   } else {
     out.encoded = next_valid();
     const auto decoded = catalog::decode(out.encoded);

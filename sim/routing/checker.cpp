@@ -80,7 +80,7 @@ void checker::check_routees(const process& owner, std::span<const any_ref> route
   for (const receiver& target : receivers_) {
     if (!target.is_worker || !is_established(target, owner, site_.clock.now())) continue;
     if (std::ranges::count(routees, target.ref.address(), &any_ref::address) != 1) {
-      site_.violate("the router of {} overlooks {}", owner.name, target.ref.address());
+      site_.violate("the router of {} does not list {}", owner.name, target.ref.address());
     }
   }
 }
@@ -92,8 +92,8 @@ void checker::check_at_quiet(const process& owner, std::size_t routee_count, std
     if (is_eligible(target)) (target.is_worker ? working : subscribing).insert(target.host);
   }
   if (routee_count != working.size() || topic_node_count != subscribing.size()) {
-    site_.violate("at quiet {} routes to {} of {} workers and publishes to {} of {} nodes", owner.name, routee_count,
-                  working.size(), topic_node_count, subscribing.size());
+    site_.violate("in the quiet cluster, {} routes to {} of {} workers and publishes to {} of {} nodes", owner.name,
+                  routee_count, working.size(), topic_node_count, subscribing.size());
   }
 }
 

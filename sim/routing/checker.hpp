@@ -26,15 +26,16 @@ struct receiver {
 /// - Every receiver gets the messages of one sender in order, each at most once.
 /// - Without a fault, a job is handled, even if its worker's node leaves. If the worker itself stops, the job may be a
 ///   dead letter instead.
-/// - Without a fault, news reach every established subscriber, and a router has every established worker.
-/// - At quiet, a router has no other routees, and news go to no node without subscribers.
+/// - Without a fault, a publication reaches every established subscriber, and a router has every established worker.
+///   A receiver is *established* once it has existed long enough for the sender to know it.
+/// - Once the cluster is quiet, a router has no other routees, and publications go only to nodes with subscribers.
 class checker {
  public:
   explicit checker(programs::site& run) noexcept : site_{run} {}
 
   void handle_start(const programs::process& started, bool has_role);
   [[nodiscard]] receiver& add_receiver(const programs::process& host, bool is_worker);
-  /// These two return the number for the message, and check its fate a little later.
+  /// These two functions return the number of the new message, and schedule a check of its delivery.
   [[nodiscard]] std::uint64_t handle_job(const programs::process& sender, const any_ref& routee);
   [[nodiscard]] std::uint64_t handle_publication(const programs::process& sender);
   void handle_receipt(receiver& by, std::uint64_t number);
@@ -52,7 +53,8 @@ class checker {
     std::vector<const receiver*> handled_by{};
   };
 
-  /// Whether the sender must have known the receiver at that time, and nothing has happened to it since.
+  /// Whether the sender must have known the receiver at time `at`, the receiver still runs, and no fault has occurred
+  /// since.
   [[nodiscard]] bool is_established(const receiver& target, const programs::process& sender, instant at) const;
   [[nodiscard]] bool is_eligible(const receiver& target) const;
 
