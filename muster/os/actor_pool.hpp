@@ -1,3 +1,3 @@
 #pragma once
-// Programs include the threads of their actors by this path (docs/reference.md).
+// The public include path of the actor thread pool (see docs/reference.md).
 #include "muster/os/base/actor_pool.hpp"

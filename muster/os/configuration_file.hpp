@@ -1,5 +1,5 @@
 #pragma once
-// Programs include the reader of their configuration by this path (docs/reference.md).
+// The public include path of the configuration file reader (see docs/reference.md).
 #include <filesystem>
 
 #include "muster/os/base/configuration_file.hpp"

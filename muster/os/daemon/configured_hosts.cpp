@@ -16,16 +16,16 @@
 namespace muster::os {
 namespace {
 
-/// Tries to bind a socket to the address, at any port.
+/// Whether the address belongs to this machine. To find out, binds a socket to it on any port.
 bool is_of_this_machine(const std::string& numeric_host) {
   addrinfo wanted{};
   wanted.ai_flags = AI_NUMERICHOST;
   wanted.ai_socktype = SOCK_STREAM;
-  addrinfo* all = nullptr;
-  if (::getaddrinfo(numeric_host.c_str(), nullptr, &wanted, &all) != 0) return false;
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{all, &::freeaddrinfo};
-  const file_descriptor probe{::socket(all->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  return !probe || ::bind(probe.get(), all->ai_addr, all->ai_addrlen) == 0 || errno != EADDRNOTAVAIL;
+  addrinfo* addresses = nullptr;
+  if (::getaddrinfo(numeric_host.c_str(), nullptr, &wanted, &addresses) != 0) return false;
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{addresses, &::freeaddrinfo};
+  const file_descriptor probe{::socket(addresses->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  return !probe || ::bind(probe.get(), addresses->ai_addr, addresses->ai_addrlen) == 0 || errno != EADDRNOTAVAIL;
 }
 
 result<void> check_host(std::string_view property, std::string_view value, const std::string& host) {

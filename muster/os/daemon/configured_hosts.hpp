@@ -5,9 +5,9 @@
 
 namespace muster::os {
 
-/// Checks the hosts at which a replica is configured to listen, before any port is opened. Blocks while name servers
-/// are asked. `invalid_argument` if a host is unknown or a multicast group is not an address; the message names the
-/// property, its value and what is allowed, in one line.
+/// Checks the hosts on which a replica is configured to listen, before any port is opened. Blocks while it resolves
+/// names. Returns `invalid_argument` if a host is unknown, or if a multicast group is not a numeric address. The
+/// one-line message names the property, its value and the allowed values.
 [[nodiscard]] result<void> check_hosts(const config::registry_settings& settings);
 
 }  // namespace muster::os

@@ -11,8 +11,8 @@
 namespace muster::os {
 namespace {
 
-/// No password has this hash. An unknown user is checked against some hash as well, so that the time does not tell
-/// whether the user exists. This one is used if the file is empty; it takes the time of crypt's SHA-512.
+/// No password has this hash. An unknown user is checked against a hash too, so that the response time does not reveal
+/// whether the user exists. If the file is empty, this hash is used. It costs as much as crypt's SHA-512.
 constexpr const char* placeholder_hash = "$6$muster$";
 
 std::vector<std::string_view> split_at_blanks(std::string_view line) {
@@ -27,7 +27,7 @@ std::vector<std::string_view> split_at_blanks(std::string_view line) {
   return words;
 }
 
-/// Takes the same time wherever the texts differ.
+/// Compares in constant time: the duration does not reveal where the texts differ.
 bool are_equal(std::string_view a, std::string_view b) {
   unsigned difference = a.size() == b.size() ? 0U : 1U;
   for (std::size_t i = 0; i < a.size() && i < b.size(); ++i) {
@@ -36,7 +36,7 @@ bool are_equal(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-/// Whether the word has a form of crypt(5), or locks the account on purpose.
+/// Whether the word is a hash in a format of crypt(5), or a marker that locks the account.
 bool is_hash_or_lock(const std::string& word) {
   if (word.front() == '*' || word.front() == '!') return true;
   if (::crypt_checksalt(word.c_str()) == CRYPT_SALT_INVALID) return false;

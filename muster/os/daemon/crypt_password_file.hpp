@@ -28,7 +28,7 @@ class crypt_password_file {
   [[nodiscard]] bool accepts(std::string_view user, std::string_view password) const;
 
   [[nodiscard]] std::size_t user_count() const noexcept { return hashes_.size(); }
-  /// A sentence for each line that no password can match.
+  /// One warning for each line of the file that no password can match.
   [[nodiscard]] const std::vector<std::string>& warnings() const noexcept { return warnings_; }
 
  private:

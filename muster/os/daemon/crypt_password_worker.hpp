@@ -13,14 +13,14 @@
 
 namespace muster::os {
 
-/// A thread that checks passwords. A check is slow on purpose, and dispatch threads must not wait for it. The queue is
-/// bounded and further checks are refused at once, so a flood of wrong passwords occupies only this thread.
+/// A thread that checks passwords. A check is slow on purpose, and dispatch threads must not wait for it. When the
+/// queue is full, further checks are refused immediately, so a flood of wrong passwords occupies only this thread.
 class crypt_password_worker {
  public:
   static constexpr std::size_t waiting_max = 256;
 
-  /// Called on the worker's thread, or on the caller's if the check is refused. `limit_exceeded` if the queue is full,
-  /// `unavailable` if the worker ends before it gets to the check.
+  /// Called on the worker's thread, or on the caller's thread if the check is refused. The error is `limit_exceeded` if
+  /// the queue is full, and `unavailable` if the worker stops before it reaches the check.
   using answer = std::function<void(result<bool> accepted)>;
 
   explicit crypt_password_worker(crypt_password_file passwords);
@@ -28,7 +28,7 @@ class crypt_password_worker {
   crypt_password_worker& operator=(const crypt_password_worker&) = delete;
   ~crypt_password_worker();
 
-  /// Any thread; does not block.
+  /// May be called from any thread. Does not block.
   void check(std::string user, std::string password, answer done);
 
  private:

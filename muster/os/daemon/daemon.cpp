@@ -31,7 +31,7 @@ void send_word(const file_descriptor& to_command, char word, const std::string& 
   (void)!::write(to_command.get(), message.data(), message.size());
 }
 
-/// The state of a start, until the daemon has its link.
+/// The state during a start, before the `daemon_link` exists.
 struct startup {
   const daemon_options& options;
   file_descriptor to_command;
@@ -50,7 +50,7 @@ struct startup {
   do {
     got = ::read(from_daemon.get(), &word, 1);
   } while (got < 0 && errno == EINTR);
-  // Without a word the daemon was killed or has crashed.
+  // If nothing was read, the daemon was killed or has crashed.
   if (got != 1) print_error(program, "the daemon ended before it was ready");
   if (word == failed_word) {
     std::array<char, 1024> note{};
@@ -65,8 +65,8 @@ void redirect_to_null(std::initializer_list<int> descriptors) {
   for (const int descriptor : descriptors) (void)::dup2(null_device.get(), descriptor);
 }
 
-// Opens missing standard streams. Otherwise the next file would get the number of a standard stream, and be mistaken
-// for it.
+// Opens /dev/null for each closed standard stream. Otherwise the next opened file would get that stream's descriptor,
+// and be mistaken for it.
 void open_standard_streams() {
   int last = -1;
   do {
@@ -92,7 +92,7 @@ std::string pid_file_failure(const std::filesystem::path& file) {
   return fmt::format("--pidfile {}: cannot be written: {}", file.string(), cause);
 }
 
-/// 0 if the file names no process.
+/// The process id in the file, or 0 if it contains none.
 pid_t pid_in(const std::filesystem::path& file) {
   const bytes content = read_file(file, 32).value_or(bytes{});
   const std::string text{content.begin(), content.end()};
@@ -174,7 +174,7 @@ result<void> daemon_link::write_pid() {
 }
 
 result<void> daemon_link::replace_pid() {
-  // A daemon that has ended meanwhile has removed the file.
+  // Open the file again, because a daemon that has ended meanwhile has removed it.
   if (auto again = open_pid_file(pid_file_)) open_pid_file_ = std::move(again);
   const std::string text = fmt::format("{}\n", ::getpid());
   const int fd = open_pid_file_.get();

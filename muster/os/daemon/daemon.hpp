@@ -23,19 +23,19 @@ class daemon_link {
  public:
   daemon_link(daemon_link&& other) noexcept = default;
   daemon_link& operator=(daemon_link&&) = delete;
-  /// Removes the pid file if it names this daemon. If `ready` was not called, the command ends with status 1.
+  /// Removes the pid file if it names this daemon. If `ready` was not called, the command exits with status 1.
   ~daemon_link();
 
-  /// Writes this process's id to the pid file. If the file names a running process, only `ready` writes it, because
-  /// this start may still fail.
+  /// Writes this process's id to the pid file. If the file names a running process, the write is deferred until
+  /// `ready`, because this start may still fail.
   [[nodiscard]] result<void> write_pid();
 
-  /// The replica serves, so the command ends with status 0. From now on standard output and error are discarded, unless
-  /// descriptors are kept.
+  /// Reports that the replica is serving, so the command exits with status 0. From then on standard output and error
+  /// are discarded, unless descriptors are kept.
   void ready();
 
-  /// The start has failed and the daemon has printed the reason. The command ends with status 1 and prints only the
-  /// note, if there is one.
+  /// Reports that the start has failed and that the daemon has printed the reason. The command exits with status 1, and
+  /// prints only the note, if there is one.
   void has_reported_failure(const std::string& note = {});
 
  private:
@@ -50,12 +50,12 @@ class daemon_link {
   bool keeps_error_{};
 };
 
-/// Makes this process a daemon, as the options of icegridregistry define it: in a new session without a terminal, with
-/// the working directory / and without inherited descriptors. Must be called before any thread exists and any file is
+/// Turns this process into a daemon, in the same way as icegridregistry: it gets a new session without a terminal, the
+/// working directory /, and no inherited descriptors. Must be called before any thread is started or any file is
 /// opened.
 ///
-/// Returns only in the daemon. The calling process waits until the daemon is ready, and exits with status 0, or until
-/// the daemon has ended before that, and exits with status 1. Errors are returned in the calling process.
+/// On success, returns only in the daemon. The calling process waits: it exits with status 0 when the daemon is ready,
+/// or with status 1 if the daemon ends before that. Errors are returned in the calling process.
 [[nodiscard]] result<daemon_link> daemonise(const daemon_options& options);
 
 /// Appends standard output and error to the files of Ice.StdOut and Ice.StdErr. An empty name changes nothing.

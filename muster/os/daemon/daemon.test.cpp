@@ -39,7 +39,7 @@ class daemon_start : public ::testing::Test {
     std::string shown;
   };
 
-  /// Also waits for the end of a daemon that keeps its descriptors, because that holds the write end of the pipe.
+  /// If the daemon keeps its descriptors, this also waits for it to end, because it holds the write end of the pipe.
   outcome run(const daemon_options& options, const std::function<void(daemon_link&)>& as_daemon) {
     int shown[2];
     EXPECT_EQ(::pipe(shown), 0);
@@ -153,7 +153,7 @@ TEST_F(daemon_start, prints_nothing_more_when_the_daemon_has_reported_a_failure)
   EXPECT_EQ(end.shown, "no disk\n");
 }
 
-TEST_F(daemon_start, that_fails_leaves_the_pid_file_of_another_daemon) {
+TEST_F(daemon_start, keeps_the_pid_file_of_another_daemon_when_it_fails) {
   write("x.pid", "4711\n");
   const outcome end = run({.pid_file = "x.pid", .keeps_descriptors = false, .keeps_directory = false},
                           [](daemon_link& link) { link.has_reported_failure(); });

@@ -113,7 +113,7 @@ result<std::unique_ptr<log>> log::open(const config::log_settings& settings) {
   auto logger = std::make_shared<spdlog::logger>(settings.program, std::move(*sink));
   logger->set_pattern(writes_its_own_time(settings.target) ? "%v" : line_pattern, spdlog::pattern_time_type::utc);
   logger->set_level(to_spdlog(settings.level));
-  // Flushes each line at once, because an operator may need the last ones after a crash.
+  // Flush each line immediately, because an operator may need the last lines after a crash.
   logger->flush_on(spdlog::level::trace);
   return std::unique_ptr<log>{new log{settings.level, std::move(logger)}};
 }

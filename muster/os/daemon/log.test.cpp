@@ -26,7 +26,7 @@ TEST(log_line, is_one_line_of_names_and_values) {
             "event=slave_active slave=Replica1 serial=17");
 }
 
-TEST(log_line, quotes_values_that_would_read_as_something_else) {
+TEST(log_line, quotes_values_that_would_be_ambiguous) {
   EXPECT_EQ(to_log_line(event{severity::info, "e"}.with("a", "").with("b", "x y").with("c", "p=q").with("d", "\"\\")),
             R"(event=e a="" b="x y" c="p=q" d="\"\\")");
   EXPECT_EQ(to_log_line(event{severity::info, "e"}.with("a", "1\n2\t\x1b[31m")), R"(event=e a="1\n2\t\x1b[31m")");

@@ -55,7 +55,7 @@ std::filesystem::path next_archive(const std::filesystem::path& path) {
 
 result<log_file> log_file::open(const std::filesystem::path& path, limits bounds) {
   log_file out;
-  out.path_ = "." / path;  // has a parent
+  out.path_ = "." / path;  // ensures that the path has a parent
   out.limits_ = bounds;
   if (auto opened = out.reopen(); !opened) return fail(opened.error());
   return out;

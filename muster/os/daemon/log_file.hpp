@@ -10,7 +10,7 @@
 namespace muster::os {
 
 /// The file of Ice.LogFile. When it is full, `name.log` becomes the archive `name-YYYYMMDD-HHMMSS[-N].log`, as in Ice.
-/// One thread at a time may call it.
+/// Only one thread may use it at a time.
 class log_file {
  public:
   /// 0 means no limit.
@@ -19,10 +19,11 @@ class log_file {
     std::size_t archives_max{};
   };
 
-  /// `unavailable`, with the system's message.
+  /// Fails with `unavailable` and the system's error message.
   [[nodiscard]] static result<log_file> open(const std::filesystem::path& path, limits bounds);
 
-  /// Archives the file if it is not empty and has no room for a line of this size. After an error it stays in use.
+  /// Archives the file if it is not empty and has no room for a line of this size. After an error, lines still go to
+  /// the same file.
   [[nodiscard]] result<void> make_room(std::size_t line_bytes);
   /// A line that cannot be written is lost.
   void append(std::string_view line);

@@ -9,11 +9,11 @@
 
 namespace muster::os {
 
-/// The content of a file that people edit, without a byte order mark. `invalid_argument` for UTF-16 and other content
-/// with zero bytes; otherwise the errors of `read_file`.
+/// Reads a text file and removes its byte order mark. Returns `invalid_argument` if it has zero bytes (as UTF-16 does)
+/// or if its lines end with CR alone. Other errors are those of `read_file`.
 [[nodiscard]] result<std::string> read_text_file(const std::filesystem::path& file, std::size_t bytes_max);
 
-/// A file without a name, which others in this process can open as `/proc/self/fd/<descriptor>`.
+/// Creates a file without a name. Other code in this process can open it as `/proc/self/fd/<descriptor>`.
 [[nodiscard]] result<file_descriptor> file_in_memory(std::string_view text);
 
 }  // namespace muster::os

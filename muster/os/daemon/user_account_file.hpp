@@ -11,7 +11,7 @@
 
 namespace muster::os {
 
-/// The accounts of users, by user.
+/// Maps each user to an operating system account.
 using user_accounts = std::map<std::string, std::string, std::less<>>;
 
 inline constexpr std::size_t user_account_file_bytes_max = 16U << 20U;

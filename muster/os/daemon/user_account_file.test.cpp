@@ -47,7 +47,7 @@ TEST(user_account_file, is_named_when_it_is_missing) {
 
 RC_GTEST_PROP(user_account_file, is_read_or_refused_with_any_content, (const std::string& text)) {
   const auto read = parse_user_accounts(text, "accounts");
-  RC_ASSERT((!read || std::ranges::none_of(*read, [](const auto& one) { return one.second.empty(); })));
+  RC_ASSERT((!read || std::ranges::none_of(*read, [](const auto& entry) { return entry.second.empty(); })));
 }
 
 }  // namespace

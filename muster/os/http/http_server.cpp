@@ -93,7 +93,7 @@ class connection : public std::enable_shared_from_this<connection> {
     const auto& request = parser_->get();
     const std::string_view target{request.target().data(), request.target().size()};
     const auto route = routes_.find(path_of(target));
-    // The body is not read, so the next request could not be found after it.
+    // A request's body is never read, so the start of the next request would be unknown. Close the connection then.
     const bool has_body = parser_->chunked() || parser_->content_length().value_or(0) > 0;
     const bool keeps_open = request.keep_alive() && !has_body;
     is_head_ = request.method() == http::verb::head;
@@ -217,7 +217,7 @@ class http_server::loop {
   void has_accepted(failure failed, tcp::socket socket) {
     if (failed == asio::error::operation_aborted) return;
     if (failed) {
-      // Most likely the process has no free descriptors. Trying again at once would only use up the processor.
+      // Most likely the process has no free descriptors. An immediate retry would only waste processor time.
       constexpr std::chrono::milliseconds pause{100};
       retry_.expires_after(pause);
       retry_.async_wait([this](failure stopped) {

@@ -22,7 +22,7 @@ using ::testing::HasSubstr;
 using ::testing::StartsWith;
 using namespace std::chrono_literals;
 
-/// A client that sends bytes as they are and reads until the server closes.
+/// A client that sends raw bytes, and reads until the server closes the connection.
 class raw_client {
  public:
   explicit raw_client(std::uint16_t port) { socket_.connect({boost::asio::ip::make_address("127.0.0.1"), port}); }
@@ -180,7 +180,7 @@ TEST_F(http, refuses_connections_beyond_its_limit_until_one_ends) {
   EXPECT_THAT(answer, StartsWith("HTTP/1.1 200 OK\r\n"));
 }
 
-TEST_F(http, ends_with_connections_open) {
+TEST_F(http, stops_while_connections_are_open) {
   start();
   raw_client client{server_->port()};
   client.send("GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n");

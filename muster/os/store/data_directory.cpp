@@ -29,8 +29,8 @@ std::string owner_in(int fd) {
   return is_number ? fmt::format("process {}", line) : "another process";
 }
 
-/// `invalid_argument` for problems that the operator can solve with another path or permission; else the storage's
-/// failure.
+/// Returns `invalid_argument` for problems that the operator can solve with another path or permission, and a storage
+/// failure for all others.
 tl::unexpected<error> failure_to(const std::string& action, int errno_value) {
   switch (errno_value) {
     case EACCES:
@@ -55,7 +55,7 @@ result<file_descriptor> lock(const std::filesystem::path& directory) {
     }
     return fail(errc::io_error, "cannot lock '{}': {}", name.string(), system_message(errno));
   }
-  // The id is only for people to read, so a full disk does not matter here. The kernel holds the lock.
+  // The process id is only information for people, so a full disk does not matter here. The kernel holds the lock.
   const std::string owner = fmt::format("{}\n", ::getpid());
   if (::ftruncate(fd.get(), 0) == 0) (void)!::pwrite(fd.get(), owner.data(), owner.size(), 0);
   return fd;

@@ -14,10 +14,11 @@ namespace muster::os {
 /// `diverged-*`. The kernel holds the lock itself (flock(2)), so a killed owner leaves nothing to clean up.
 class data_directory {
  public:
-  /// Locks the directory. Creates it if its parent exists. Errors say in one sentence why: `invalid_argument` if it
-  /// cannot be a data directory (missing parent, a file, no permission), `locked` if another process owns it,
-  /// `incompatible` if it holds a database of another program, such as the stock `icegridregistry`. Nothing in it is
-  /// changed then.
+  /// Locks the directory, and creates it first if only its parent exists. After an error nothing in it is changed:
+  /// - `invalid_argument`: it cannot be a data directory (the parent is missing, it is a file, or permission is
+  ///   denied).
+  /// - `locked`: another process owns it.
+  /// - `incompatible`: it holds the database of another program, such as the stock `icegridregistry`.
   [[nodiscard]] static result<data_directory> take(const std::filesystem::path& path);
 
   [[nodiscard]] const std::filesystem::path& path() const noexcept { return path_; }

@@ -97,7 +97,7 @@ TEST(data_directory, of_another_program_is_refused) {
   EXPECT_NE(refusal(scratch.path(), errc::incompatible).find("an LMDB database of another program"), std::string::npos);
 }
 
-TEST(data_directory, with_a_data_file_that_is_no_database_is_refused) {
+TEST(data_directory, with_a_data_file_that_is_not_a_database_is_refused) {
   const scratch_directory scratch;
   std::ofstream{scratch.path() / "data.mdb"} << std::string(100'000, 'x');
   EXPECT_NE(refusal(scratch.path(), errc::incompatible).find("is not an LMDB database that this version can read"),

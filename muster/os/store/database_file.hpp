@@ -24,7 +24,7 @@ enum class database_kind {
 
 struct database_probe {
   database_kind kind = database_kind::none;
-  /// If this version cannot open the database: why, and what to do, in one sentence.
+  /// Set if this version cannot open the database. Says why, and what to do, in one sentence.
   std::string sentence;
 };
 
@@ -43,7 +43,7 @@ struct database_probe {
 [[nodiscard]] result<std::optional<bytes>> read_record(lmdb::environment& env, const std::filesystem::path& directory,
                                                        std::string_view name);
 
-/// The tables that other programs have put beside Muster's.
+/// The names of the tables that other programs have added to Muster's database.
 [[nodiscard]] std::vector<std::string> foreign_tables(lmdb::environment& env);
 
 /// Reads all records, in the order that the visitor expects.

@@ -11,14 +11,15 @@
 /// The format of a replica's LMDB file. It has these tables:
 ///
 /// - `meta`, keyed by name:
-///   - `format`: see below
+///   - `format`: the text "muster registry" and the format's `version`
 ///   - `generation` (u64): the generation of the current rows
 ///   - `state`: the replication core's record, which it writes with each commit; opaque here
-///   - `home`: the `file_identity` of the database's own file. If it differs from the file's, the file is a copy.
-///   - `instance`: the instance name of the last start; earlier versions do not write it
+///   - `home`: the `file_identity` of the original file. A file with another identity is a copy.
+///   - `instance`: the instance name of the last start; may be missing
 /// - `log`, keyed by serial (MDB_INTEGERKEY): the recent changes.
-/// - `rows-<generation>-<table>`, keyed by u64 (MDB_INTEGERKEY): the state. Tables of another generation than that in
-///   `meta` belong to a replacement that is being built or was never finished.
+/// - `rows-<generation>-<table>`, keyed by u64 (MDB_INTEGERKEY): the state. A *replacement* of all rows, such as a
+///   snapshot from the master, is written as a new generation. So tables whose generation is not the one in `meta`
+///   belong to a replacement that is being built or was never finished.
 ///
 /// LMDB keys have the machine's byte order, because LMDB's files depend on the machine anyway. Integers in values are
 /// little-endian.
@@ -27,7 +28,7 @@ namespace muster::os::database_format {
 /// Increased when a version writes something that the previous one cannot read.
 inline constexpr std::uint64_t version = 1;
 
-/// More tables than a database ever has: those above, with the rows of two generations.
+/// More tables than a database can have: `meta`, `log`, and the row tables of two generations.
 inline constexpr unsigned tables_max = 600;
 
 inline constexpr const char* meta_table = "meta";

@@ -23,7 +23,7 @@ namespace {
 
 /// LMDB's two meta pages at the start of the file. One of them points to the current commit.
 constexpr std::uint64_t meta_pages = 2;
-/// How often to start a copy again because the database has outgrown this process's map.
+/// How many times a copy is attempted. An attempt fails if the database has outgrown this process's map.
 constexpr int copy_attempts = 10;
 
 /// Opens a database, after a check that it is Muster's and not truncated.
@@ -32,8 +32,8 @@ result<lmdb::environment> open_for_reading(const std::filesystem::path& director
   if (!std::filesystem::exists(directory / "data.mdb", ignored)) {
     return fail(errc::not_found, "there is no database in '{}'", directory.string());
   }
-  // Every replica creates LMDB's lock file and leaves it there. Without one, no replica uses the database. Then this
-  // process creates none either, because a replica of another user might not be able to open it.
+  // Every replica creates LMDB's lock file and leaves it there, so without that file no replica uses the database. In
+  // that case this process creates none either, because a replica that runs as another user might be unable to open it.
   const bool has_lock = std::filesystem::exists(directory / "lock.mdb", ignored);
   auto env = lmdb::environment::open(
       directory, {.read_only = true, .without_lock_file = !has_lock, .tables_max = database_format::tables_max});
@@ -108,7 +108,7 @@ int count_pages(MDB_txn* txn, database_report& out) {
   return lmdb::environment::count_free_pages(txn, out.pages_free);
 }
 
-/// Lock files that former owners left. A directory with nothing else counts as empty.
+/// Whether this is a lock file, which a former owner may have left. A directory with only such files counts as empty.
 bool is_lock_file(const std::filesystem::path& name) {
   return name == "muster.lock" || name == "icedb.lock" || name == "lock.mdb";
 }

@@ -29,20 +29,21 @@ struct database_report {
   std::uint64_t map_bytes = 0;
   std::uint64_t pages_used = 0;
   std::uint64_t pages_free = 0;  ///< free pages within the file
-  std::uint64_t pages_lost = 0;  ///< neither used nor free; a backup is made without them
+  std::uint64_t pages_lost = 0;  ///< neither used nor free
   std::uint64_t log_first = 0;   ///< first and last serial in the log; 0 if it is empty
   std::uint64_t log_last = 0;
   std::vector<table_statistics> tables;
   bytes state;                ///< the replication core's record; empty before the first commit
-  std::string instance_name;  ///< of the last start; empty if it was not recorded
+  std::string instance_name;  ///< the instance name of the last start; empty if it was not recorded
 };
 
-/// Statistics of the database in a directory. `not_found`, `incompatible`, `corrupt`, `permission_denied`, `io_error`.
+/// Statistics of the database in a directory. Fails with `not_found`, `incompatible`, `corrupt`, `permission_denied` or
+/// `io_error`.
 [[nodiscard]] result<database_report> measure_database(const std::filesystem::path& directory);
 
 /// Checks the length of the file and that the log has no gap, and passes every record to `visitor` for further checks.
-/// All this happens in a forked copy of this process. So damage that would end the process is reported as `corrupt`,
-/// and this process sees no changes to `visitor`.
+/// This work runs in a forked child process, so damage that crashes the reader is reported as `corrupt`. It also means
+/// that the caller sees no changes to `visitor`.
 [[nodiscard]] result<database_report> check_database(const std::filesystem::path& directory,
                                                      replication::load_visitor& visitor);
 
@@ -55,8 +56,8 @@ struct database_report {
 [[nodiscard]] result<std::uint64_t> backup_database(const std::filesystem::path& database,
                                                     const std::filesystem::path& folder);
 
-/// Creates a replica's database from a backup. During the copy the target directory is locked, as by a running replica.
-/// Otherwise like `backup_database`.
+/// Creates a replica's database from a backup. During the copy, the target directory is locked in the same way as a
+/// running replica locks it. In all other respects this works like `backup_database`.
 [[nodiscard]] result<std::uint64_t> restore_database(const std::filesystem::path& folder,
                                                      const std::filesystem::path& database);
 
@@ -73,7 +74,7 @@ struct file_owner {
 /// Changes the owner of the directory and of its database. Does nothing unless the caller is root, and ignores
 /// failures.
 void set_owner(const file_owner& owner, const std::filesystem::path& directory);
-/// Likewise, without the directory.
+/// Like `set_owner`, but leaves the owner of the directory itself unchanged.
 void set_owner_of_files(const file_owner& owner, const std::filesystem::path& directory);
 
 }  // namespace muster::os

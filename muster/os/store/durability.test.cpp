@@ -101,12 +101,12 @@ void expect_intact(const std::filesystem::path& directory, std::uint64_t acknowl
 }
 
 constexpr int steps_until_cut = 19;
-/// Sanitizers are slow, so with them only every n-th event is tested. A commit has five events, so n must not be a
-/// multiple of five: it would hit the same event of each commit.
+/// Sanitizers are slow, so with them only every n-th disk event (a write or a sync) is tested. A commit has five
+/// events, so n must not be a multiple of five: it would hit the same event of each commit.
 constexpr std::uint64_t events_at_a_time = tests::threads_sanitized ? 14 : tests::sanitized ? 4 : 1;
 
-/// Cuts the power before the first event of a writer, then before the second of a new one, and so on, until a writer
-/// ends without a cut.
+/// Cuts the power before a writer's first disk event, then before the second event of a new writer, and so on, until a
+/// writer finishes without a cut.
 void cut_everywhere(std::uint64_t seed_factor) {
   const faulty_disk place;
   std::uint64_t events = 1;
@@ -211,10 +211,10 @@ void fill_the_disk(std::map<std::string, std::string> disk_options, deletions on
   const std::string full = writer.read_line().value_or("gone");
   ASSERT_TRUE(full.starts_with("full ")) << full;
   EXPECT_NE(full.find(disk_full), std::string::npos) << full;
-  EXPECT_GT(std::stoull(full.substr(5)), 500U) << "a good part of the disk was used";
+  EXPECT_GT(std::stoull(full.substr(5)), 500U) << "the writer must have used a large part of the disk";
   writer.write_line("add 1 3000");
   EXPECT_TRUE(writer.read_line().value_or("gone").starts_with(std::string{"refused "} + disk_full))
-      << "full stays full";
+      << "a full disk must keep refusing additions";
 
   writer.write_line("erase 300");
   const std::string erased = writer.read_line().value_or("gone");

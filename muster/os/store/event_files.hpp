@@ -14,16 +14,18 @@
 /// no longer changes once a later one exists, so readers need no lock.
 namespace muster::os {
 
-/// Appends to the newest file of a directory, without a sync. Only the owner of the directory may have one.
+/// Appends to the newest event file of a directory, without syncing. Only the process that owns the directory may
+/// create a writer.
 class event_file_writer {
  public:
   static constexpr std::uint64_t files_max = 8;
 
-  /// The oldest file is deleted when all together have about `bytes_max`. Nothing is opened before the first line.
+  /// The oldest file is deleted when all files together reach about `bytes_max`. No file is opened before the first
+  /// line.
   event_file_writer(std::filesystem::path directory, std::uint64_t bytes_max)
       : directory_{std::move(directory)}, file_bytes_max_{bytes_max / files_max} {}
 
-  /// `lines` ends with a line feed. A failure may leave a part of a line; the next call starts on a new one.
+  /// `lines` must end with a line feed. A failure may leave a partial line; the next call then starts a new line.
   [[nodiscard]] result<void> append(std::string_view lines);
 
  private:
@@ -46,10 +48,10 @@ class event_file_reader {
  public:
   explicit event_file_reader(std::filesystem::path directory) : directory_{std::move(directory)} {}
 
-  /// The next complete line. Nothing at the present end; a later call continues there, or at the new beginning if the
-  /// file or the directory was emptied.
+  /// Returns the next complete line, or nothing at the current end of the log. A later call continues from there, or
+  /// from the new beginning if the file or the directory was emptied.
   [[nodiscard]] result<std::optional<std::string>> next_line();
-  /// How many files were deleted before this reader came to them, since the last call.
+  /// The number of files, since the last call, that were deleted before this reader reached them.
   [[nodiscard]] std::uint64_t take_missed_files() noexcept { return std::exchange(missed_files_, 0); }
 
  private:

@@ -146,8 +146,8 @@ int environment::list_tables(MDB_txn* txn, std::vector<std::string>& out) {
 
 int environment::count_free_pages(MDB_txn* reading, std::uint64_t& out) {
   out = 0;
-  // Table 0 is the list of free pages. It has a record for each transaction that freed pages, which starts with their
-  // number.
+  // Table 0 is the list of free pages. It has one record for each transaction that freed pages. Each record starts with
+  // the number of those pages.
   cursor at;
   if (const int status = at.open(reading, 0); status != 0) return status;
   MDB_val key{};

@@ -12,8 +12,8 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 
-/// Owners of LMDB's handles. Functions that return `int` return LMDB's own status (0 is success), because the store
-/// must distinguish MDB_MAP_FULL, after which it can grow the map, from other reasons for "full".
+/// RAII wrappers for LMDB's handles. Functions that return `int` return LMDB's own status (0 is success). The store
+/// needs that to distinguish MDB_MAP_FULL, after which it can grow the map, from other reasons for "full".
 namespace muster::os::lmdb {
 
 /// The error code for an LMDB status.
@@ -79,9 +79,9 @@ class environment {
     /// 0 means the size that the file records.
     std::uint64_t map_bytes = 0;
     bool read_only = false;
-    /// Creates no lock file, for databases that may belong to other programs.
+    /// If true, no lock file is created. Use this for databases that may belong to other programs.
     bool without_lock_file = false;
-    /// `path` names the data file, not its directory. The lock file is beside it.
+    /// If true, `path` names the data file instead of its directory. The lock file is beside the data file.
     bool single_file = false;
     unsigned tables_max = 64;
   };

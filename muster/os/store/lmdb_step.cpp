@@ -48,7 +48,8 @@ class table_writer {
     return status == MDB_NOTFOUND ? 0 : status;
   }
 
-  /// A row after all others is appended, which fills its page. Other rows may split a page into two half-empty ones.
+  /// A row with the highest key is appended, so that its page fills completely. Inserting any other row may split a
+  /// page into two half-empty ones.
   [[nodiscard]] int put(std::uint64_t number, byte_view content) {
     MDB_val key = key_of(number);
     MDB_val value = value_of(content);
@@ -178,8 +179,8 @@ std::uint64_t pages_wanted_by(const replication::commit& step, std::uint64_t pag
   std::uint64_t pages_copied = 0;
   std::uint64_t new_bytes = 0;
   for (const auto& row : step.rows) {
-    // The key of a new row is its change's number, so the row goes after all others. Thousands of small ones share a
-    // few pages, for example in a burst or when a slave catches up.
+    // The key of a new row is the serial of its change, so the row is appended. Thousands of small new rows share a few
+    // pages, for example in a burst or when a slave catches up.
     if (row.value && !step.log_append.empty() && row.key >= step.log_append.front().number.value()) {
       new_bytes += stored_bytes(row.value->size());
     } else {

@@ -9,8 +9,8 @@
 #include "muster/base/bytes.hpp"
 #include "muster/replication/store.hpp"
 
-/// The parts of one step of the store. Each works inside a write transaction of the caller and returns LMDB's status.
-/// If that is not 0, the caller must abort the transaction.
+/// The operations that make up a *step*, which is one `replication::commit` passed to the store. Each works inside a
+/// transaction of the caller and returns LMDB's status. If that is not 0, the caller must abort the transaction.
 namespace muster::os::lmdb {
 
 /// Writes and erases rows of a generation, in their order. `tree_pages` may be null; otherwise it gets the size in
@@ -33,9 +33,9 @@ enum class generations { only, all_but };
 
 /// Pages that every commit writes besides its rows: those of meta, of the list of tables and of the list of free pages.
 inline constexpr std::uint64_t pages_of_any_step = 32;
-/// A high estimate of the pages that a step needs, to check for space before anything is written. Rare page splits may
-/// need more; if there is no space for them, LMDB itself refuses the commit cleanly. `pages_reached` is the size of the
-/// database in pages.
+/// A generous estimate of the pages that a step needs, used to check for space before anything is written. Rare page
+/// splits may need more; if there is no space for them, LMDB itself refuses the commit cleanly. `pages_reached` is the
+/// size of the database in pages.
 [[nodiscard]] std::uint64_t pages_wanted_by(const replication::commit& step, std::uint64_t page_bytes,
                                             std::uint64_t pages_reached) noexcept;
 

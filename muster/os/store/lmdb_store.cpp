@@ -32,17 +32,18 @@ constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20U;
 /// The map doubles when it is full, but grows by no more than this at a time.
 constexpr std::uint64_t map_step_max_bytes = 1024 * mebibyte;
 /// The file grows by an eighth of its length, within these bounds. So a large database rarely needs to grow, and a
-/// small one leaves the disk to others.
+/// small one wastes little disk space.
 constexpr std::uint64_t file_step_min_bytes = mebibyte;
 constexpr std::uint64_t file_step_max_bytes = 64 * mebibyte;
 /// The file is always longer than a step needs by this much, so that deletions find free pages on a full disk.
 constexpr std::uint64_t file_slack_bytes = mebibyte;
 /// How much of the unused end of the file is filled with zeros in advance. The first write to a page costs a commit of
-/// the file system's journal, which all replicas on a disk share. Refilled at a quarter, or at less than a step may
-/// need.
+/// the file system's journal, which all replicas on a disk share. The zeros are refilled when less than a quarter of
+/// them is left and the next step may need more than that rest.
 constexpr std::uint64_t file_written_ahead_bytes = mebibyte;
-/// A replacement's transaction is committed at this size, because its pages stay in anonymous memory until then. The
-/// next one rewrites most of these pages, so the bound is high: a million small records stay below it.
+/// A replacement's transaction is committed when it reaches this size, because its pages stay in anonymous memory until
+/// then. The following transaction rewrites most of these pages, so the bound is high: a million small records stay
+/// below it.
 constexpr std::uint64_t replacement_transaction_bytes = 192 * mebibyte;
 /// After a transaction of this size the environment is reopened, because LMDB keeps the memory of its pages.
 constexpr std::uint64_t large_transaction_bytes = 16 * mebibyte;
@@ -299,7 +300,7 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
       return status;
     }
   }
-  // The map cannot grow during a transaction, and one that fills it is lost. So this checks the space in advance.
+  // The map cannot grow during a transaction, and a transaction that fills it is lost. So check the space in advance.
   const std::uint64_t pages_wanted =
       next_.pages() + lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached()) + lmdb::pages_of_any_step;
   if (env_.pages_reached() + pages_wanted > env_.map_bytes() / page_bytes_) {
@@ -374,8 +375,8 @@ int lmdb_store::make_room_on_disk(const replication::commit& step, std::uint64_t
   if (status == 0) write_ahead(pages_wanted);
   if (!is_disk_full(status)) return status;
   env_.forget_dead_readers();
-  // The disk is full, so the step must fit into the file as it is. A step that shrinks the database always does. Others
-  // need enough free pages in the file.
+  // The disk is full, so the step must fit into the file as it is. A step that does not enlarge the database always
+  // fits. Other steps need enough free pages in the file.
   bool shrinking = false;
   if (const int failure = check_if_shrinking(step, shrinking); failure != 0) return failure;
   std::uint64_t free_pages = 0;
@@ -423,7 +424,7 @@ int lmdb_store::reserve_file(std::uint64_t pages_end) {
       file_pages_ = target;
       return 0;
     }
-    // Returns the space that the failed attempt took.
+    // Release the space that the failed attempt took.
     static_cast<void>(::ftruncate(env_.file(), found.st_size));
   }
   return status;
@@ -441,8 +442,8 @@ void lmdb_store::write_ahead(std::uint64_t pages_wanted) {
 
 int lmdb_store::diagnose_write(int status, std::uint64_t pages_wanted) {
   if (status != EIO && !is_disk_full(status)) return status;
-  // A failure before LMDB writes the page that makes the commit current changes nothing. If that page itself failed,
-  // LMDB accepts no further transaction.
+  // A failure changes nothing if it occurs before LMDB writes the page that makes the commit current. If the write of
+  // that page failed, LMDB accepts no further transaction.
   lmdb::transaction probe;
   if (failed_ || env_.begin_write(probe) != 0) return EIO;
   if (status == EIO && disk_free_bytes() < pages_wanted * page_bytes_) return ENOSPC;
@@ -473,7 +474,8 @@ result<void> lmdb_store::refuse(int status) {
 }
 
 void lmdb_store::refresh_usage(std::uint64_t pages_taken) {
-  // The pages are counted as well, so that the warning also comes if the map fills up within one interval.
+  // Measure after a number of pages as well as after a time, so that a map which fills up quickly still causes a
+  // warning.
   pages_unmeasured_ += pages_taken;
   const bool measures = os::now() >= next_measure_ || pages_unmeasured_ > pages_limit_ / measures_per_map;
   if (next_.txn) {

@@ -17,7 +17,7 @@
 
 namespace muster::os {
 
-/// The durable store of a replica, in LMDB. database_format.hpp describes the file.
+/// The durable store of a replica, in LMDB. A *step* is one call of `commit`. database_format.hpp describes the file.
 ///
 /// - **Commits**: a commit is one write transaction. LMDB writes and syncs the data pages, and then synchronously
 ///   writes the page that makes them current. A power cut or a kill at any instant leaves the state before or after
@@ -28,10 +28,10 @@ namespace muster::os {
 /// - **Disk**: a commit first reserves its disk space (fallocate), so a full disk is noticed before anything is
 ///   written. The file is always a little longer than needed, so deletions work on a full disk. The next pages already
 ///   contain zeros, so a commit waits only for its own pages and not for the file system's journal.
-/// - **Replacement**: a new copy of all rows is built in a transaction that stays open from step to step. The rows
-///   come in the order of the snapshot and not of their keys, so with a transaction for each step, each would rewrite
-///   the whole tree. The transaction is committed, invisible to `load`, when it has become large or when a change
-///   comes between its steps.
+/// - **Replacement**: a new copy of all rows is built in one transaction that stays open from step to step. The rows
+///   arrive in the order of the snapshot, not of their keys, so a separate transaction for each step would rewrite the
+///   whole tree every time. The transaction is committed early when it has become large, or when a change arrives
+///   between its steps. Its rows stay invisible to `load` until the replacement is complete.
 ///
 /// Only the strand may call it, except for `measure`. A process may have only one open store of a file.
 class lmdb_store final : public replication::store {
@@ -42,29 +42,29 @@ class lmdb_store final : public replication::store {
     /// 0 means one sixteenth of the limit, but at least 1 MiB and at most 64 MiB.
     std::uint64_t reserve_bytes = 0;
     unsigned warn_percent = 80;
-    /// Receives warnings, on the thread that commits.
+    /// Receives warnings. Called on the thread that commits.
     std::function<void(const event&)> report{};
     /// Recorded in the database, unless it is empty.
     std::string instance_name{};
   };
 
-  /// Opens the directory's database, or creates an empty one. An error changes nothing: `corrupt`, `incompatible` (the
-  /// database of a later version), `io_error` or `storage_full`. `directory` must outlive the store.
+  /// Opens the directory's database, or creates an empty one. Fails with `corrupt`, `incompatible` (the database of a
+  /// later version), `io_error` or `storage_full`, and then changes nothing. `directory` must outlive the store.
   [[nodiscard]] static result<std::unique_ptr<lmdb_store>> open(const data_directory& directory, options settings);
   ~lmdb_store() override;
   lmdb_store(const lmdb_store&) = delete;
   lmdb_store& operator=(const lmdb_store&) = delete;
 
-  /// Whether the file is a copy of the database's own file, for example a restored backup. The original may still be in
-  /// use elsewhere, and may contain later changes.
+  /// Whether the file is a copy of the original database file, for example a restored backup. The original may still be
+  /// in use elsewhere, and may contain later changes.
   [[nodiscard]] bool is_copy() const noexcept { return is_copy_; }
-  /// Commits the step and records this file as the database's own, so it no longer counts as a copy.
+  /// Commits the step and records this file as the original, so that it no longer counts as a copy.
   [[nodiscard]] result<void> commit_and_adopt(replication::commit&& step);
 
   [[nodiscard]] result<void> commit(replication::commit&& step) override;
   [[nodiscard]] result<void> load(replication::load_visitor& visitor) override;
 
-  /// The usage as of the last commit. Any thread.
+  /// The usage as of the last commit. May be called from any thread.
   [[nodiscard]] storage_usage measure() const;
 
  private:
@@ -95,7 +95,8 @@ class lmdb_store final : public replication::store {
   void warn_of_surroundings();
   void warn(event warning, std::string_view message) const;
 
-  // Space. `pages_end` and `pages_reached` count from the start of the file; `pages_wanted` is the need of one step.
+  // These functions manage space. `pages_end` and `pages_reached` count from the start of the file. `pages_wanted` is
+  // the number of pages that one step needs.
   [[nodiscard]] int admit(const replication::commit& step, std::uint64_t pages_wanted, bool& on_reserve);
   [[nodiscard]] int make_room_on_disk(const replication::commit& step, std::uint64_t pages_wanted);
   [[nodiscard]] int check_if_shrinking(const replication::commit& step, bool& out);
@@ -125,7 +126,7 @@ class lmdb_store final : public replication::store {
   bool replacement_lost_ = false;
   bool failed_ = false;
   bool is_copy_ = false;
-  bool adopts_copy_ = false;  ///< the current step is that of `commit_and_adopt`
+  bool adopts_copy_ = false;  ///< true while `commit_and_adopt` runs
 
   storage_watch watch_;
   instant next_measure_{};

@@ -31,7 +31,7 @@ std::string outcome(const result<void>& done) { return done ? "done" : done.erro
 constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20U;
 
 bytes of(std::string_view text) { return {text.begin(), text.end()}; }
-bytes filled(std::size_t size, std::uint64_t with) { return bytes(size, static_cast<std::uint8_t>(with)); }
+bytes filled(std::size_t size, std::uint64_t value) { return bytes(size, static_cast<std::uint8_t>(value)); }
 
 /// A directory and the store in it, which can be closed and opened again.
 class database {
@@ -260,7 +260,7 @@ TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
   EXPECT_EQ(db->measure().refused_full, 2U);
   const store_content full = db.content();
   EXPECT_EQ(full.rows.size(), held.size());
-  EXPECT_FALSE(add(1)) << "full stays full";
+  EXPECT_FALSE(add(1)) << "a full map must keep refusing additions";
   EXPECT_EQ(db.content(), full);
 
   // A record can still be replaced by one of the same size, and records can be deleted in any order.
@@ -288,7 +288,7 @@ TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
   }
 }
 
-TEST(lmdb_store, fits_thousands_of_small_records_into_a_small_map_at_once) {
+TEST(lmdb_store, fits_thousands_of_small_records_into_a_small_map_in_one_step) {
   database db{{.map_bytes = mebibyte, .map_limit_bytes = 4 * mebibyte}};
   commit step;
   for (std::uint64_t number = 1; number <= 3000; ++number) {
@@ -304,7 +304,7 @@ TEST(lmdb_store, fits_thousands_of_small_records_into_a_small_map_at_once) {
     step.rows.push_back({1, number, filled(81, number)});
     step.log_append.push_back({serial{3000 + number}, shared_bytes{filled(60, number)}});
   }
-  EXPECT_EQ(outcome(db->commit(std::move(step))), "done") << "each one a little larger than before";
+  EXPECT_EQ(outcome(db->commit(std::move(step))), "done") << "replacing each record with a slightly larger one";
 }
 
 TEST(lmdb_store, keeps_the_log_that_is_needed_when_deletions_in_a_full_map_shorten_it) {
@@ -382,7 +382,7 @@ TEST(lmdb_store, warns_once_at_each_threshold) {
   EXPECT_EQ(reported.size(), 4U) << "the threshold is reported again after the usage has fallen";
   usage.file_bytes = 19'000'000;
   watch.update(usage);
-  ASSERT_EQ(reported.size(), 5U) << "the disk has passed several thresholds, which is one event";
+  ASSERT_EQ(reported.size(), 5U) << "passing several thresholds in one update is one event";
 }
 
 /// Compares the store with a simple model over random steps.

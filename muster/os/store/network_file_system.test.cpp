@@ -10,7 +10,7 @@
 namespace muster::os {
 namespace {
 
-TEST(network_file_system, is_told_from_a_local_one) {
+TEST(network_file_system, is_distinguished_from_a_local_one) {
   const file_descriptor known{::open("/proc", O_RDONLY | O_CLOEXEC)};
   EXPECT_EQ(file_system_type(known.get()), std::uint32_t{PROC_SUPER_MAGIC});
   EXPECT_THAT(network_warning(NFS_SUPER_MAGIC).value(), ::testing::HasSubstr("(NFS), where LMDB's locks"));

@@ -13,7 +13,8 @@
 namespace muster::os {
 namespace {
 
-/// Each user of a database locks byte 0 of LMDB's lock file, and each reader the byte at its process id.
+/// Each process that opens a database locks byte 0 of LMDB's lock file. Each reader also locks the byte whose offset is
+/// its process id.
 bool is_byte_locked(const file_descriptor& file, off_t offset) {
   struct flock range {};
   range.l_type = F_WRLCK;
@@ -47,7 +48,8 @@ result<void> become_reader(const std::filesystem::path& directory) {
                 "user and a writable mount",
                 name.string(), system_message(errno));
   }
-  // Id 1 stays free for a replica that starts meanwhile. LMDB reports a clash that is left after the last attempt.
+  // Keep id 1 free for a replica that starts meanwhile. If the id still clashes after the last attempt, LMDB reports
+  // it.
   constexpr int attempts = 16;
   for (int i = 0; i < attempts && (::getpid() == 1 || is_byte_locked(locks, ::getpid())); ++i) {
     if (auto forked = continue_in_child(); !forked) return forked;

@@ -16,15 +16,15 @@ struct storage_usage {
   std::uint64_t map_bytes = 0;        ///< the current size of the map
   std::uint64_t map_limit_bytes = 0;  ///< the size up to which the map grows
   std::uint64_t reserved_bytes = 0;   ///< the part of that limit that is kept for deletions
-  std::uint64_t file_bytes = 0;       ///< length of the data file; it never shrinks (a backup makes a small copy)
+  std::uint64_t file_bytes = 0;       ///< the length of the data file, which never shrinks (a backup is compact)
   std::uint64_t disk_free_bytes = 0;  ///< free space for this process's user
   std::uint64_t commits = 0;          ///< since the start of the process
   std::uint64_t refused_full = 0;     ///< commits refused because map or disk was full, since the start
 };
 
-/// Warns when the map or the disk fills up: once each at `warn_percent`, 90 and 95 percent. The map counts without its
-/// reserve, and the disk as the space that the database has or could get. A threshold is reported again only after the
-/// usage has fallen well below it.
+/// Warns when the map or the disk fills up: once each at `warn_percent`, 90 and 95 percent. For the map, 100 percent is
+/// its limit minus the reserve. For the disk, it is the size of the data file plus the free space. A threshold is
+/// reported again only after the usage has fallen well below it.
 class storage_watch {
  public:
   storage_watch(std::string database, unsigned warn_percent, std::function<void(const event&)> report);
