@@ -42,7 +42,7 @@ void wake(benchmark::State& state) {
   }
 }
 
-/// Many actors in a ring, with as many messages under way: the threads always have something to do.
+/// Many actors in a ring, with one message in flight per actor, so that the threads are always busy.
 void crowd(benchmark::State& state) {
   constexpr std::size_t actors = 64;
   constexpr int hops = 1'000;

@@ -24,7 +24,8 @@ std::string numbered(located_kind kind, std::uint64_t number) {
   return fmt::format("{}{:0{}}", prefix_of(kind), number, digits);
 }
 
-// The parameters of findObjectById or findAdapterById as an encapsulation in 1.1, of which only the digits change.
+// The parameters of findObjectById or findAdapterById, as an encapsulation in encoding 1.1. Only the digits change from
+// call to call.
 class locate_request {
  public:
   explicit locate_request(located_kind kind) {
@@ -49,7 +50,7 @@ class locate_request {
 };
 
 constexpr std::size_t lanes_max = 1024;
-// The head of an encapsulation, and an identity of two empty strings.
+// The size of a reply with a null proxy: the encapsulation header, and an identity of two empty strings.
 constexpr std::ptrdiff_t null_proxy_bytes = 8;
 
 std::shared_ptr<Ice::ObjectPrx> direct_proxy(const Ice::CommunicatorPtr& client, std::string_view name,
@@ -63,16 +64,16 @@ std::string object_name(std::uint64_t number) { return numbered(located_kind::ob
 std::string adapter_name(std::uint64_t number) { return numbered(located_kind::adapter, number); }
 std::string group_name(std::uint64_t number) { return numbered(located_kind::group, number); }
 
-start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& over, located_kind kind,
+start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& proxies, located_kind kind,
                         std::uint64_t count) {
   const std::string operation = kind == located_kind::object ? "findObjectById" : "findAdapterById";
   // One buffer per lane is enough, because Ice copies it before the call returns.
   auto requests = std::make_shared<std::vector<locate_request>>(lanes_max, locate_request{kind});
-  return [over, count, operation, requests](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
+  return [proxies, count, operation, requests](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
     constexpr std::uint64_t stride = 7919;  // a prime, so that every name is visited
     const auto& params = (*requests)[lane].with(number * stride % count);
     using view = std::pair<const Ice::Byte*, const Ice::Byte*>;
-    over[lane % over.size()]->ice_invokeAsync(
+    proxies[lane % proxies.size()]->ice_invokeAsync(
         operation, Ice::OperationMode::Nonmutating, view{params.data(), params.data() + params.size()},
         [answered = std::move(answered), failed](bool is_reply, view reply) {
           if (is_reply && reply.second - reply.first > null_proxy_bytes) {
@@ -85,19 +86,19 @@ start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& ove
   };
 }
 
-start_call add_object_calls(const std::vector<std::shared_ptr<IceGrid::AdminPrx>>& over) {
-  return [over](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
-    const auto& admin = over[lane % over.size()];
+start_call add_object_calls(const std::vector<std::shared_ptr<IceGrid::AdminPrx>>& proxies) {
+  return [proxies](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
+    const auto& admin = proxies[lane % proxies.size()];
     admin->addObjectWithTypeAsync(
         direct_proxy(admin->ice_getCommunicator(), object_name(number), 10'000 + number % 1000), "::Bench::Hello",
         std::move(answered), std::move(failed));
   };
 }
 
-start_call register_adapter_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& over,
+start_call register_adapter_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& proxies,
                                   std::uint64_t count) {
-  return [over, count](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
-    const auto& registry = over[lane % over.size()];
+  return [proxies, count](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
+    const auto& registry = proxies[lane % proxies.size()];
     const auto adapter = number % count;
     registry->setAdapterDirectProxyAsync(
         adapter_name(adapter), direct_proxy(registry->ice_getCommunicator(), "dummy", 10'000 + adapter % 1000),
@@ -105,9 +106,9 @@ start_call register_adapter_calls(const std::vector<std::shared_ptr<Ice::Locator
   };
 }
 
-start_call register_member_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& over) {
-  return [over](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
-    const auto& registry = over[lane % over.size()];
+start_call register_member_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& proxies) {
+  return [proxies](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
+    const auto& registry = proxies[lane % proxies.size()];
     const auto group = group_name(number / 3);
     registry->setReplicatedAdapterDirectProxyAsync(
         fmt::format("{}-{}", group, number % 3), group,

@@ -13,7 +13,7 @@
 
 namespace muster::bench {
 
-/// Names end in seven digits, so that their requests have one length.
+/// Names end in seven digits, so that all requests of a kind have the same length.
 [[nodiscard]] std::string object_name(std::uint64_t number);
 [[nodiscard]] std::string adapter_name(std::uint64_t number);
 [[nodiscard]] std::string group_name(std::uint64_t number);
@@ -21,19 +21,20 @@ namespace muster::bench {
 enum class located_kind : std::uint8_t { object, adapter, group };
 
 /// Each call locates one of the first `count` names of a kind. Requests and replies stay raw bytes, to keep the
-/// client's cost out of the measurement. An exception or a null proxy counts as a failure. Lane n uses proxy n, modulo
-/// their number.
-[[nodiscard]] start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& over, located_kind kind,
+/// client's cost out of the measurement. An exception or a null proxy counts as a failure. Lane n (see load.hpp) uses
+/// the proxy n modulo the number of proxies.
+[[nodiscard]] start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& proxies, located_kind kind,
                                       std::uint64_t count);
 
-/// `addObjectWithType` of the object `number` in each call.
-[[nodiscard]] start_call add_object_calls(const std::vector<std::shared_ptr<IceGrid::AdminPrx>>& over);
+/// Call `number` adds the object of that number with `addObjectWithType`.
+[[nodiscard]] start_call add_object_calls(const std::vector<std::shared_ptr<IceGrid::AdminPrx>>& proxies);
 
-/// `setAdapterDirectProxy` of the adapter `number` modulo `count`, with always the same proxy.
-[[nodiscard]] start_call register_adapter_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& over,
+/// Call `number` registers the adapter `number` % `count` with `setAdapterDirectProxy`. An adapter's proxy never
+/// changes.
+[[nodiscard]] start_call register_adapter_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& proxies,
                                                 std::uint64_t count);
 
 /// Registers three members for each group: call `number` registers member `number` % 3 of group `number` / 3.
-[[nodiscard]] start_call register_member_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& over);
+[[nodiscard]] start_call register_member_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& proxies);
 
 }  // namespace muster::bench

@@ -30,7 +30,7 @@ int measure(const campaign& plan, const std::vector<row>& rows) {
     try {
       entry.run();
     } catch (const std::exception& why) {
-      // The others are still worth measuring.
+      // Continue, because the other measurements are still useful.
       fmt::print(stderr, "{}: {} failed: {}\n", plan.program, entry.name, why.what());
       failed = true;
     }

@@ -21,7 +21,7 @@ struct task {
 struct campaign {
   std::string program;      ///< its name in messages
   std::string command;      ///< the full command line
-  std::string file_name{};  ///< the figures are in build/bench/<file_name>TIME.json unless `json` names a file
+  std::string file_name{};  ///< the results go to build/bench/<file_name>TIME.json unless `json` is set
   std::filesystem::path json{};
   int pairs{0};
   side_names names{};

@@ -59,18 +59,18 @@ std::optional<int> read_command_line(int argc, char** argv, command_line& into) 
   app.add_option("--only", into.only, "Only these measurements (may be repeated); see --list")
       ->check(CLI::Validator{[](const std::string& name) { return is_known(name); }, "NAME"});
   auto* nodes = app.add_flag("--nodes")->description("Only the measurements with nodes: node-* (about 3 minutes)");
-  app.add_flag("--list", into.lists, "List the measurements and end");
-  app.add_flag("--large", into.large, "Also the measurement with 1,000,000 objects (some minutes)");
-  app.add_flag("--quick", into.run.quick, "Short windows and small data: to see that everything works");
-  auto* pairs = app.add_option("--pairs", into.run.pairs, "How often each pair is measured")
+  app.add_flag("--list", into.lists, "List the measurements and exit");
+  app.add_flag("--large", into.large, "Also run the measurement with 1,000,000 objects (a few minutes)");
+  app.add_flag("--quick", into.run.quick, "Use short runs and little data, only to check that everything works");
+  auto* pairs = app.add_option("--pairs", into.run.pairs, "How many times to measure stock and muster in turn")
                     ->check(CLI::Range(1, 1000))
                     ->capture_default_str();
-  app.add_option("--json", into.json, "Where to write all figures (default build/bench/TIME.json below ./)");
+  app.add_option("--json", into.json, "Where to write all figures (default: ./build/bench/TIME.json)");
   app.add_option("--directory", into.directory,
                  "The folder for the databases; use a real disk, so that commits have their real cost")
       ->check(CLI::ExistingDirectory)
       ->capture_default_str();
-  app.add_option("--products", products, "Only stock, or only muster")
+  app.add_option("--products", products, "Measure only stock, or only muster")
       ->check(CLI::IsMember({"stock", "muster"}))
       ->delimiter(',');
   app.add_option("--muster", into.run.where.muster, "The program muster (or the variable MUSTER_BINARY)")

@@ -20,7 +20,7 @@ struct command_line {
   std::optional<std::uint16_t> constant_servant;
 };
 
-/// Reads the arguments. Returns an exit code if the program should end at once (help, or a bad argument).
+/// Reads the arguments. Returns an exit code if the program should exit immediately (after help, or a bad argument).
 [[nodiscard]] std::optional<int> read_command_line(int argc, char** argv, command_line& into);
 
 }  // namespace muster::bench

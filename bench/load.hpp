@@ -11,8 +11,8 @@
 
 namespace muster::bench {
 
-/// Starts the asynchronous call number `number` in the lane `lane` (a lane has one call at a time); exactly one of the
-/// callbacks is called when it is answered.
+/// Starts the asynchronous call `number` in `lane`. A lane is a slot that has one call in flight at a time. Exactly one
+/// of the two callbacks is called when the call ends.
 using start_call = std::function<void(std::size_t lane, std::uint64_t number, std::function<void()> answered,
                                       std::function<void(std::exception_ptr)> failed)>;
 
@@ -29,11 +29,11 @@ struct window {
   std::chrono::milliseconds length{1000};
 };
 
-/// A closed loop: always `in_flight` calls underway, each answer starts the next. Numbers count up from `first_number`,
-/// which is left at the first number not used. Throws when more than a hundred calls fail.
+/// Runs a closed loop: `in_flight` calls are always pending, and each answer starts the next call. Call numbers count
+/// up from `first_number`, which is then set to the first unused number. Throws when a hundred calls have failed.
 [[nodiscard]] load_result run_window(const window& settings, std::uint64_t& first_number, const start_call& start);
 
-/// Calls number 0 to `count` - 1, `in_flight` at a time; throws when one fails.
+/// Makes the calls 0 to `count` - 1, `in_flight` at a time. Throws if any of them fails.
 void run_all(std::uint64_t count, std::size_t in_flight, const start_call& start);
 
 }  // namespace muster::bench

@@ -17,8 +17,8 @@ using namespace std::chrono_literals;
 
 double milliseconds(clock::duration time) { return std::chrono::duration<double, std::milli>{time}.count(); }
 
-// Resolves one object again and again in a thread of its own, as a client's runtime does for each new connection, and
-// notes failures and the longest time between two good answers.
+// Resolves one object repeatedly on its own thread, as a client's runtime does for each new connection. Records the
+// failures and the longest time between two good answers.
 class resolver {
  public:
   resolver(std::shared_ptr<Ice::LocatorPrx> locator, std::chrono::microseconds pause)
@@ -35,7 +35,7 @@ class resolver {
     failures_ = 0;
   }
 
-  /// The longest time without an answer, the present one included.
+  /// The longest time without an answer, including the current wait.
   [[nodiscard]] clock::duration longest_gap() {
     const std::lock_guard lock{mutex_};
     return std::max(longest_, clock::now() - last_);
@@ -83,10 +83,10 @@ class resolver {
   clock::duration longest_{};
   int failures_ = 0;
   std::atomic<bool> ended_{false};
-  std::thread thread_;  // last: it uses all of the above
+  std::thread thread_;  // declared last, because the thread uses all other members
 };
 
-// Sends several changes at once and measures how long they take, up to a bound.
+// Sends several changes concurrently and measures how long they take, up to a bound.
 class changes_underway {
  public:
   changes_underway(const std::shared_ptr<IceGrid::AdminPrx>& admin, std::uint64_t first, std::size_t count)
@@ -151,7 +151,7 @@ struct stall_rows {
 
   void finish(context& env) {
     for (auto* finished : {&change, &all_twelve, &next, &locate_master, &locate_slave}) {
-      finished->remark = "the stock registry once";
+      finished->remark = "the stock registry is measured only once";
       env.rows.push_back(std::move(*finished));
     }
   }
@@ -180,7 +180,7 @@ void measure_stall(context& env, grid& deployment, stall_rows& to, std::uint64_t
   column(to.locate_master, contender).push_back(milliseconds(at_master.longest_gap()));
   column(to.locate_slave, contender).push_back(milliseconds(at_slave.longest_gap()));
 
-  // Fails the calls that are still waiting.
+  // Killing the replicas makes the calls that still wait fail.
   for (const auto& slave : deployment.slaves) slave->running().kill();
   deployment.master->running().kill();
 }
@@ -231,7 +231,7 @@ void measure_stalled_slave(context& env) {
   stall_rows killed{"killed", 1000};
   stall_rows stopped{"stopped", 2500};
   for (const auto contender : env.settings.products) {
-    // The stock registry stalls for a minute: once is enough.
+    // The stock registry stalls for a minute, so it is measured only once.
     const int times = contender == product::stock ? 1 : env.settings.pairs;
     for (int n = 0; n < times; ++n) {
       for (auto* rows : {&killed, &stopped}) {

@@ -7,7 +7,8 @@
 
 namespace muster::bench {
 
-// Measures only muster, against its own rate with few objects. Filling the stock registry would take minutes.
+// Measures only muster, and compares it with its own rate for few objects. Filling the stock registry would take
+// minutes.
 void measure_very_many(context& env) {
   const auto many = env.settings.very_many;
   const auto named = [&](std::string_view text, std::string_view unit) {
@@ -20,7 +21,7 @@ void measure_very_many(context& env) {
   auto fresh = named("fresh slave until answering with all of it", "ms");
   auto few_rate = named("locate a well-known object among 1,000, for comparison", "1/s");
   auto many_rate = named("locate a well-known object", "1/s");
-  auto kept = named("that rate by the one at 1,000", "ratio");
+  auto kept = named("that rate divided by the rate at 1,000", "ratio");
   kept.targets = {at_least(0.85, target::kind::absolute)};
 
   const auto full = start_grid(env.settings.where, product::muster, env.folder, 0).master;

@@ -20,7 +20,7 @@ struct answerer {
   std::unique_ptr<registry> replica;  // null for the constant servant
   std::unique_ptr<process> constant;  // null for a registry
   std::vector<std::unique_ptr<process>> nodes;
-  std::vector<double> processor_us;  // of the answering process, for each request
+  std::vector<double> processor_us;  // the processor time of the answering process per request
   std::vector<std::shared_ptr<Ice::LocatorPrx>> proxies;
   std::uint64_t next = 0;
 

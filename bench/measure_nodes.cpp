@@ -37,7 +37,7 @@ IceGrid::ApplicationUpdateDescriptor make_update(const programs& where, std::uin
   return update;
 }
 
-// The figures of one idle program, for both products.
+// The results for one idle program, for both products.
 class idle_rows {
  public:
   idle_rows(std::string_view program, std::chrono::seconds length)
@@ -121,7 +121,7 @@ void measure_activation(context& env) {
     column(single, contender).push_back(median(singles));
     const auto calls = locate_calls(proxies, located_kind::adapter, count);
     column(together, contender).push_back(duration_ms([&] { run_all(count, count, calls); }));
-    deployment.nodes.front()->stop();  // so that no ending server disturbs the next turn
+    deployment.nodes.front()->stop();  // so that no exiting server disturbs the next measurement
   });
   env.rows.insert(env.rows.end(), {single, together});
 }

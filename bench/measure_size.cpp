@@ -18,7 +18,7 @@ struct filled {
   std::uint64_t next_object = 0;
 };
 
-// The changes that a slave misses.
+// Adds the objects that a stopped slave will have to catch up on.
 void add_objects(filled& to, std::uint64_t count) {
   const Ice::CommunicatorHolder client{make_client()};
   const auto calls = add_object_calls(admins(client.communicator(), *to.master, 1));

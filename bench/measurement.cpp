@@ -6,7 +6,7 @@ namespace muster::bench {
 
 namespace {
 
-// Enough for group commit, without making the client's queues grow much.
+// Enough calls in flight to fill the master's commit batches, but too few to make the client's queues grow much.
 constexpr std::size_t fill_in_flight = 256;
 
 }  // namespace
@@ -21,14 +21,15 @@ const std::vector<measurement>& all_measurements() {
       {"add-slaves", "durable addObjectWithType with three slaves, with 1, 16 and 128 in flight",
        measure_add_with_slaves},
       {"register-again", "an adapter registers the proxy that it has registered before", measure_registering_again},
-      {"many", "100,000 objects: memory, start, fresh slave, slave back after 100 missed changes", measure_many},
+      {"many", "100,000 objects: memory, start, fresh slave, slave that returns after missing 100 changes",
+       measure_many},
       {"bytes", "memory and disk per object and per adapter", measure_bytes},
       {"failover", "kill -9 of the master under a resolving client with two endpoints", measure_failover},
-      {"stalled-slave", "a slave is killed, a slave is stopped: changes and locates meanwhile", measure_stalled_slave},
+      {"stalled-slave", "delay of changes and locates after a slave is killed or stopped", measure_stalled_slave},
       {"node-adapter", "rate and latency of locating 200 adapters of running servers", measure_locate_running},
       {"node-group", "rate of locating 60 replica groups on 3 nodes, round robin and adaptive",
        measure_locate_balanced},
-      {"node-stalled", "a node is stopped: a locate of its adapter, a query about another node", measure_stalled_node},
+      {"node-stalled", "delay of a locate and of a query while a node is stopped", measure_stalled_node},
       {"node-activate", "activation on demand of one server, and of 200 at once", measure_activation},
       {"node-deploy", "1,000 servers: deployment, update of 100, start of the registry", measure_deployment},
       {"node-idle", "memory, threads and processor time of an idle registry and node", measure_idle},

@@ -22,7 +22,7 @@ struct run_settings {
   programs where;
   std::vector<product> products{product::stock, product::muster};
   int pairs = 5;
-  bool quick = false;  // shorter windows, smaller data: to see that all works
+  bool quick = false;  // shorter runs and less data, only to check that everything works
   std::chrono::milliseconds warm_up{250};
   std::chrono::milliseconds length{1000};
   /// The object counts of the large measurements.

@@ -22,7 +22,7 @@ std::shared_ptr<IceGrid::ServerDescriptor> make_server(const programs& where, co
   server->activation = "on-demand";
   server->applicationDistrib = false;
   server->allocatable = false;
-  // The default under root is the user nobody, which cannot read the work directory.
+  // Under root, servers run as the user `nobody` by default, which cannot read the work directory.
   if (::geteuid() == 0) server->user = "root";
   for (auto n = number; n < shape.adapters; n += shape.servers) {
     IceGrid::AdapterDescriptor adapter{};
@@ -77,21 +77,21 @@ IceGrid::ApplicationDescriptor make_application(const programs& where, const app
   return application;
 }
 
-node_grid start_nodes(const programs& where, product contender, work_directory& below, std::uint64_t count) {
-  node_grid made{start_grid(where, contender, below, 0).master, {}};
+node_grid start_nodes(const programs& where, product contender, work_directory& folder, std::uint64_t count) {
+  node_grid made{start_grid(where, contender, folder, 0).master, {}};
   const Ice::CommunicatorHolder client{make_client()};
   const auto admin = admins(client.communicator(), *made.master, 1).front();
   for (std::uint64_t n = 0; n < count; ++n) {
     const auto name = node_name(n);
-    made.nodes.push_back(start_node(where, *made.master, name, below.make(name)));
+    made.nodes.push_back(start_node(where, *made.master, name, folder.make(name)));
     wait_for_node(*admin, name, *made.nodes.back());
   }
   return made;
 }
 
-node_grid start_servers(const programs& where, product contender, work_directory& below,
+node_grid start_servers(const programs& where, product contender, work_directory& folder,
                         const application_shape& shape) {
-  auto made = start_nodes(where, contender, below, shape.nodes);
+  auto made = start_nodes(where, contender, folder, shape.nodes);
   const Ice::CommunicatorHolder client{make_client()};
   const auto admin = admins(client.communicator(), *made.master, 1).front();
   admin->addApplication(make_application(where, shape));

@@ -30,12 +30,12 @@ struct node_grid {
   std::vector<std::unique_ptr<process>> nodes;
 };
 
-/// Returns when the master reaches all nodes.
-[[nodiscard]] node_grid start_nodes(const programs& where, product contender, work_directory& below,
+/// Starts a master and `count` nodes. Returns when the master reaches all nodes.
+[[nodiscard]] node_grid start_nodes(const programs& where, product contender, work_directory& folder,
                                     std::uint64_t count);
 
-/// Also deploys an application and starts all of its servers.
-[[nodiscard]] node_grid start_servers(const programs& where, product contender, work_directory& below,
+/// Like `start_nodes`, but also deploys an application and starts all of its servers.
+[[nodiscard]] node_grid start_servers(const programs& where, product contender, work_directory& folder,
                                       const application_shape& shape);
 
 }  // namespace muster::bench

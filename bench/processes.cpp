@@ -31,7 +31,7 @@ work_directory::work_directory(const std::filesystem::path& parent) {
   auto pattern = (parent / "muster-bench-XXXXXX").string();
   if (::mkdtemp(pattern.data()) == nullptr) {
     throw std::system_error{errno, std::generic_category(),
-                            fmt::format("no folder can be made in {}", parent.string())};
+                            fmt::format("cannot create a folder in {}", parent.string())};
   }
   path_ = pattern;
 }
@@ -51,16 +51,16 @@ std::uint16_t free_port() {
   static std::set<std::uint16_t> given;
   for (;;) {
     const int probe = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (probe < 0) throw std::system_error{errno, std::generic_category(), "no socket"};
+    if (probe < 0) throw std::system_error{errno, std::generic_category(), "cannot create a socket"};
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof address;
     const bool bound = ::bind(probe, reinterpret_cast<const sockaddr*>(&address), size) == 0 &&
                        ::getsockname(probe, reinterpret_cast<sockaddr*>(&address), &size) == 0;
-    const int why = errno;
+    const int cause = errno;
     ::close(probe);
-    if (!bound) throw std::system_error{why, std::generic_category(), "no port of 127.0.0.1"};
+    if (!bound) throw std::system_error{cause, std::generic_category(), "cannot bind a port on 127.0.0.1"};
     const auto port = ntohs(address.sin_port);
     if (given.insert(port).second) return port;
   }
@@ -87,8 +87,8 @@ process::process(const std::vector<std::string>& command, std::filesystem::path 
     ::dup2(streams.out >= 0 ? streams.out : out, STDOUT_FILENO);
     ::dup2(out, STDERR_FILENO);
     ::execvp(arguments.front(), arguments.data());
-    const char* why = std::strerror(errno);
-    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, why, std::strlen(why));
+    const char* cause = std::strerror(errno);
+    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, cause, std::strlen(cause));
     ::_exit(127);
   }
   ::close(out);

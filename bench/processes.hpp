@@ -28,7 +28,7 @@ class work_directory {
   int made_ = 0;
 };
 
-/// An unused TCP port on 127.0.0.1. This process never gets the same one twice.
+/// An unused TCP port on 127.0.0.1. No port is returned twice.
 [[nodiscard]] std::uint16_t free_port();
 
 /// A process's resident memory. Anonymous memory is private. Mapped memory is file pages (program, libraries, LMDB),
@@ -44,10 +44,10 @@ struct standard_streams {
   int out = -1;  ///< -1: its log
 };
 
-/// A child process. It never outlives its owner: the destructor kills it, and the kernel does when this program dies.
+/// A child process. It never outlives its owner: the destructor kills it, and the kernel kills it if this program dies.
 class process {
  public:
-  /// Standard output and error go to the end of `log`. Throws when it cannot be started.
+  /// Standard output and error are appended to `log`. Throws if the process cannot be started.
   process(const std::vector<std::string>& command, std::filesystem::path log, standard_streams streams = {});
   ~process();
   process(const process&) = delete;
@@ -58,9 +58,10 @@ class process {
   /// The end of its output, for error messages.
   [[nodiscard]] std::string log_tail() const;
 
-  void kill();     ///< SIGKILL, and waits for the end.
-  void stop();     ///< SIGTERM, and waits for the end; SIGKILL after 20 s (the stock registry can lose a SIGTERM).
-  void suspend();  ///< SIGSTOP: the process exists but does not answer.
+  void kill();  ///< Sends SIGKILL and waits for the exit.
+  /// Sends SIGTERM and waits for the exit. Sends SIGKILL after 20 s, because the stock registry can lose a SIGTERM.
+  void stop();
+  void suspend();  ///< Sends SIGSTOP, so that the process exists but does not answer.
 
   [[nodiscard]] memory_use memory() const;
   [[nodiscard]] std::ptrdiff_t thread_count() const;

@@ -66,7 +66,7 @@ void registry::write_configuration() const {
   }
   // The stock registry sends its whole database to a slave in one message.
   if (which_ == product::stock) file << "Ice.MessageSizeMax=1000000\n";
-  if (!file.flush()) throw std::runtime_error{fmt::format("cannot write below {}", folder_.string())};
+  if (!file.flush()) throw std::runtime_error{fmt::format("cannot write the configuration in {}", folder_.string())};
 }
 
 void registry::start() {
@@ -135,15 +135,15 @@ void registry::wait_for_slave(const std::string& replica) {
 
 void registry::wait_for_object(const std::string& name) { wait_for_identity({name, ""}, "does not find " + name); }
 
-grid start_grid(const programs& where, product contender, work_directory& below, int slaves) {
+grid start_grid(const programs& where, product contender, work_directory& folder, int slaves) {
   grid made;
-  made.master = std::make_unique<registry>(where, contender, below.make(fmt::format("{}-master", to_text(contender))),
+  made.master = std::make_unique<registry>(where, contender, folder.make(fmt::format("{}-master", to_text(contender))),
                                            registry::options{});
   made.master->start_and_wait();
   for (int n = 1; n <= slaves; ++n) {
     const auto name = fmt::format("Slave{}", n);
     made.slaves.push_back(std::make_unique<registry>(where, contender,
-                                                     below.make(fmt::format("{}-{}", to_text(contender), name)),
+                                                     folder.make(fmt::format("{}-{}", to_text(contender), name)),
                                                      registry::options{name, made.master->locator_text(), {}}));
     made.slaves.back()->start();
   }

@@ -28,11 +28,11 @@ struct programs {
   std::string own;     // this program, for the constant servant
 };
 
-/// A typical client communicator. Its heartbeats keep sessions alive as long as their connection.
+/// A typical client communicator. Its heartbeats keep a session alive as long as the connection lasts.
 [[nodiscard]] Ice::CommunicatorPtr make_client();
 
-/// One replica of either product on loopback, configured alike, with a database of its own. Thread pools are left at
-/// each product's defaults.
+/// One replica of either product on loopback, with its own database. Both products get the same configuration, and keep
+/// their default thread pools.
 class registry {
  public:
   struct options {
@@ -53,18 +53,18 @@ class registry {
   [[nodiscard]] product which() const noexcept { return which_; }
   [[nodiscard]] bool is_slave() const noexcept { return !options_.locator.empty(); }
   [[nodiscard]] std::string client_endpoint() const;
-  /// The proxy of its locator as clients have it in `Ice.Default.Locator`.
+  /// The proxy of its locator, in the form that clients use for `Ice.Default.Locator`.
   [[nodiscard]] std::string locator_text() const;
   [[nodiscard]] const std::filesystem::path& database() const noexcept { return database_; }
-  /// When its database file was written last, and how large it is on disk.
+  /// When the database file was last written. `database_bytes` is its size.
   [[nodiscard]] std::filesystem::file_time_type written_at() const;
   [[nodiscard]] std::uint64_t database_bytes() const;
 
-  /// Returns when it answers locate requests; throws with the end of its log when it does not within two minutes.
+  /// Waits until the replica answers locate requests. After two minutes, throws an exception with the end of its log.
   void wait_until_it_answers();
-  /// Returns when this master knows the slave as active.
+  /// Waits until this master reports the slave as active.
   void wait_for_slave(const std::string& replica);
-  /// Returns when the object can be located through this replica; asks every millisecond, over new connections too.
+  /// Waits until the object can be located through this replica. Asks every millisecond, and reconnects if necessary.
   void wait_for_object(const std::string& name);
 
  private:
@@ -88,12 +88,12 @@ struct grid {
   std::unique_ptr<registry> master;
   std::vector<std::unique_ptr<registry>> slaves;
 };
-[[nodiscard]] grid start_grid(const programs& where, product contender, work_directory& below, int slaves);
+[[nodiscard]] grid start_grid(const programs& where, product contender, work_directory& folder, int slaves);
 
 /// Locator proxies to a replica, each with its own connection.
 [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> locators(const Ice::CommunicatorPtr& client,
                                                                      const registry& replica, int connections);
-/// Each from an administrative session of its own, which lives until the client is destroyed.
+/// Admin proxies, each from its own administrative session. The sessions live until the client is destroyed.
 [[nodiscard]] std::vector<std::shared_ptr<IceGrid::AdminPrx>> admins(const Ice::CommunicatorPtr& client,
                                                                      const registry& master, int connections);
 [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>> locator_registries(

@@ -8,13 +8,13 @@
 namespace muster::bench {
 
 [[nodiscard]] double median(std::vector<double> samples);
-/// The smallest sample that `part` of all samples do not exceed; `part` is above 0 and at most 1.
+/// The smallest sample that is not exceeded by the fraction `part` of all samples. `part` is above 0 and at most 1.
 [[nodiscard]] double quantile(std::vector<double> samples, double part);
 
 /// The column names of the two baselines.
 struct side_names {
   std::string stock = "stock";        ///< the comparable product
-  std::string constant = "constant";  ///< the limit that the underlying layer allows
+  std::string constant = "constant";  ///< the upper limit that the underlying layer allows
 };
 
 /// The goal for a row: a ratio to the stock registry or the constant servant, or an absolute value.
@@ -55,7 +55,7 @@ struct row {
 [[nodiscard]] std::string as_line(const row& line, const side_names& names = {});
 /// The rows as a Markdown table.
 [[nodiscard]] std::string as_table(const std::vector<row>& rows, const side_names& names = {});
-/// Everything with all samples, the machine and the versions.
+/// The rows as JSON, with all samples, the machine and the versions.
 [[nodiscard]] std::string as_json(const std::vector<row>& rows, const std::string& command, int pairs,
                                   const side_names& names = {});
 

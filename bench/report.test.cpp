@@ -38,14 +38,14 @@ TEST(target, has_no_verdict_without_the_required_samples) {
   EXPECT_EQ(is_met(line, at_most(20, target::kind::absolute)), true);
 }
 
-TEST(table, shows_a_dash_for_what_was_not_measured) {
+TEST(table, shows_a_dash_for_values_that_were_not_measured) {
   row line{.measurement = "m", .label = "locate", .unit = "1/s"};
   line.muster = {1234};
   line.targets = {at_least(1.9)};
   EXPECT_NE(as_table({line}).find("| locate | 1/s | – | 1234 | – | – | – | ≥ 1.9 × stock | – |"), std::string::npos);
 }
 
-TEST(table, calls_the_sides_by_the_names_that_it_is_given) {
+TEST(table, uses_the_given_column_names) {
   row line{.measurement = "m", .label = "find", .unit = "1/s"};
   line.targets = {at_least(3), at_least(0.7, target::kind::of_constant)};
   const auto table = as_table({line}, {.stock = "pg", .constant = "limit"});

@@ -6,8 +6,8 @@
 
 namespace muster::bench {
 
-/// Calls the function for each n below `count`, `pairs` times. The order alternates, so that drift in the machine's
-/// speed affects all candidates equally.
+/// Calls `callback` for each n below `count`, and repeats that `pairs` times. The order alternates, so that drift in
+/// the machine's speed affects all candidates equally.
 void interleaved(int pairs, std::size_t count, const std::function<void(std::size_t)>& callback);
 
 /// Prints a progress line to standard error.
