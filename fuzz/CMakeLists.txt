@@ -1,6 +1,7 @@
-# Each fuzz/<name>.fuzz.cpp defines LLVMFuzzerTestOneInput. With preset "fuzz" it becomes the libFuzzer program
-# bin/fuzz-<name>; always, bin/replay-<name> runs the inputs of fuzz/corpus/<name>/ once, as a test.
-# External input is parsed in the cores and in a library of apps/. Only an import needs Ice's run time.
+# Each fuzz/<name>.fuzz.cpp defines LLVMFuzzerTestOneInput. The preset "fuzz" builds it into the libFuzzer program
+# bin/fuzz-<name>. Every build also has bin/replay-<name>, a test that runs each input of fuzz/corpus/<name>/ once.
+# The targets link the libraries that parse external input: the cores and one library of apps/. Only the target "import"
+# needs Ice's run time.
 set(cores muster_transfer muster_locator muster_session muster_node_protocol muster_replication muster_config muster_placement muster_message muster_cluster muster_console_command muster_descriptor_xml)
 file(GLOB targets CONFIGURE_DEPENDS *.fuzz.cpp)
 foreach(file IN LISTS targets)

@@ -1,4 +1,5 @@
-// An encoded update of an application with templates, both as a proposal and from an earlier version's log.
+// Fuzzes the encoded update of an application with templates. The update is applied both as a proposal and as an entry
+// in the log of an earlier version.
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,5 @@
-// Applications in XML. A form feed separates the file "main" from a second file, which has every other name.
+// Fuzzes the reader of application XML. A form feed splits the input into two files: the file "main", and a second file
+// that is returned for any other name.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!loaded) {
     const std::string& message = loaded.error().message;
     MUSTER_INVARIANT(message.starts_with("main:") || message.find("(included from ") != std::string::npos,
-                     "a refusal says where");
+                     "an error message names the position");
     return 0;
   }
   const auto stored = descriptor::encode(loaded->descriptor);

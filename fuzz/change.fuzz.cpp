@@ -1,5 +1,5 @@
-// Encoded changes and rows, as a slave receives them and a replica reads them from its disk. Any input that decodes
-// must survive a round trip, and must be safe to apply to a catalog.
+// Fuzzes encoded changes and rows, as a slave receives them and a replica reads them from its disk. Any input that
+// decodes must survive a round trip, and must be safe to apply to a catalog.
 
 #include <cstddef>
 #include <cstdint>

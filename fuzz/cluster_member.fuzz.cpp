@@ -49,9 +49,9 @@ class target {
     options.cluster = "fuzz";
     options.gossip.registrations_per_origin_max = 64;
     auto made = cluster::node_core::make(options, "at-A", 1'000'000, random_, now_);
-    MUSTER_INVARIANT(made.has_value(), "the options make sense");
+    MUSTER_INVARIANT(made.has_value(), "the options are valid");
     core_ = *std::move(made);
-    MUSTER_INVARIANT(core_->add("own", own_).has_value(), "the first registration has room");
+    MUSTER_INVARIANT(core_->add("own", own_).has_value(), "the first registration is within the bounds");
     take(cluster::channel::membership, greeting());
     MUSTER_INVARIANT(core_->is_member({"B", muster::node_incarnation{sender_incarnation}}),
                      "a hello makes the sender a member");

@@ -1,5 +1,5 @@
-// Cluster frames, and the membership, gossip and actor messages in them. Any input that decodes must survive a round
-// trip.
+// Fuzzes cluster frames, and the membership, gossip and actor messages in them. Any input that decodes must survive a
+// round trip.
 //
 // The first byte of the input selects the decoder.
 
@@ -70,7 +70,7 @@ void read_frame(byte_view content) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   const byte_view content{data + 1, size - 1};
-  read_roles(content);  // any bytes are a valid meta
+  read_roles(content);  // any bytes are valid metadata of a member
   switch (data[0] % 4) {
     case 0: read_frame(content); break;
     case 1: read_membership(content); break;

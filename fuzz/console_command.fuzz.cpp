@@ -1,4 +1,4 @@
-// The command lines that `muster receptionist` reads.
+// Fuzzes the command lines that `muster receptionist` reads.
 
 #include <cstddef>
 #include <cstdint>
@@ -33,7 +33,7 @@ std::string followed(std::string_view command, const subscribe_key& parsed) {
   return fmt::format("{} {}{}", command, quoted(parsed.key), parsed.name ? " " + quoted(*parsed.name) : "");
 }
 
-/// The command as a line, with all its words in quotes.
+/// Writes a command as a line, with all its arguments in quotes.
 struct writer {
   std::string operator()(const register_actor& parsed) const {
     return fmt::format("register {} {}{}", quoted(parsed.key), quoted(parsed.name), parsed.keeps ? " --keep" : "");
@@ -65,7 +65,7 @@ struct writer {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const auto command = parse_console_command({reinterpret_cast<const char*>(data), size});
   if (!command) {
-    MUSTER_INVARIANT(!command.error().message.empty(), "a refusal says what does not fit");
+    MUSTER_INVARIANT(!command.error().message.empty(), "a refusal has an error message");
     return 0;
   }
   if (!*command) return 0;

@@ -1,4 +1,4 @@
-// Proxies as they come out of requests and files, and the text of proxy options.
+// Fuzzes encoded proxies from requests and files, and the text of proxy options.
 
 #include <array>
 #include <cstddef>
@@ -20,7 +20,7 @@ void read_proxies(byte_view content) {
   if (!first) return;
   MUSTER_INVARIANT(first->all.size() + rest.size() == content.size(), "the proxy and the rest add up to the input");
   const auto proxy = encoded_proxy::read(first->all).value();
-  MUSTER_INVARIANT(proxy.with_identity(first->identity) == proxy, "the identity stands in front");
+  MUSTER_INVARIANT(proxy.with_identity(first->identity) == proxy, "setting the same identity changes nothing");
 
   const auto second = catalog::parse_front(rest);
   const std::array several{*first, second ? *second : *first, *first};

@@ -1,4 +1,4 @@
-// Configuration files.
+// Fuzzes the reader of HOCON configuration files.
 
 #include <cstddef>
 #include <cstdint>
@@ -34,7 +34,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const muster::config::hocon_bounds bounds{.text_bytes_max = std::size_t{16} * 1024 * 1024};
   const auto values = muster::config::read_hocon(text, "input", bounds);
   if (!values) {
-    MUSTER_INVARIANT(values.error().message.starts_with("input"), "a refusal says where");
+    MUSTER_INVARIANT(values.error().message.starts_with("input"), "an error message names the position");
     return 0;
   }
   // Written as JSON, the values must read back the same. A quoted name keeps its dots.

@@ -1,4 +1,4 @@
-// The files that `muster db import` reads: its own text, and those of icegriddb.
+// Fuzzes the files that `muster db import` reads: Muster's own text format, and the files of icegriddb.
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The raw in-parameters of locate operations, and the writers of their replies. A reply must use the request's
+// Fuzzes the raw in-parameters of locate operations, and the writers of their replies. A reply must use the request's
 // encoding.
 
 #include <cstddef>
@@ -22,7 +22,7 @@ void answer_with(encoding version, const muster::catalog::encoded_proxy& proxy) 
   muster::locator::append_proxy_reply(version, proxy.content(), reply);
   muster::locator::append_proxies_reply(version, several, reply);
 
-  // A reply carries the proxy in the request's encoding: read back, it is a proxy again.
+  // The reply must contain a valid proxy in the request's encoding.
   muster::locator::ice_reader in{byte_view{reply}.subspan(muster::locator::encapsulation_header_bytes)};
   bytes again;
   MUSTER_INVARIANT(muster::locator::transcode_proxy(in, version, encoding::v1_1, again).has_value(),

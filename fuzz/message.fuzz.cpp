@@ -1,4 +1,4 @@
-// Contents of messages between actors, as they come from other nodes.
+// Fuzzes the contents of actor messages, as they arrive from other nodes.
 
 #include <Ice/Proxy.h>
 
@@ -49,7 +49,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)message_of<sample>({data, size});
   (void)message_of<muster::placement::status>({data, size});
   if (const auto none = message_of<proxy_list>({data, size})) {
-    for (const auto& item : none->all) MUSTER_INVARIANT(item == nullptr, "a proxy is made by a communicator only");
+    for (const auto& item : none->all)
+      MUSTER_INVARIANT(item == nullptr, "without a communicator only null proxies decode");
   }
   return 0;
 }

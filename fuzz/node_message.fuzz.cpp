@@ -1,4 +1,4 @@
-// The messages between nodes and replicas, in both directions.
+// Fuzzes the messages between nodes and replicas, in both directions.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,7 +14,7 @@ void read_and_write(muster::byte_view input, Decode decode) {
   if (!message) return;
   const auto written = muster::node_protocol::encode(*message);
   const auto again = decode(written);
-  MUSTER_INVARIANT(again && muster::node_protocol::encode(*again) == written, "a message reads as it was written");
+  MUSTER_INVARIANT(again && muster::node_protocol::encode(*again) == written, "a round trip gives the same value");
 }
 
 }  // namespace

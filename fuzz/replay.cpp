@@ -1,4 +1,5 @@
-// Runs a fuzz target over given inputs once, without a fuzzer: a regression test with any compiler.
+// Runs a fuzz target once on each given input, without a fuzzer. This makes a regression test that works with any
+// compiler.
 
 #include <cstddef>
 #include <cstdint>

@@ -1,5 +1,5 @@
-// A replica's inputs from peers and files: messages, frames, database metadata and diverged tails. Any input that
-// decodes must survive a round trip.
+// Fuzzes a replica's inputs from peers and files: messages, frames, database metadata and diverged tails. Any input
+// that decodes must survive a round trip.
 //
 // The first byte of the input selects the decoder.
 
@@ -29,7 +29,7 @@ void read_message(byte_view content) {
   MUSTER_INVARIANT(*again == *decoded, "a round trip gives the same value");
 }
 
-/// Splits the input into frames by length bytes, and reassembles them.
+/// Reads the input as a sequence of frames, each preceded by a length byte, and reassembles messages from them.
 void read_frames(byte_view content) {
   constexpr std::size_t bytes_max = 4096;
   replication::frame_assembly assembly{bytes_max};
@@ -43,7 +43,7 @@ void read_frames(byte_view content) {
   }
 }
 
-/// Any bytes, cut into frames, arrive whole.
+/// Checks that any bytes can be cut into frames and reassembled.
 void cut_and_assemble(byte_view content) {
   const bytes original{content.begin(), content.end()};
   replication::frame_assembly assembly;

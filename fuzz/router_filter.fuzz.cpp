@@ -1,5 +1,6 @@
-// The calls that keep a Glacier2 router's filters up to date, applied to a model of the router. Each line of the input
-// is what a session may reach next. Its words are entries: the first byte chooses the kind, and `/` ends a name.
+// Fuzzes the calls that keep a Glacier2 router's filters up to date, and applies them to a model of the router. Each
+// line of the input is the next set of entries that a session may reach. Each word is one entry: its first byte selects
+// the kind, and `/` ends the name.
 
 #include "muster/session/router_filter.hpp"
 
@@ -29,9 +30,9 @@ void perform(const filter_call& call, filter_entries& router) {
   std::size_t call_bytes = 0;
   for (const auto& entry : call.entries) {
     call_bytes += entry.name.size() + entry.category.size() + 2;
-    MUSTER_INVARIANT(entry.kind == call.kind, "a call goes to the set of its entries");
+    MUSTER_INVARIANT(entry.kind == call.kind, "all entries of a call have the call's kind");
     const bool changes = call.adds ? router.insert(entry).second : router.erase(entry) != 0;
-    MUSTER_INVARIANT(changes, "no entry is sent in vain");
+    MUSTER_INVARIANT(changes, "every entry of a call changes the filter");
   }
   MUSTER_INVARIANT(call.entries.size() == 1 || call_bytes <= call_bytes_max, "a call is bounded");
   MUSTER_INVARIANT(!router.empty(), "empty filters would pass every request");

@@ -1,5 +1,5 @@
-// Both passes over variables. The first line of the input is a text, the second the value of the parameter `p`, and the
-// others are the values of the variables `0`, `1` and so on.
+// Fuzzes both passes that substitute variables. The first line of the input is the text to expand. The second line is
+// the value of the parameter `p`. The other lines are the values of the variables `0`, `1` and so on.
 
 #include "muster/descriptor/variables.hpp"
 
@@ -42,6 +42,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   MUSTER_INVARIANT(first->size() <= 2 * work_max, "the budget bounds the result");
   MUSTER_INVARIANT(variables{}.substitute(*first, large) == first, "a second substitution changes nothing");
-  MUSTER_INVARIANT(finish_text(*first, {{"node.os", "$"}}, large).size() <= first->size(), "facts are not expanded");
+  MUSTER_INVARIANT(finish_text(*first, {{"node.os", "$"}}, large).size() <= first->size(),
+                   "the values of node facts are not expanded");
   return 0;
 }
