@@ -59,7 +59,7 @@ if(MUSTER_TESTS)
   include(testing)
 endif()
 
-# In the order of the arrows: a folder comes after everything that it may include.
+# The folders are in dependency order: each comes after all folders that it may include.
 set(folders
     slice muster/base muster/config
     muster/actor muster/membership muster/gossip muster/cluster muster/message muster/receptionist

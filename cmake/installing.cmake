@@ -9,7 +9,7 @@ endif()
 install(FILES packaging/muster.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT runtime)
 install(FILES packaging/examples/master.conf packaging/examples/slave.conf packaging/examples/node.conf
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT runtime)
-# The licence, and what linking Ice means: both packages carry it.
+# Both packages include the licence, and a note on the consequences of linking with Ice.
 file(READ LICENSE MUSTER_LICENSE)
 configure_file(packaging/copyright.in packaging/copyright @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
@@ -20,10 +20,10 @@ install(FILES packaging/icegridregistry.md packaging/icegridnode.md
 install(FILES packaging/muster-registry@.service packaging/muster-node@.service
         DESTINATION lib/systemd/system COMPONENT runtime)
 
-# The library: one archive a folder, named as in the build: muster::registry and so on.
+# The library has one archive per folder, named as in the build: muster::registry and so on.
 get_property(libraries GLOBAL PROPERTY MUSTER_LIBRARIES)
-# The folders for actors come first and end with runtime. They are exported apart, so that a program with actors does
-# not need the registry's dependencies.
+# The folders for actors come first in the list, and runtime is the last of them. They are exported separately, so that
+# a program with actors does not need the registry's dependencies.
 list(FIND libraries muster_runtime last_for_actors)
 math(EXPR count_for_actors "${last_for_actors} + 1")
 list(SUBLIST libraries 0 ${count_for_actors} actor_libraries)

@@ -1,7 +1,8 @@
 # muster_compile_together(<target> [file...])
 #
-# With MUSTER_UNITY, compiles up to 30 sources of the target as one unit, except for the named files. Headers take most
-# of the build time: batches of six take a third longer. A compiler needs up to 2.3 GB, so ./dev limits their number.
+# With MUSTER_UNITY, compiles up to 30 sources of the target as one unit, except for the named files. The batches are
+# large because headers take most of the build time: with batches of six, the build takes a third longer. A compiler
+# then needs up to 2.3 GB, so ./dev limits the number of parallel compilers.
 function(muster_compile_together target)
   if(MUSTER_UNITY)
     set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 30)
@@ -14,8 +15,8 @@ function(muster_compile_together target)
   endif()
 endfunction()
 
-# muster_busy(<target>): optimises the target in sanitizer builds too. That doubles its compile time, so it pays only
-# for code in which the tests spend much time.
+# muster_busy(<target>): optimises the target in sanitizer builds too. That doubles its compile time, so use it only for
+# code in which the tests spend much time.
 function(muster_busy target)
   if(MUSTER_SANITIZE)
     target_compile_options(${target} PRIVATE -O1)

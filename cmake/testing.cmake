@@ -24,8 +24,9 @@ if(MUSTER_PCH)
       <gtest/gtest.h> <rapidcheck.h> <rapidcheck/gtest.h> <chrono> <map> <optional> <string> <vector>)
 endif()
 
-# RapidCheck tries each property 100 times by default. Sanitizer builds use fewer tries: each takes ten times as long,
-# and the first few find the errors. ThreadSanitizer gets the fewest, because it is slowest and cores have one thread.
+# RapidCheck tries each property 100 times by default. Sanitizer builds use fewer tries, because each takes ten times as
+# long and the first few find the errors. ThreadSanitizer gets the fewest: it is the slowest, and a core runs on one
+# thread anyway.
 set(MUSTER_TEST_ENVIRONMENT "")
 if(MUSTER_SANITIZE MATCHES "thread")
   set(MUSTER_TEST_ENVIRONMENT ENVIRONMENT "RC_PARAMS=max_success=10")
@@ -35,8 +36,8 @@ endif()
 
 # muster_test(<target> [BUSY] LABEL label SOURCES file... [LIBRARIES lib...] [PROPERTIES name value...])
 #
-# A GoogleTest program. ctest lists its tests one by one under the label (ctest -L label). Under a sanitizer it lists
-# suites, because a start takes longer than most tests. BUSY optimises tests that run long.
+# Builds a GoogleTest program. ctest lists its tests one by one under the label (ctest -L label). With a sanitizer it
+# lists whole suites, because starting the program takes longer than most tests. BUSY optimises tests that run long.
 function(muster_test target)
   cmake_parse_arguments(PARSE_ARGV 1 arg "BUSY" "LABEL" "SOURCES;LIBRARIES;PROPERTIES")
   add_executable(${target} ${arg_SOURCES})

@@ -16,7 +16,7 @@ if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 endif()
 
-# mold, else lld: linking dozens of test programs is a large part of the edit loop.
+# Prefer mold, then lld, because linking dozens of test programs takes a large part of each rebuild.
 find_program(MOLD_PROGRAM mold)
 find_program(LLD_PROGRAM ld.lld)
 if(MOLD_PROGRAM AND (CMAKE_CXX_COMPILER_ID MATCHES "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12.1))
@@ -45,21 +45,22 @@ if(MUSTER_SANITIZE)
     add_compile_options(-fno-sanitize=vptr,null,object-size,alignment)
   endif()
   if(MUSTER_SANITIZE MATCHES "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # ThreadSanitizer does not see the fences in Boost.Asio. Mutexes order the same data as well.
+    # ThreadSanitizer does not see the fences in Boost.Asio and warns of them. That is harmless, because mutexes also
+    # order the same data.
     add_compile_options(-Wno-tsan)
   endif()
 endif()
 
-# Muster's sources link this; generated code does not. Unity builds omit -Wshadow, because file-local names of different
-# sources would shadow each other.
+# Muster's own targets link muster_warnings; generated code does not. Unity builds omit -Wshadow, because file-local
+# names of different sources would shadow each other.
 target_compile_options(muster_warnings INTERFACE
     -Wall -Wextra -Wpedantic $<$<NOT:$<BOOL:${MUSTER_UNITY}>>:-Wshadow> -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Woverloaded-virtual
     -Wextra-semi -Wcast-align -Wformat=2 -Wimplicit-fallthrough -Wundef
     -Wno-unused-parameter # Ice's dispatch passes an Ice::Current to every operation
     $<$<CXX_COMPILER_ID:GNU>:-Wduplicated-cond -Wlogical-op>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # These give false alarms: GCC 12 raises them inside std::string and std::variant, and more so
-  # in instrumented code.
+  # These warnings are false alarms. GCC 12 raises them inside std::string and std::variant, especially in instrumented
+  # code.
   target_compile_options(muster_warnings INTERFACE
       -Wno-restrict -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread
       -Wno-dangling-pointer -Wno-free-nonheap-object)

@@ -1,8 +1,8 @@
 # Reads a .ice file and writes it with ["amd"] before each interface definition, so that slice2cpp generates
-# asynchronous dispatch for every operation. Local interfaces (they are never dispatched), forward declarations
-# and interfaces that already have it are left as they are.
+# asynchronous dispatch for every operation. It skips local interfaces (they are never dispatched), forward
+# declarations, and interfaces that are already marked.
 #
-# Slice allows one bracket of metadata before a definition: where there is one on the line above, "amd" joins it.
+# Slice allows only one list of metadata before a definition. If the line above already has one, "amd" is added to it.
 
 function flush() {
     if (held != "") print held

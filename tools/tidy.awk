@@ -6,7 +6,8 @@ function words(list, into, i, n, part) {
     for (i = 1; i <= n; ++i) into[part[i]] = 1
 }
 
-# Records arrows of docs/architecture.md. They are transitive: a folder may also include its targets' targets.
+# Records which folders a folder may include (the arrows of docs/architecture.md). Arrows are transitive: a folder may
+# also include its targets' targets.
 function arrow(folder, targets, i, n, part, target) {
     arrows[folder, folder] = 1
     n = split(targets, part, " ")
@@ -62,7 +63,7 @@ BEGIN {
     arrow("ice/nodes", "ice/locate grid_node")
     # The entry point of the actor library, through which a program joins a cluster.
     arrow("runtime", "config actor membership gossip cluster message receptionist placement routing ice/cluster os/base")
-    # Outside muster/: the simulator runs the cores; programs and tests wire everything.
+    # Folders outside muster/. The simulator may include only cores. Programs and tests may include everything.
     arrow("sim", "registry grid_node cluster receptionist placement routing")
     words("apps bench fuzz tests examples", wiring)
 
@@ -100,11 +101,11 @@ function end_of_file() {
         if (lines > allowed_length[file])
             report(lines, "the file has grown beyond the " allowed_length[file] " lines that tools/tidy.ratchet grants it; split it.")
         else if (lines < allowed_length[file])
-            report(lines, "the file has shrunk: lower its number in tools/tidy.ratchet to " lines (lines <= length_max ? ", or rather take it out." : "."))
+            report(lines, "the file has shrunk: lower its number in tools/tidy.ratchet to " lines (lines <= length_max ? ", or better remove its entry." : "."))
     } else if (lines > length_max) {
-        report(lines, "the file has " lines " lines and may have " length_max "; give its second subject a file of its own.")
+        report(lines, "the file has " lines " lines, but at most " length_max " are allowed; split it by subject.")
     }
-    if (is_header && !has_pragma) report(1, "a header begins with #pragma once.")
+    if (is_header && !has_pragma) report(1, "a header must begin with #pragma once.")
 }
 
 FNR == 1 {
@@ -170,7 +171,7 @@ held_exception != "" && held_line < FNR - 1 { held_exception = "" }
     } else if (part[1] == "muster" && n >= 3) {
         to = library_of(target)
         if (!(folder in wiring) && !((library, to) in arrows))
-            report(FNR, "the folder " library " may not include muster/" to ": the arrows of docs/architecture.md do not lead there.")
+            report(FNR, "the folder " library " may not include muster/" to ": docs/architecture.md does not allow this dependency.")
     } else if (part[1] == "apps" || part[1] == "sim" || part[1] == "bench" || part[1] == "fuzz" || part[1] == "tests" || part[1] == "examples") {
         if (part[1] != folder && !(folder in wiring) && !(is_test && part[1] == "tests"))
             report(FNR, "the folder " folder " may not include " part[1] "/: the library must not depend on its programs and tests.")
@@ -247,14 +248,14 @@ code ~ /(^|[^A-Za-z0-9_])(std::)?(cout|cerr|printf|fprintf)[^A-Za-z0-9_]/ && !is
     report(FNR, "a library does not print: give the caller an error or an event.")
 }
 
-# An if that fits on one line with its statement has no braces; any other has them. Nested statements and test macros
-# keep their braces, because compilers warn of an ambiguous else.
+# An if that fits on one line with its statement has no braces; any other if has braces. Nested statements and test
+# macros keep their braces, because compilers warn of an ambiguous else.
 code ~ /^ *if (constexpr )?\(.*\)$/ && gsub(/\(/, "(", code) == gsub(/\)/, ")", code) {
-    report(FNR, "an if that takes more than one line has braces.")
+    report(FNR, "an if that takes more than one line needs braces.")
 }
 /^ *}$/ && second_last ~ /^ *if (constexpr )?\(.*\) [{]$/ && last ~ /;$/ && last !~ /^ *(if|for|while|\/\/|EXPECT_|ASSERT_|RC_)/ {
     sub(/^ */, "", last)
-    if (length(second_last last) - 1 <= 120) report(FNR - 2, "an if that fits on one line has no braces.")
+    if (length(second_last last) - 1 <= 120) report(FNR - 2, "an if that fits on one line must not have braces.")
 }
 { second_last = last; last = $0 }
 
