@@ -17,8 +17,8 @@ class awareness {
   void better() noexcept { score_ -= score_ > 0 ? 1 : 0; }
 
   [[nodiscard]] std::size_t score() const noexcept { return score_; }
-  [[nodiscard]] duration scaled(duration about) const noexcept {
-    return about * static_cast<duration::rep>(score_ + 1);
+  [[nodiscard]] duration scaled(duration timeout) const noexcept {
+    return timeout * static_cast<duration::rep>(score_ + 1);
   }
 
  private:

@@ -98,7 +98,7 @@ class chaos {
     const bool equal = net_.run_until([&] { return net_.agree(all_); }, minutes{3});
     EXPECT_TRUE(equal) << "seed " << seed_ << report();
     net_.run(minutes{2});
-    EXPECT_TRUE(net_.agree(all_)) << "seed " << seed_ << ", and stay equal" << report();
+    EXPECT_TRUE(net_.agree(all_)) << "seed " << seed_ << ": the views must stay equal" << report();
   }
 
   std::string report() {
@@ -127,7 +127,7 @@ TEST(chaos, ends_with_equal_and_correct_views) {
   }
 }
 
-RC_GTEST_PROP(chaos, of_random_bytes_and_inputs_breaks_nothing, ()) {
+RC_GTEST_PROP(chaos, random_bytes_and_inputs_break_nothing, ()) {
   prng random{*rc::gen::arbitrary<std::uint64_t>()};
   options settings = network::defaults("a", {"b"});
   settings.incarnation = incarnation{5};
@@ -148,7 +148,7 @@ RC_GTEST_PROP(chaos, of_random_bytes_and_inputs_breaks_nothing, ()) {
   }
 }
 
-TEST(simulation, of_the_same_seed_gives_the_same_run) {
+TEST(simulation, the_same_seed_gives_the_same_run) {
   const auto trace = [](std::uint64_t seed) {
     network net{seed};
     std::uint64_t hash = 0;

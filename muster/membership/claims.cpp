@@ -34,7 +34,7 @@ void participant::protocol::merge_about_self(const claim& claim, claim_source so
   const std::uint32_t counter = table_.at(member_table::self).counter;
   if (is_final(claim.standing)) {
     if (phase_ != phase::leaving) {
-      request_rejoin(self_->incarnation, {}, "others have removed this process although it was alive");
+      request_rejoin(self_->incarnation, {}, "other members have removed this process although it was alive");
     }
     return;
   }
@@ -59,7 +59,7 @@ void participant::protocol::merge_about_self(const claim& claim, claim_source so
 
 void participant::protocol::refute(std::uint32_t counter) {
   if (counter == std::numeric_limits<std::uint32_t>::max()) {
-    request_rejoin(self_->incarnation, {}, "the refutation counter of this process is used up");
+    request_rejoin(self_->incarnation, {}, "the refutation counter of this process has reached its maximum");
     return;
   }
   ++counters_.refutations;
@@ -70,7 +70,7 @@ void participant::protocol::refute(std::uint32_t counter) {
 void participant::protocol::merge_final(const claim& claim, claim_source source) {
   if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
     // The table may come from the other side of a long split, which has removed this side. So a table cannot remove a
-    // member that is reachable here. If the removal stands, the other side tells that member directly.
+    // member that is reachable here. If the removal is to take effect, the other side notifies that member directly.
     if (source == claim_source::news || claim.standing == standing::left ||
         table_.at(index).standing == standing::unreachable) {
       remove(index, claim.standing);
@@ -79,13 +79,13 @@ void participant::protocol::merge_final(const claim& claim, claim_source source)
   }
   // Remember even an unknown member's removal, so that older news cannot add it. A removal from a table keeps the
   // sender's expiry time; otherwise two tables would renew each other's record for ever.
-  const duration told = std::chrono::seconds{claim.remembered_s};
+  const duration sender_horizon = std::chrono::seconds{claim.remembered_s};
   const auto member = make_member(claim.name, claim.incarnation, {}, {});
   const bool has_room = departed_.size() < options_.removed_max;
-  departed_.add(
-      member, claim.standing,
-      now_ + (source == claim_source::news ? options_.removed_horizon : std::min(options_.removed_horizon, told)));
-  if (source == claim_source::news && has_room) {  // a full list could forget and respread it for ever
+  departed_.add(member, claim.standing,
+                now_ + (source == claim_source::news ? options_.removed_horizon
+                                                     : std::min(options_.removed_horizon, sender_horizon)));
+  if (source == claim_source::news && has_room) {  // a full list could forget the claim and gossip it again, for ever
     announce_departure(member, claim.standing);
   }
 }
@@ -108,11 +108,11 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
         if (!newer && known.standing == standing::alive) {
           challenge(known.member);
         } else if (newer) {
-          set_alive(index, claim.counter);  // it has refuted; a new suspicion would arrive as gossip
+          set_alive(index, claim.counter);  // it has refuted the older claim; a new suspicion would arrive as gossip
         }
       } else if (!newer && known.standing == standing::suspect) {
-        if (auto& held = suspicions_.at(index); claim.accuser.value() != 0 && held.confirm(claim.accuser)) {
-          at(held.deadline(), timer_kind::suspicion_ends, index);
+        if (auto& ongoing = suspicions_.at(index); claim.accuser.value() != 0 && ongoing.confirm(claim.accuser)) {
+          at(ongoing.deadline(), timer_kind::suspicion_ends, index);
           announce(index, claim.accuser);
         }
       } else {
@@ -137,9 +137,9 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
   if (claim.address.empty()) {
     return;  // useless without an address; the next table comparison adds the member
   }
-  const slot namesake = table_.find_name(claim.name);
-  const slot neighbour = table_.find_address(claim.address);
-  for (const slot holder : {namesake, neighbour}) {
+  const slot same_name = table_.find_name(claim.name);
+  const slot same_address = table_.find_address(claim.address);
+  for (const slot holder : {same_name, same_address}) {
     if (holder == none) continue;
     const member& held = *table_.at(holder).member;
     if (!is_later(claim.incarnation, claim.name, held)) {
@@ -148,11 +148,11 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
       return;
     }
   }
-  // Check this participant first: if it is the one replaced, it ends, and the other holder must stay.
-  for (const slot holder : {namesake, neighbour}) {
+  // Check this participant first. If the claim replaces it, it ends, and the other holder must stay in the table.
+  for (const slot holder : {same_name, same_address}) {
     if (holder == member_table::self && replace_holder(holder, claim)) return;
   }
-  for (const slot holder : {namesake, neighbour == namesake ? none : neighbour}) {
+  for (const slot holder : {same_name, same_address == same_name ? none : same_address}) {
     if (holder != none) (void)replace_holder(holder, claim);
   }
   if (table_.size() >= options_.members_max) {
@@ -176,7 +176,7 @@ bool participant::protocol::replace_holder(slot holder, const claim& to) {
     return true;
   }
   // No other process can be alive at our address. The claim is about a predecessor whose clock was ahead.
-  request_rejoin(to.incarnation, {}, "others remember a later incarnation at the address of this process");
+  request_rejoin(to.incarnation, {}, "other members remember a later incarnation at the address of this process");
   return true;
 }
 
@@ -206,7 +206,8 @@ void participant::protocol::set_alive(slot index, std::uint32_t counter) {
   if (was_unreachable) {
     if (lease_) lease_->set_reachable(index, driver_now_);
     changed();
-    std::erase(out_.silenced, table_.at(index).member);  // not reported yet, and no longer true
+    // The driver has not seen this entry yet, and it is no longer true.
+    std::erase(out_.silenced, table_.at(index).member);
     emit(event_kind::reachable, table_.at(index).member);
     if (watched_ != none) consider_watching(index);
     reconsider_majority();
@@ -217,13 +218,13 @@ void participant::protocol::set_alive(slot index, std::uint32_t counter) {
 void participant::protocol::set_suspect(slot index, std::uint32_t counter, incarnation accuser) {
   if (table_.at(index).standing != standing::alive) set_alive(index, counter);
   suspicions_.erase(index);
-  const auto held = suspicions_.emplace(index, suspicion{options_, table_.size(), accuser, now_}).first;
-  at(held->second.deadline(), timer_kind::suspicion_ends, index);
+  const auto started = suspicions_.emplace(index, suspicion{options_, table_.size(), accuser, now_}).first;
+  at(started->second.deadline(), timer_kind::suspicion_ends, index);
   table_.set(index, standing::suspect, counter);
   announce(index, accuser);
   if (accuser == self_->incarnation) {
     ++counters_.suspicions;
-    start_probe(index, false);  // the probe carries the suspicion, so it can refute at once
+    start_probe(index, false);  // the probe carries the suspicion, so the suspect can refute it immediately
   } else {
     // A few members probe the suspect too, regardless of the cluster's size. They confirm the suspicion or get a
     // refutation.
@@ -234,7 +235,8 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
 }
 
 void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool is_news) {
-  // A higher counter means that the member was reachable elsewhere meanwhile, which voids the votes that silenced it.
+  // A higher counter means that the member was reachable elsewhere meanwhile, so the votes that silenced it are
+  // invalid.
   if (lease_ && counter != table_.at(index).counter && lease_->votes().has_silenced(*table_.at(index).member)) {
     set_alive(index, counter);
   }
@@ -252,7 +254,7 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
   }
   if (is_news) announce(index);
   if (was_reachable && lease_ && !lease_->is_stopped(index)) {
-    start_probe(index, true);  // a refused connection silences it without the usual wait
+    start_probe(index, true);  // if its host refuses the probe, it is silenced without the usual wait
   } else if (was_reachable && !lease_) {
     out_.silenced.push_back(table_.at(index).member);
   }
@@ -302,7 +304,7 @@ void participant::protocol::announce_departure(const member_ptr& member, standin
 }
 
 void participant::protocol::challenge(const member_ptr& member) {
-  constexpr std::size_t challenged_max = 4096;  // the next comparison finds the rest again
+  constexpr std::size_t challenged_max = 4096;  // the next table comparison finds the remaining ones again
   if (challenged_.size() < challenged_max) {
     challenged_.push_back(member);
     next_challenge_ = std::min(next_challenge_, now_);

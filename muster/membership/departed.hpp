@@ -15,7 +15,7 @@
 namespace muster::membership {
 
 /// Remembers incarnations that have left or were removed, so that stale news cannot bring them back. Each record
-/// expires; when the list is full, the one closest to expiry is dropped. Internal to this folder.
+/// expires. When the list is full, the record closest to expiry is dropped. Internal to this folder.
 class departed {
  public:
   struct record {

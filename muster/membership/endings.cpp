@@ -26,7 +26,7 @@ void participant::protocol::send_removed_notice(departed::record& target, std::s
                      .successor = {},
                      .successor_name = {},
                      .successor_address = {}};
-  // Find the incarnation that it must exceed: a later one with its name, or else a later one at its address.
+  // Find the incarnation that the target must exceed to rejoin: a later one with its name, or else at its address.
   const auto is_later = [&](slot index) {
     return index != none && table_.at(index).member->incarnation > target.member->incarnation;
   };
@@ -57,11 +57,12 @@ void participant::protocol::handle_removed_notice(const message& from, const rem
   if (notice.successor > self_->incarnation) {
     const bool is_new = options_.has_just_started && options_.invited_by.empty() && !is_accepted_;
     if (notice.successor_name == self_->name && notice.successor_address != self_->address && is_new) {
-      // Most likely our predecessor, from before the clock was set back. If it is still alive, it gets a notice too.
+      // The successor is most likely our own predecessor, from before the clock was set back. If it is still alive, it
+      // will get a notice too.
       request_rejoin(
           notice.successor, notice.sender.address,
-          fmt::format("a process named '{}' at {} has a later incarnation although this one has just started, "
-                      "which takes its place",
+          fmt::format("a process named '{}' at {} has a later incarnation, but this process has just started "
+                      "and replaces it",
                       self_->name, notice.successor_address));
     } else if (notice.successor_name == self_->name && notice.successor_address != self_->address) {
       out_.replaced = fmt::format(
@@ -70,13 +71,14 @@ void participant::protocol::handle_removed_notice(const message& from, const rem
           self_->name, options_.cluster, notice.successor_address, self_->address);
       end();
     } else {
-      request_rejoin(notice.successor, notice.sender.address, "others remember a later incarnation of this process");
+      request_rejoin(notice.successor, notice.sender.address,
+                     "other members remember a later incarnation of this process");
     }
     return;
   }
   if (sender_is_removed) {
     // After a long split each side has removed the other. The smaller side rejoins, so the larger one keeps its state.
-    // Both decide from the same numbers.
+    // Both sides decide from the same numbers.
     const auto mine = std::tuple{table_.reachable(), lowest_address(true)};
     const auto theirs = std::tuple{static_cast<std::size_t>(notice.side_size), notice.side_lowest};
     const bool stays = std::get<0>(mine) != std::get<0>(theirs)   ? std::get<0>(mine) > std::get<0>(theirs)

@@ -15,7 +15,7 @@ class formed_cluster : public network {
     EXPECT_TRUE(agree());
   }
 
-  /// How long until every other running process has `name` unreachable; more than `bound` when it takes longer.
+  /// How long it takes until every other running process sees `name` as unreachable. Above `bound` on a timeout.
   duration time_until_unreachable(const std::string& name, duration bound) {
     const instant began = now();
     const bool found = run_until(
@@ -48,7 +48,7 @@ TEST(failure, a_killed_process_that_accepts_one_more_connection_is_detected_as_f
   }
 }
 
-TEST(failure, a_connection_that_breaks_again_and_again_is_tried_a_few_times) {
+TEST(failure, a_connection_that_keeps_breaking_is_retried_only_a_few_times) {
   formed_cluster net{5};
   std::size_t sent = 0;
   net.on_send = [&](const auto& from, const outgoing& message) {
@@ -61,7 +61,7 @@ TEST(failure, a_connection_that_breaks_again_and_again_is_tried_a_few_times) {
   EXPECT_LE(sent, 10U);
 }
 
-TEST(failure, two_processes_killed_together_do_not_vouch_for_each_other) {
+TEST(failure, two_processes_killed_together_are_both_detected_quickly) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     formed_cluster net{5, seed};
     net.crash("n01");
@@ -171,7 +171,7 @@ TEST(failure, an_unreachable_member_is_removed_after_the_configured_time) {
   EXPECT_TRUE(net.agree());
 }
 
-TEST(failure, a_process_restarted_at_its_address_is_a_new_member_at_once_and_the_old_one_is_gone) {
+TEST(failure, a_process_restarted_at_its_address_immediately_replaces_its_old_incarnation) {
   formed_cluster net{5};
   const incarnation old = net.at("n01").last_incarnation;
   net.crash("n01", true);
@@ -197,7 +197,7 @@ TEST(failure, a_restarted_seed_without_other_seeds_rejoins) {
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{8}));
 }
 
-TEST(failure, a_process_of_another_name_at_the_address_of_a_dead_one_takes_its_place_at_once) {
+TEST(failure, a_process_with_another_name_immediately_replaces_a_dead_one_at_its_address) {
   formed_cluster net{4};
   net.crash("n01", true);
   options settings = network::defaults("heir", {"n00"});
@@ -219,7 +219,7 @@ TEST(failure, a_clock_set_back_before_a_restart_costs_one_more_attempt) {
 
 // The notice must name the holder of the address. If it named the process's own earlier incarnation, the process would
 // rejoin in a loop.
-TEST(failure, a_process_that_moves_to_the_address_of_a_dead_one_whose_clock_was_ahead_comes_back_once) {
+TEST(failure, a_process_rejoins_only_once_at_the_address_of_a_dead_one_whose_clock_was_ahead) {
   network net;
   net.start("n00", {"n00"});
   prng random{3};
@@ -239,7 +239,7 @@ TEST(failure, a_process_that_moves_to_the_address_of_a_dead_one_whose_clock_was_
   EXPECT_EQ(net.at("n02").rejoins, 1U);
 }
 
-TEST(failure, the_earlier_of_two_living_processes_of_one_name_is_told_so) {
+TEST(failure, the_earlier_of_two_running_processes_with_one_name_learns_that_it_was_replaced) {
   formed_cluster net{3};
   options settings = network::defaults("n01", {"n00"});
   settings.address = "elsewhere";
@@ -274,7 +274,7 @@ TEST(restart, at_another_port_with_a_clock_that_was_set_back_joins) {
   }
 }
 
-TEST(restart, with_a_clock_that_was_set_back_replaces_a_living_namesake_for_good) {
+TEST(restart, with_a_clock_that_was_set_back_permanently_replaces_a_running_process_with_the_same_name) {
   formed_cluster net{4};
   options settings = network::defaults("n01", {"n00", "n02"});
   settings.address = "at-another-port";
@@ -287,7 +287,7 @@ TEST(restart, with_a_clock_that_was_set_back_replaces_a_living_namesake_for_good
   EXPECT_EQ(net.at("second n01").rejoins, 1U);
 }
 
-TEST(restart, of_two_processes_of_one_name_at_once_leaves_one_of_them) {
+TEST(restart, of_two_processes_with_one_name_at_the_same_time_leaves_exactly_one_running) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     network net{seed};
     net.link_faults.delay_max = milliseconds{1 + net.random().below(100)};
@@ -370,7 +370,7 @@ TEST(pause, of_up_to_thirty_seconds_flaps_at_most_once_and_removes_no_member) {
   }
 }
 
-TEST(pause, beyond_removal_brings_the_process_back_as_a_new_one) {
+TEST(pause, longer_than_the_removal_timeout_makes_the_process_rejoin) {
   formed_cluster net{4};
   net.pause("n01");
   net.run(seconds{90});
@@ -381,7 +381,7 @@ TEST(pause, beyond_removal_brings_the_process_back_as_a_new_one) {
   EXPECT_EQ(net.at("n00").rejoins + net.at("n02").rejoins + net.at("n03").rejoins, 0U);
 }
 
-TEST(pause, longer_than_the_horizon_ends_the_incarnation_without_being_told) {
+TEST(pause, longer_than_the_horizon_ends_the_incarnation_without_a_notice) {
   formed_cluster net{3};
   net.pause("n01");
   net.run(std::chrono::hours{3});
@@ -433,12 +433,12 @@ TEST(loss, of_a_fifth_of_all_messages_with_long_delays_does_not_let_members_flap
       flaps += net.count(name, event_kind::unreachable, other);
     }
   }
-  EXPECT_LE(flaps, 8U) << "in minutes, over twenty pairs";
+  EXPECT_LE(flaps, 8U) << "the total of twenty pairs over several minutes";
   net.link_faults = {};
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{5}));
 }
 
-TEST(slow, a_process_that_hears_everything_late_blames_itself_and_not_the_others) {
+TEST(slow, a_process_that_receives_nothing_raises_its_own_awareness_score) {
   formed_cluster net{8};
   for (const auto& other : net.all) {
     if (other != "n03") net.cut_one_way(other, "n03");

@@ -136,7 +136,7 @@ TEST(joining, two_clusters_become_one_when_a_member_of_one_joins_the_other) {
   }
 }
 
-TEST(joining, a_seed_of_another_cluster_refuses_in_a_sentence_and_stays_apart) {
+TEST(joining, a_seed_of_another_cluster_refuses_the_join_with_an_explanation) {
   network net;
   options other = network::defaults("a");
   other.cluster = "bank";
@@ -167,7 +167,7 @@ TEST(joining, a_full_cluster_refuses_a_new_member) {
   EXPECT_EQ(net.at("a").participant->members()->members.size(), 2U);
 }
 
-TEST(joining, a_large_cluster_forms_within_seconds_by_parts_of_bounded_size) {
+TEST(joining, a_large_cluster_forms_within_seconds_using_messages_of_bounded_size) {
   network net;
   std::vector<std::string> all;
   for (int i = 0; i < (tests::sanitized ? 100 : 300); ++i) {
@@ -183,7 +183,8 @@ TEST(joining, a_large_cluster_forms_within_seconds_by_parts_of_bounded_size) {
   net.run(seconds{30});
   EXPECT_TRUE(net.agree());
   for (const auto& name : all) {
-    EXPECT_EQ(net.at(name).participant->status().counters.suspicions, 0U) << name << ": newcomers are no strangers";
+    EXPECT_EQ(net.at(name).participant->status().counters.suspicions, 0U)
+        << name << ": a new member must not be suspected";
   }
 }
 
@@ -204,7 +205,7 @@ TEST(joining, a_snapshot_of_the_members_is_shared_until_something_changes) {
 }
 
 TEST(idle, an_equal_table_costs_the_same_few_bytes_however_many_members_there_are) {
-  const auto bytes_a_second = [](std::size_t count) {
+  const auto bytes_per_second = [](std::size_t count) {
     network net;
     net.start_all(names(count));
     net.run(minutes{2});
@@ -213,8 +214,8 @@ TEST(idle, an_equal_table_costs_the_same_few_bytes_however_many_members_there_ar
     net.run(minutes{1});
     return (net.at("n01").participant->status().counters.bytes_sent - before) / 60;
   };
-  const auto small = bytes_a_second(5);
-  const auto large = bytes_a_second(50);
+  const auto small = bytes_per_second(5);
+  const auto large = bytes_per_second(50);
   EXPECT_LT(small, 400U);
   EXPECT_LT(large, small + 60);
 }

@@ -55,8 +55,9 @@ bool majority_lease::is_majority(among target, const Agrees& agrees, tie at_tie)
 template <typename Agrees>
 bool majority_lease::is_majority(const Agrees& agrees) const {
   // Members that join during a split must not turn the smaller side into a majority. So for a while after a change two
-  // majorities are required (Ongaro, Ousterhout, USENIX ATC 2014, section 6): of the established members and of all
-  // members. A newcomer that knows no established member, as when all start together, needs every vote.
+  // majorities are required: one of the established members and one of all members (Ongaro, Ousterhout, USENIX ATC
+  // 2014, section 6). A newcomer that knows no established member, for example when all start together, needs every
+  // vote.
   if (knows_established()) {
     return is_majority(among::established, agrees, own_tie()) && is_majority(among::all, agrees, own_tie());
   }
@@ -75,7 +76,7 @@ bool majority_lease::has_majority(instant from) const {
 }
 
 bool majority_lease::may_support(const member& asker, instant now) const {
-  // Support tells a returning member that it has found the majority, so a minority gives none.
+  // A rejoining member takes support as proof that it has found the majority, so a member of a minority gives none.
   const auto is_reachable = [](const voter& voter) { return !voter.lost_at; };
   return former_size_ == 0 && is_majority(among::all, is_reachable, tie::lowest_address_wins) &&
          !votes_.must_withhold_support(asker, now);
@@ -92,17 +93,17 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   const auto matches = [&](const absent& missing) {
     return missing.name == member->name || missing.address == member->address;
   };
-  is_settled_ = is_settled_ && !voters_.empty();  // a lone member cannot tell which side is the newcomer
+  is_settled_ = is_settled_ && !voters_.empty();  // a lone member cannot tell whether it or the other is the newcomer
   std::erase_if(absent_, matches);                // a successor proves that the absent member has ended
   votes_.add(member, now);
-  // Its vote counts once the others have confirmed that they know it.
+  // The new member's vote counts only after the others have confirmed that they know it, so ask them soon.
   for (auto& [other, asked] : voters_) asked.due_at = std::min(asked.due_at, now + retry_interval());
   voter& voter = voters_[index];
   voter = {};
   voter.member = member;
   voter.added_at = now;
   voter.counts = !is_settled_ && is_established(*member);
-  // A new member counts as support until its first answer is due.
+  // A new member is assumed to give support for a third of a lease, which leaves time for its first answer.
   voter.supported_at = now - lease_ * 2 / 3;
   calm_since_ = now;
   may_serve_alone_ = true;
@@ -132,7 +133,7 @@ void majority_lease::set_unreachable(slot index, instant now) {
   voter.lost_at = now;
   votes_.set_unreachable(*voter.member, now);
   voter.is_silenced = false;
-  // Tell the others at once, so that they stop supporting it.
+  // Ping the others immediately, so that they stop supporting this member.
   for (auto& [other, asked] : voters_) {
     asked.due_at = now;
   }
@@ -195,7 +196,7 @@ void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls
 // --- decisions ---
 
 void majority_lease::settle(instant now) {
-  // If all members had to leave, none gives support. The cluster then restarts once more than half of them have met.
+  // If all members had to leave, none of them gives support. They serve again once more than half of them have met.
   const auto is_present = [](const auto& entry) { return entry.second.has_answered && !entry.second.lost_at; };
   if (former_size_ != 0 &&
       1 + static_cast<std::size_t>(std::ranges::count_if(voters_, is_present)) > former_size_ / 2) {
@@ -223,10 +224,10 @@ bool majority_lease::silences(voter& voter, instant now) {
 
 majority_lease::changes majority_lease::update(instant now) {
   settle(now);
-  const bool has_it = has_majority(now - lease_);
+  const bool is_in_majority = has_majority(now - lease_);
   changes out;
-  out.must_rejoin = !votes_.settle_removals(now) && has_it;
-  if (const bool serves = has_it && votes_.allows_serving(now); serves != serves_) {
+  out.must_rejoin = !votes_.settle_removals(now) && is_in_majority;
+  if (const bool serves = is_in_majority && votes_.allows_serving(now); serves != serves_) {
     serves_ = serves;
     out.serves = serves;
     for (auto& [index, entry] : voters_) {

@@ -16,15 +16,15 @@
 
 namespace muster::membership {
 
-/// With `options::keep_majority`: decides whether this participant may serve, and which members have certainly stopped.
-/// Internal to this folder. All times are the driver's, including pauses.
+/// With `options::keep_majority`: decides whether this participant may serve, and which members have certainly stopped
+/// serving. Internal to this folder. All times come from the driver's clock, so they include pauses of the process.
 ///
 /// A lease is half of `majority_delay`. A participant serves while a majority has answered pings that it sent within
 /// the last lease, and none of these answers called it unreachable. Time counts from the ping, not from the answer, so
 /// a paused process cannot use answers that were queued during the pause.
 ///
-/// This majority decides which side of a split continues. Members with different tables can both pass it, so serving
-/// and silencing also need the consent of the `vote_ledger`.
+/// This majority decides which side of a split continues. Two members with different tables can each find a majority,
+/// so serving and silencing also need the consent of the `vote_ledger`.
 class majority_lease {
  public:
   using slot = member_table::slot;
@@ -33,16 +33,16 @@ class majority_lease {
 
   void add(slot index, const member_ptr& member, instant now);
   void remove(slot index, bool has_left, instant now);
-  /// Also called for an unreachable member that has meanwhile refuted elsewhere.
+  /// Also called when an unreachable member's counter rises, which means that it was reachable elsewhere meanwhile.
   void set_unreachable(slot index, instant now);
   void set_reachable(slot index, instant now);
-  /// The member's host refuses connections. Ignored for a new member, because the attempt may predate its start; later
-  /// probes repeat the finding if it is true.
+  /// The member's host refuses connections. This is ignored for a new member, because the connection attempt may have
+  /// been made before the member started. If the member has really stopped, a later probe is refused too.
   void set_stopped(slot index, instant now);
   [[nodiscard]] bool is_stopped(slot index) const { return voters_.at(index).is_stopped; }
 
   [[nodiscard]] vote_ledger& votes() noexcept { return votes_; }
-  /// Whether an answer to this member may count in its favour.
+  /// Whether this participant's answer to `asker` may count as support.
   [[nodiscard]] bool may_support(const member& asker, instant now) const;
   /// `options::former_size` for the next incarnation.
   [[nodiscard]] std::size_t size_to_remember() const;
@@ -50,11 +50,11 @@ class majority_lease {
   struct question {
     std::uint64_t sequence{0};
     instant at;
-    bool is_ping{false};     ///< else a `hello`, which carries no statements
+    bool is_ping{false};     ///< otherwise it is a `hello`, which carries no statements
     bool is_partial{false};  ///< some statements did not fit
     std::vector<vote_ledger::statement> stated{};
   };
-  /// The members to ask now. Call `note_asked` for each.
+  /// The members to ask for their vote now. Call `note_asked` for each.
   [[nodiscard]] std::vector<slot> due(instant now) const;
   void note_asked(slot index, question asked);
   void handle_answer(slot from, std::uint64_t sequence, bool calls_us_unreachable, instant now);
@@ -70,7 +70,7 @@ class majority_lease {
   [[nodiscard]] instant serves_until(instant now) const;
   /// Until when the support of at least `count` other members is valid. `count` must be above zero.
   [[nodiscard]] instant supported_until(std::size_t count) const;
-  /// When `due` or `update` may have something new; later than the `now` of the last `update`.
+  /// When to call `due` and `update` again. Always later than the `now` of the last `update`.
   [[nodiscard]] instant next_deadline() const noexcept { return next_; }
 
  private:
@@ -80,11 +80,11 @@ class majority_lease {
     bool counts{false};  ///< it was a member before the latest membership changes
     bool has_answered{false};
     bool is_stopped{false};
-    bool is_silenced{false};  ///< the driver has been told so
+    bool is_silenced{false};  ///< already reported to the driver as silenced
     std::vector<question> asked;
     instant due_at{instant::min()};
     instant supported_at{instant::min()};  ///< send time of the latest ping that it answered with support
-    std::optional<instant> lost_at;        ///< unreachable since
+    std::optional<instant> lost_at;        ///< since when it is unreachable
   };
   /// A member from before a split that was removed while this participant had no majority. It may still be alive.
   struct absent {
@@ -104,7 +104,7 @@ class majority_lease {
   /// Whether this participant knows the members from before the latest changes.
   [[nodiscard]] bool knows_established() const;
   [[nodiscard]] bool has_majority(instant from) const;
-  /// A newcomer's table may be incomplete, so it wins no tie.
+  /// A newcomer's table may be incomplete, so a newcomer loses every tie.
   [[nodiscard]] tie own_tie() const noexcept { return is_settled_ ? tie::lowest_address_wins : tie::loses; }
   [[nodiscard]] duration retry_interval() const noexcept { return lease_ / 20; }
   void settle(instant now);
@@ -123,7 +123,7 @@ class majority_lease {
   std::map<slot, voter> voters_;  // all but this participant
   std::vector<absent> absent_;
   bool is_settled_{false};  // all members were reachable for a while, so all count as established
-  instant calm_since_;      // since then the members have not changed and all have answered
+  instant calm_since_;      // since this time the members have not changed and all have answered
   bool serves_{true};
   std::size_t former_size_;  // 0 once this participant has found its cluster again
   vote_ledger votes_;

@@ -7,7 +7,7 @@ namespace muster::membership {
 
 namespace {
 
-/// FNV-1a, 64 bits (draft-eastlake-fnv): simple to write down in a protocol.
+/// FNV-1a, 64 bits (draft-eastlake-fnv), chosen because a protocol can specify it in a few words.
 std::uint64_t fnv1a(std::string_view text) noexcept {
   std::uint64_t hash = 0xcbf29ce484222325U;
   for (const char letter : text) {
@@ -23,7 +23,7 @@ incarnation make_incarnation(std::uint64_t wall_clock_ms, prng& random, incarnat
   const std::uint64_t chance = random.below(std::uint64_t{1} << random_bits);
   const std::uint64_t made = (wall_clock_ms << random_bits) | chance;
   if (made >= at_least.value() && made != 0) return incarnation{made};
-  // Two processes that retry above the same incarnation should differ too.
+  // Add the random bits here too, so that two processes that retry above the same incarnation get different ones.
   return incarnation{std::max<std::uint64_t>(1, std::max(at_least.value(), at_least.value() + chance))};
 }
 

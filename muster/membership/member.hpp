@@ -27,8 +27,8 @@ using incarnation = strong<struct incarnation_tag, std::uint64_t>;
 struct member {
   std::string name;
   membership::incarnation incarnation;
-  std::string address;   ///< opaque here; empty only for a departed member known by name alone
-  bytes meta;            ///< opaque here, small: roles, versions, ports
+  std::string address;   ///< opaque to this protocol; empty only if just the name of a departed member is known
+  bytes meta;            ///< small and opaque to this protocol: roles, versions, ports
   std::uint64_t key{0};  ///< `identity_key(name, incarnation)`, cached
 
   /// Compares identities only: the address never changes within an incarnation.

@@ -10,7 +10,7 @@
 
 namespace muster::membership {
 
-// A simulation holds a hundred million entries.
+// A simulation holds a hundred million entries, so they must stay small.
 static_assert(sizeof(member_table::entry) <= 24);
 
 member_table::slot member_table::add(member_ptr member, standing state, std::uint32_t counter, prng& random) {
@@ -118,9 +118,9 @@ std::uint64_t member_table::digest_of(const entry& entry) noexcept {
   return mixed(entry.member->key ^ mixed(state + 1));
 }
 
-void member_table::count(const entry& entry, bool in) {
+void member_table::count(const entry& entry, bool is_added) {
   digest_[entry.member->key % buckets_max] ^= digest_of(entry);
-  const auto move = [in](std::size_t& counter) { in ? ++counter : --counter; };
+  const auto move = [is_added](std::size_t& counter) { is_added ? ++counter : --counter; };
   if (entry.standing == standing::unreachable) move(unreachable_);
   if (entry.standing == standing::suspect) move(suspected_);
 }
@@ -142,8 +142,8 @@ std::vector<std::uint64_t> member_table::buckets(std::size_t count) const {
 }
 
 std::size_t member_table::bucket_count() const noexcept {
-  constexpr std::size_t members_a_bucket = 8;
-  return std::clamp<std::size_t>(std::bit_ceil(size_ / members_a_bucket + 1), 1, buckets_max);
+  constexpr std::size_t members_per_bucket = 8;
+  return std::clamp<std::size_t>(std::bit_ceil(size_ / members_per_bucket + 1), 1, buckets_max);
 }
 
 }  // namespace muster::membership

@@ -28,7 +28,7 @@ class member_table {
     member_ptr member;  ///< null if the slot is free
     std::uint32_t counter{0};
     membership::standing standing{standing::alive};
-    bool knows_us{false};  ///< it has answered this incarnation, so a plain ping will do
+    bool knows_us{false};  ///< it has answered this incarnation, so it accepts a `ping` without an introduction
   };
 
   [[nodiscard]] const entry& at(slot index) const { return entries_[index]; }
@@ -83,14 +83,14 @@ class member_table {
 
   /// The hash of the whole table, the same in every process. A suspected member counts as alive.
   [[nodiscard]] std::uint64_t root() const noexcept;
-  /// The digest by buckets: `count` is a power of two, `buckets_max` at most.
+  /// The hashes of `count` buckets. `count` is a power of two, at most `buckets_max`.
   [[nodiscard]] std::vector<std::uint64_t> buckets(std::size_t count) const;
   /// How many buckets suit a table of this size.
   [[nodiscard]] std::size_t bucket_count() const noexcept;
 
  private:
   [[nodiscard]] static std::uint64_t digest_of(const entry& entry) noexcept;
-  void count(const entry& entry, bool in);
+  void count(const entry& entry, bool is_added);
 
   std::vector<entry> entries_;
   std::vector<slot> free_;

@@ -85,7 +85,7 @@ TEST(member_table, digest_differs_when_any_member_differs) {
   EXPECT_EQ(first.root(), second.root());
   second.remove(5);
   second.add(some_member(5, 2), standing::alive, 0, random);
-  EXPECT_NE(first.root(), second.root()) << "another life is another member";
+  EXPECT_NE(first.root(), second.root()) << "another incarnation is another member";
   const auto left = first.buckets(16);
   const auto right = second.buckets(16);
   EXPECT_LE(std::ranges::count_if(
@@ -113,7 +113,7 @@ TEST(member_table, probes_everyone_once_in_each_round_in_changing_order) {
   EXPECT_NE(rounds[1], rounds[2]);
 }
 
-TEST(member_table, probes_a_newcomer_in_the_round_in_which_it_came) {
+TEST(member_table, probes_a_newcomer_in_the_current_round) {
   prng random{3};
   member_table table;
   table.add(some_member(0), standing::alive, 0, random);
@@ -130,7 +130,7 @@ TEST(member_table, probes_a_newcomer_in_the_round_in_which_it_came) {
   EXPECT_TRUE(rest.contains(late));
 }
 
-TEST(member_table, picks_only_what_fits_and_never_itself) {
+TEST(member_table, picks_only_matching_members_and_never_itself) {
   prng random{1};
   member_table table;
   table.add(some_member(0), standing::alive, 0, random);
@@ -156,7 +156,7 @@ TEST(member_pool, shares_equal_members_and_forgets_unused_ones) {
   EXPECT_LE(pool.size(), 1100U);
 }
 
-TEST(incarnation, made_later_is_higher_and_never_below_what_is_asked) {
+TEST(incarnation, made_later_is_higher_and_never_below_the_given_minimum) {
   prng random{1};
   const auto early = make_incarnation(1000, random);
   const auto late = make_incarnation(1001, random);
@@ -197,7 +197,7 @@ news_queue::item news_of(const member_ptr& member, standing state = standing::al
   return {.member = member, .standing = state, .counter = 0, .accuser = {}, .remembered_s = 0};
 }
 
-std::vector<std::string> tell(news_queue& queue, std::size_t space, std::size_t times_max) {
+std::vector<std::string> take_names(news_queue& queue, std::size_t space, std::size_t times_max) {
   std::vector<claim> out;
   queue.take(out, space);
   std::vector<std::string> names;
@@ -215,33 +215,33 @@ TEST(news, sent_least_goes_first_and_then_the_newest) {
   const auto third = some_member(3);
   const std::size_t space = encoded_bytes(to_claim(news_of(first)));
   queue.put(news_of(first));
-  EXPECT_EQ(tell(queue, space, 10), std::vector<std::string>{"n1"});
+  EXPECT_EQ(take_names(queue, space, 10), std::vector<std::string>{"n1"});
   queue.put(news_of(second));
   queue.put(news_of(third));
-  EXPECT_EQ(tell(queue, space, 10), std::vector<std::string>{"n3"});
-  EXPECT_EQ(tell(queue, 2 * space, 10), (std::vector<std::string>{"n2", "n3"}));
+  EXPECT_EQ(take_names(queue, space, 10), std::vector<std::string>{"n3"});
+  EXPECT_EQ(take_names(queue, 2 * space, 10), (std::vector<std::string>{"n2", "n3"}));
 }
 
-TEST(news, is_dropped_when_it_was_told_often_enough_and_begins_anew_when_it_changes) {
+TEST(news, is_dropped_after_enough_transmissions_and_a_change_restarts_the_count) {
   news_queue queue;
   const auto member = some_member(1);
   queue.put(news_of(member));
-  EXPECT_EQ(tell(queue, 1000, 2).size(), 1U);
+  EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
   queue.put(news_of(member, standing::unreachable));
   EXPECT_EQ(queue.size(), 1U) << "one item for each incarnation";
-  EXPECT_EQ(tell(queue, 1000, 2).size(), 1U);
-  EXPECT_EQ(tell(queue, 1000, 2).size(), 1U);
+  EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
+  EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
   EXPECT_TRUE(queue.empty());
 }
 
-TEST(news, beyond_the_space_waits_and_nothing_is_told_twice_in_one_message) {
+TEST(news, that_does_not_fit_stays_queued_and_no_item_is_twice_in_one_message) {
   news_queue queue;
   std::vector<member_ptr> all;
   for (std::uint64_t i = 0; i < 100; ++i) {
     all.push_back(some_member(i));
     queue.put(news_of(all.back()));
   }
-  const auto names = tell(queue, 500, 10);
+  const auto names = take_names(queue, 500, 10);
   EXPECT_GT(names.size(), 10U);
   EXPECT_EQ(std::set<std::string>(names.begin(), names.end()).size(), names.size());
   EXPECT_EQ(queue.size(), 100U);
@@ -289,7 +289,7 @@ RC_GTEST_PROP(news, go_in_the_order_of_a_plain_sorted_list, ()) {
       ++item.times;
     }
     std::erase_if(model, [&](const waiting& item) { return item.times >= times_max; });
-    RC_ASSERT(tell(queue, space_given, times_max) == expected);
+    RC_ASSERT(take_names(queue, space_given, times_max) == expected);
     RC_ASSERT(queue.size() == model.size());
   }
 }
@@ -318,7 +318,7 @@ TEST(suspicion, confirmed_by_k_peers_waits_shortest_and_shrinks_with_each) {
     before = suspicion.deadline();
   }
   EXPECT_EQ(before, instant{milliseconds{400}});
-  EXPECT_FALSE(suspicion.confirm(incarnation{5})) << "more do not count";
+  EXPECT_FALSE(suspicion.confirm(incarnation{5})) << "further confirmations do not count";
 }
 
 TEST(suspicion, by_the_same_accuser_again_is_no_confirmation) {

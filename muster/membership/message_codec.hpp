@@ -17,8 +17,8 @@ inline constexpr version_range supported_versions{.min = 1, .max = 1};
 /// any two builds can at least refuse each other.
 inline constexpr std::uint8_t handshake_version = 0;
 
-/// Writes version, kind, header, fields and news. The caller keeps the fields within their bounds, and limits news and
-/// table with `encoded_bytes`.
+/// Writes version, kind, header, fields and news. The caller must keep the fields within their bounds, and uses
+/// `encoded_bytes` to decide how many claims fit.
 [[nodiscard]] bytes encode(const message& message);
 
 /// How many bytes a claim takes in `message::news` or `records::table`.

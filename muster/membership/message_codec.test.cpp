@@ -118,7 +118,7 @@ class generator {
   std::deque<std::string> texts_;
 };
 
-RC_GTEST_PROP(message_codec, reads_what_it_wrote, ()) {
+RC_GTEST_PROP(message_codec, round_trips_every_message, ()) {
   generator source;
   const message sent = source.message();
   const bytes content = encode(sent);
@@ -149,7 +149,7 @@ RC_GTEST_PROP(message_codec, rejects_or_round_trips_corrupted_bytes, ()) {
   }
 }
 
-RC_GTEST_PROP(message_codec, knows_how_long_a_claim_is, ()) {
+RC_GTEST_PROP(message_codec, encoded_bytes_equals_the_size_of_the_encoded_claim, ()) {
   generator source;
   message message{.from = {.name = "a", .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .news = {}};
   const std::size_t before = encode(message).size();
@@ -230,13 +230,13 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
   EXPECT_EQ(decode(bytes{}).error().code, errc::corrupt);
 }
 
-TEST(message_codec, refuses_what_is_beyond_a_bound) {
+TEST(message_codec, refuses_fields_beyond_their_bounds) {
   const std::string long_name(name_bytes_max + 1, 'n');
   EXPECT_FALSE(decode(
       encode({.from = {.name = long_name, .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .news = {}})));
   EXPECT_FALSE(
       decode(encode({.from = {.name = "", .incarnation = incarnation{1}, .to = {}}, .body = gossip{}, .news = {}})))
-      << "a name has at least a letter";
+      << "a name has at least one byte";
   EXPECT_FALSE(
       decode(encode({.from = {.name = "a", .incarnation = incarnation{0}, .to = {}}, .body = gossip{}, .news = {}})))
       << "no process has the incarnation 0";

@@ -28,15 +28,16 @@ struct claim {
   membership::incarnation incarnation;
   std::uint32_t counter{0};    ///< SWIM's incarnation number: raised by the member itself to refute; 0 when final
   std::string_view address{};  ///< set in `alive` claims and for current members in `records`
-  byte_view meta{};            ///< likewise
-  membership::incarnation accuser{};  ///< suspect: the member whose probe failed; distinguishes confirmations
-  std::uint32_t remembered_s{0};      ///< final claims: how long the sender will remember it
+  byte_view meta{};            ///< set whenever `address` is
+  /// For `suspect`: the member whose probe failed, so that confirmations can be counted.
+  membership::incarnation accuser{};
+  std::uint32_t remembered_s{0};  ///< for final claims: how long the sender will remember the claim
 
   friend bool operator==(const claim& left, const claim& right) noexcept;
 };
 
-/// The sender and the intended receiver. `to` is zero in messages to a bare address. It keeps a process from answering
-/// for its predecessor.
+/// The sender and the intended receiver. `to` keeps a process from answering messages meant for its predecessor. It is
+/// zero if the sender knows only the receiver's address.
 struct header {
   std::string_view name;
   membership::incarnation incarnation;
@@ -51,7 +52,7 @@ struct version_range {
   friend bool operator==(const version_range&, const version_range&) = default;
 };
 
-/// The data that a stranger needs, besides the header, to become a member.
+/// The data, besides the header, that a stranger (a process that is not a member) sends to become a member.
 struct introduction {
   std::string_view cluster;
   version_range versions;
@@ -61,7 +62,7 @@ struct introduction {
   friend bool operator==(const introduction& left, const introduction& right) noexcept;
 };
 
-// --- From members only. All of these carry news at their end. ---
+// --- Accepted from members only. Each of these messages carries news at its end. ---
 
 /// A direct probe, answered by `ack`.
 struct ping {
@@ -128,8 +129,8 @@ struct refused {
   friend bool operator==(const refused&, const refused&) = default;
 };
 
-/// The answer to `hello` (compare). Without buckets: our tables are equal. A member belongs to the bucket
-/// `identity_key % buckets.size()`, the size being a power of two.
+/// The answer to `hello` (compare). It has no buckets if the two tables are equal. Otherwise their number is a power of
+/// two, and a member belongs to the bucket `identity_key % buckets.size()`.
 struct digest {
   std::uint64_t sequence{0};
   introduction sender;
@@ -139,9 +140,9 @@ struct digest {
 
 inline constexpr std::size_t buckets_max = 128;
 
-/// A part of a table. Parts are independent; the next comparison repairs a lost one.
+/// A part of a table. Each part can be merged on its own. If one is lost, the next comparison repairs the difference.
 struct records {
-  std::uint64_t sequence{0};  ///< that of the `hello` or `digest` it answers
+  std::uint64_t sequence{0};  ///< the sequence number of the `hello` or `digest` that it answers
   introduction sender;
   bool is_last{true};
   /// Requests the receiver's records of some of `bucket_count` buckets (0: no request). `wanted_low` and `wanted_high`

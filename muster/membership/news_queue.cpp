@@ -65,7 +65,7 @@ void news_queue::take_out(slot index) {
 }
 
 void news_queue::take(std::vector<claim>& into, std::size_t space_bytes) {
-  // If an item does not fit, a later and smaller one may. The search ends after a few that do not.
+  // If an item does not fit, a later and smaller one may. The search ends after a few items that do not fit.
   int misfits_left = 8;
   for (std::deque<slot>& level : by_transmissions_) {
     // A long queue does not fit in the CPU cache, so prefetch the next items.

@@ -57,7 +57,7 @@ class news_queue {
   std::vector<queued_item> items_;
   std::vector<slot> free_;
   slot_index by_member_;
-  std::vector<std::deque<slot>> by_transmissions_;  // indexed by transmissions; each newest first
+  std::vector<std::deque<slot>> by_transmissions_;  // indexed by the number of transmissions; newest item first
   std::vector<slot> taken_;                         // in the order taken
   std::uint64_t next_age_{~std::uint64_t{0}};
 };

@@ -15,53 +15,54 @@
 namespace muster::membership {
 
 /// The identity of a process, and the timing and bounds of the protocol. The defaults tolerate a pause of 2 s and
-/// detect a silent member within 5 s in a cluster of ten. Vocabulary and formulas: SWIM (Das, Gupta, Motivala, DSN
-/// 2002) and Lifeguard (Dadgar, Phillips, Currey, DSN 2018).
+/// detect a silent member within 5 s in a cluster of ten. The terms and formulas come from SWIM (Das, Gupta, Motivala,
+/// DSN 2002) and Lifeguard (Dadgar, Phillips, Currey, DSN 2018).
 struct options {
   std::string name;                     ///< unique in the cluster; not empty, name_bytes_max at most
-  membership::incarnation incarnation;  ///< `make_incarnation`; not zero
+  membership::incarnation incarnation;  ///< from `make_incarnation`; not zero
   std::string address;                  ///< how others reach this process; not empty, address_bytes_max at most
   bytes meta;                           ///< shown to all members; meta_bytes_max at most
   std::string cluster;                  ///< a process of another cluster is refused; not empty
-  /// The addresses to join; may include this process's own. If empty, it starts a cluster that others may join.
+  /// The addresses to join, which may include this process's own. Without seeds, the process starts a new cluster.
   std::vector<std::string> seeds;
   /// From `rejoin::invited_by`; may be empty. The first join attempt goes only to this address. After a split the seeds
-  /// may be on the other side, and joining both sides at once would carry news of removals across.
+  /// may be on the other side, and joining both sides at once would carry news of removals from one side to the other.
   std::string invited_by;
   /// True if this process has never been a member. It then replaces a member with the same name, even if its clock
   /// is behind. False after `ready::rejoin`, so that two processes do not keep replacing each other.
   bool has_just_started{true};
   /// With keep_majority, after `ready::must_leave` or `ready::rejoin`: the last `status::size_to_remember`. The process
-  /// serves only after a member of the majority, or more than half of this number, has answered it.
+  /// serves only after a member of the majority supports it, or after more than half of this number of members have
+  /// met.
   std::size_t former_size{0};
-  /// After a split, the side without a majority of the previous members gets `ready::must_leave`. It stops serving
+  /// If true, the side of a split without a majority of the previous members gets `ready::must_leave`. It stops serving
   /// (`ready::serves`) before the other side may take over (`ready::silenced`). Every member pings every other one six
-  /// times per majority_delay, which suits tens of members, not thousands. Steady clocks must run on while a process is
-  /// stopped, a suspended machine included. docs/protocols/membership.md has the guarantee and its limits.
+  /// times per majority_delay, which suits tens of members, not thousands. Steady clocks must keep running while a
+  /// process is paused or its machine is suspended. docs/protocols/membership.md states the guarantee and its limits.
   bool keep_majority{false};
 
   // Failure detection.
   duration probe_interval{std::chrono::milliseconds{300}};  ///< one member is probed per interval
   /// How long to wait for a direct probe, and then again for the indirect probes.
   duration probe_timeout{std::chrono::milliseconds{300}};
-  std::size_t indirect_probes{3};  ///< k: members asked to probe one that did not answer
+  std::size_t indirect_probes{3};  ///< SWIM's k: how many members are asked to probe a silent member
   /// A suspect becomes unreachable after suspicion_time * max(1, log10(members)) if enough members confirm the
-  /// suspicion, and after suspicion_max_factor times that if none does. It can refute until then, so a shorter pause
-  /// (garbage collection, a loaded host, VM migration) is harmless. A killed process is still detected at once, because
-  /// its host refuses connections.
+  /// suspicion. Without any confirmation it takes suspicion_max_factor times as long. The suspect can refute until
+  /// then, so a shorter pause (garbage collection, a loaded host, VM migration) is harmless. A killed process is still
+  /// detected immediately, because its host refuses connections.
   duration suspicion_time{std::chrono::seconds{2}};
   double suspicion_max_factor{1.5};
   std::size_t suspicion_confirmations{3};  ///< confirmations needed for the shortest timeout
   std::size_t awareness_max{8};            ///< a slow process multiplies its probe timeout by up to 1 + this
   duration removal_timeout{std::chrono::seconds{60}};  ///< an unreachable member is removed after this time
-  /// A process that misses a deadline by this much assumes that it was paused, and does not blame others.
+  /// A process that misses a deadline by this much assumes that it was paused, and suspects no member for it.
   duration pause_threshold{std::chrono::seconds{1}};
 
   // Dissemination.
   duration gossip_interval{std::chrono::milliseconds{100}};  ///< while there is news
   std::size_t gossip_fanout{3};
   std::size_t retransmit_factor{4};  ///< lambda: each member sends news lambda * log10(members + 1) times
-  duration sync_interval{std::chrono::seconds{10}};  ///< between table comparisons with a random member
+  duration sync_interval{std::chrono::seconds{10}};  ///< the time between table comparisons with a random member
   /// The time between attempts to contact unreachable members, removed members and seeds that are not members.
   duration heal_interval{std::chrono::seconds{5}};
   /// How long a removed incarnation is remembered. Stale news must not circulate for longer.
@@ -72,7 +73,7 @@ struct options {
   duration join_retry_max{std::chrono::seconds{10}};
   duration leave_timeout{std::chrono::seconds{2}};  ///< the longest that `leave` waits for confirmations
   /// With keep_majority: how long members must be unreachable before the smaller side leaves. Must be shorter than
-  /// removal_timeout. A member stops serving after half of it without answers from a majority.
+  /// removal_timeout. A member stops serving when no majority has answered it for half of this time.
   duration majority_delay{std::chrono::seconds{10}};
 
   // Size limits.
@@ -80,14 +81,14 @@ struct options {
   std::size_t chunk_bytes_max{std::size_t{16} * 1024};  ///< a part of a table; 2048 to 65,536
   std::size_t members_max{20'000};
   std::size_t removed_max{16'384};         ///< removed incarnations that are remembered
-  std::size_t former_addresses_max{1024};  ///< of removed members, tried again so that partitions heal
+  std::size_t former_addresses_max{1024};  ///< addresses of removed members, retried so that partitions heal
   std::size_t seeds_max{64};
 
   /// Shared by the participants of a simulation. If null, every participant makes its own member objects.
   member_pool* pool{nullptr};
 };
 
-/// `invalid_argument` with one sentence that names the option, its value and what is allowed.
+/// Fails with `invalid_argument` and a message that names the option, its value and the allowed values.
 [[nodiscard]] result<void> validate(const options& options);
 
 }  // namespace muster::membership

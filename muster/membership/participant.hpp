@@ -44,25 +44,25 @@ class participant {
   /// `authenticated_name` is the sender's name from its certificate, or empty if the transport has none. A message that
   /// claims another name is counted and dropped.
   void handle_message(byte_view content, std::string_view authenticated_name, instant now);
-  /// The connection to a peer broke without a graceful close. Starts direct and indirect probes at once.
+  /// The connection to a peer broke without a graceful close. Starts direct and indirect probes immediately.
   void handle_connection_lost(std::string_view address, instant now);
-  /// The host of `address` refused a connection: no process listens there. If all indirect probes find the same, the
-  /// member becomes unreachable at once.
+  /// The host of `address` refused a connection, so no process listens there. If all indirect probes are refused too,
+  /// the member becomes unreachable immediately.
   void handle_connection_refused(std::string_view address, instant now);
-  /// Leaves gracefully: tells the others, then reports `ready::left` within `options::leave_timeout`.
+  /// Leaves gracefully: notifies other members, then reports `ready::left` within `options::leave_timeout`.
   void handle_leave(instant now);
   void handle_tick(instant now);
 
-  /// Returns a message that introduces this participant to a member. Send it first, because members drop other traffic
-  /// from strangers. Empty once the member has shown that it knows this incarnation.
+  /// Returns a message that introduces this participant to a member. Send it before any other traffic, because members
+  /// drop traffic from strangers. The result is empty once the member has shown that it knows this incarnation.
   [[nodiscard]] bytes introduction_to(const member& target);
 
   [[nodiscard]] ready poll_ready(instant now);
-  /// When `handle_tick` is due; `instant_never` once ended.
+  /// When to call `handle_tick` next; `instant_never` once this participant has ended.
   [[nodiscard]] instant next_deadline() const;
   /// When this participant stops serving if it gets no more input. Without `keep_majority`: `instant_never`.
   [[nodiscard]] instant serves_until(instant now) const;
-  /// Until when it has valid votes of at least `count` other members. Without `keep_majority`: `instant_never`.
+  /// Until when at least `count` other members support this participant. Without `keep_majority`: `instant_never`.
   [[nodiscard]] instant supported_until(std::size_t count) const;
 
   [[nodiscard]] const member_ptr& self() const noexcept;
@@ -73,7 +73,7 @@ class participant {
   [[nodiscard]] member_ptr find_at(std::string_view address) const;
   /// The state of exactly this incarnation. Empty if it is not a member.
   [[nodiscard]] std::optional<member_state> state_of(std::string_view name, incarnation number) const;
-  /// Whether this incarnation has left or was removed within the horizon.
+  /// Whether this incarnation has left or was removed within `options::removed_horizon`.
   [[nodiscard]] bool is_removed(std::string_view name, incarnation number) const;
   [[nodiscard]] membership::status status() const;
 

@@ -30,7 +30,7 @@ class cluster_of : public network {
   std::vector<std::string> all;
 };
 
-TEST(partition, shorter_than_removal_heals_by_itself_and_everyone_keeps_its_incarnation) {
+TEST(partition, shorter_than_removal_heals_and_every_member_keeps_its_incarnation) {
   cluster_of net{6};
   net.split({"n00", "n01", "n02"});
   net.run(seconds{40});
@@ -43,7 +43,7 @@ TEST(partition, shorter_than_removal_heals_by_itself_and_everyone_keeps_its_inca
   EXPECT_EQ(net.rejoins(), 0U);
 }
 
-TEST(partition, that_heals_does_not_let_members_of_one_side_flicker_for_each_other) {
+TEST(partition, that_heals_makes_no_member_unreachable_on_its_own_side) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     cluster_of net{10, seed};
     const std::vector<std::string> side{net.all.begin(), net.all.begin() + 5};
@@ -60,7 +60,7 @@ TEST(partition, that_heals_does_not_let_members_of_one_side_flicker_for_each_oth
   }
 }
 
-TEST(partition, longer_than_removal_brings_only_the_smaller_side_back_as_new) {
+TEST(partition, longer_than_removal_makes_only_the_smaller_side_rejoin) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     cluster_of net{5, seed};
     net.split({"n03", "n04"});
@@ -71,11 +71,11 @@ TEST(partition, longer_than_removal_brings_only_the_smaller_side_back_as_new) {
     EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, seconds{15})) << seed;
     EXPECT_EQ(net.at("n03").rejoins, 1U);
     EXPECT_EQ(net.at("n04").rejoins, 1U);
-    EXPECT_EQ(net.rejoins(), 2U) << "the larger side keeps all it has";
+    EXPECT_EQ(net.rejoins(), 2U) << "the larger side keeps its incarnations";
   }
 }
 
-TEST(partition, into_equal_sides_brings_back_the_side_without_the_lowest_address) {
+TEST(partition, into_equal_sides_makes_the_side_without_the_lowest_address_rejoin) {
   cluster_of net{6};
   net.split({"n00", "n03", "n04"});
   net.run(minutes{5});
@@ -111,7 +111,7 @@ TEST(partition, into_many_pieces_heals) {
   EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, minutes{1}));
 }
 
-TEST(removed, incarnations_do_not_come_back_by_an_old_table) {
+TEST(removed, incarnations_do_not_come_back_through_an_old_table) {
   cluster_of net{4};
   net.pause("n03");  // its table keeps n01 alive
   net.run(seconds{1});
@@ -164,7 +164,7 @@ TEST(majority, counts_the_members_known_before_the_split) {
   EXPECT_TRUE(net.at("n02").must_leave);
 }
 
-TEST(majority, one_that_had_to_leave_joins_again_when_the_split_is_over) {
+TEST(majority, a_member_that_had_to_leave_joins_again_when_the_split_is_over) {
   cluster_of net{5, 1, true};
   net.split({"n00", "n01"});
   net.run(minutes{3});
@@ -191,7 +191,7 @@ TEST(leaving, is_announced_to_all_and_not_followed_by_unreachable_or_removed) {
   }
 }
 
-TEST(leaving, alone_is_done_at_once) {
+TEST(leaving, finishes_immediately_for_a_lone_member) {
   network net;
   net.start("a");
   net.leave("a");

@@ -12,7 +12,7 @@ void participant::protocol::probe_next() {
   }
   next_probe_ = now_ + options_.probe_interval;
   // Random probing can leave a member unprobed for seconds. So every second probe goes to the next member on a ring.
-  // Each member then has a permanent watcher, which bounds the detection time.
+  // Each member then has a permanent watcher, which limits the detection time.
   const slot neighbour = watch_turn_ ? watched() : none;
   watch_turn_ = !watch_turn_;
   if (const slot index = neighbour != none ? neighbour : table_.next_to_probe(random_); index != none) {
@@ -92,8 +92,8 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   if (found == probes_.end() || found->second.asked) return;
   probe& probe = found->second;
   const member_ptr target = probe.target;
-  // An unreachable member is probed indirectly only to confirm a refused connection. Otherwise only its own answer
-  // counts, and members that still reach it need not be told.
+  // An unreachable member is probed indirectly only to confirm a refused connection. Otherwise that is useless, because
+  // only its own refutation makes it reachable again.
   const slot subject = table_.find(*target);
   const bool is_unreachable = subject != none && table_.at(subject).standing == standing::unreachable;
   if (subject == none || (is_unreachable && !(lease_ && probe.refused))) return;
@@ -106,9 +106,9 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
            (probing == probe_of_.end() || !probes_.at(probing->second).asked) &&
            std::ranges::none_of(probe.relays, [&](const relay& other) { return *other.member == *entry.member; });
   };
-  std::optional<claim> held = is_unreachable ? std::nullopt : accusation_of(subject);
-  if (held) {
-    held->accuser = {};  // so that it does not count as another confirmation
+  std::optional<claim> accusation = is_unreachable ? std::nullopt : accusation_of(subject);
+  if (accusation) {
+    accusation->accuser = {};  // so that the relay does not count it as another confirmation
   }
   const std::size_t already = probe.relays.size();
   while (probe.relays.size() < already + options_.indirect_probes) {
@@ -117,7 +117,7 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
     probe.relays.push_back({.member = table_.at(index).member});
     send(probe.relays.back().member,
          ping_request{.sequence = sequence, .name = target->name, .incarnation = target->incarnation}, traffic::probe,
-         held);
+         accusation);
   }
 }
 
@@ -148,8 +148,8 @@ void participant::protocol::probe_failed(std::uint64_t sequence) {
       break;
     }
     case standing::suspect:
-      if (auto& held = suspicions_.at(index); held.confirm(self_->incarnation)) {
-        at(held.deadline(), timer_kind::suspicion_ends, index);
+      if (auto& ongoing = suspicions_.at(index); ongoing.confirm(self_->incarnation)) {
+        at(ongoing.deadline(), timer_kind::suspicion_ends, index);
         announce(index, self_->incarnation);
       }
       break;
@@ -195,9 +195,9 @@ void participant::protocol::end_relayed_probe(std::uint64_t sequence, bool refus
 }
 
 void participant::protocol::ask_challenged() {
-  constexpr std::size_t at_once = 16;  // in batches: after a long split there may be thousands
+  constexpr std::size_t batch_size = 16;  // after a long split there may be thousands of challenges
   next_challenge_ = instant_never;
-  for (std::size_t i = 0; i < at_once && !challenged_.empty(); ++i) {
+  for (std::size_t i = 0; i < batch_size && !challenged_.empty(); ++i) {
     const member_ptr member = std::move(challenged_.back());
     challenged_.pop_back();
     if (const slot index = table_.find(*member); index != none && table_.at(index).standing == standing::alive) {

@@ -23,7 +23,7 @@ participant::protocol::protocol(options options, prng& random, instant now)
       awareness_{options_.awareness_max},
       driver_now_{now},
       now_{now},
-      // A random start, so that answers to a previous incarnation do not match.
+      // Start at a random number, so that answers to a previous incarnation do not match.
       sequence_{random_.below(std::uint64_t{1} << 14U)},
       join_delay_{options_.join_retry_min} {
   table_.add(self_, standing::alive, 0, random_);
@@ -43,8 +43,9 @@ void participant::protocol::advance(instant now) {
   if (now <= driver_now_) {
     return;  // if the clock jumps back, time stands still until it catches up
   }
-  // A long-missed deadline means that this process was paused and has unread messages. Subtract the pause and one probe
-  // timeout, so that it reads the answers before it suspects a member.
+  // A deadline that was missed by a long time means that this process was paused and has unread messages. Subtract the
+  // pause and one probe timeout from the internal time, so that the process reads the answers before it suspects a
+  // member.
   const instant due = next_internal();
   if (due != instant_never && now - paused_total_ > due + options_.pause_threshold) {
     const duration late = (now - paused_total_) - due;
@@ -79,8 +80,8 @@ void participant::protocol::at(instant when, timer_kind kind, std::uint64_t id) 
   timers_.push({.at = when, .kind = kind, .id = id});
 }
 
-duration participant::protocol::jittered(duration about) {
-  const auto span = static_cast<std::uint64_t>(about.count());
+duration participant::protocol::jittered(duration mean) {
+  const auto span = static_cast<std::uint64_t>(mean.count());
   return duration{static_cast<duration::rep>(span / 2 + random_.below(span + 1))};
 }
 
@@ -202,7 +203,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   };
   put_first(first);
   if (const slot index = table_.find(*to); index != none) {
-    put_first(accusation_of(index));  // so that it can refute (Lifeguard, section IV-C: the buddy system)
+    put_first(accusation_of(index));  // so that the receiver can refute it (Lifeguard, section IV-C: the buddy system)
     if (lease_) lease_->votes().note_sent(*to, driver_now_);
   }
   const bool is_vote = lease_ && std::holds_alternative<ack>(out.body);
@@ -210,7 +211,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   for (const claim& item : more) {
     put_first(item);
   }
-  if (is_vote && !all_fit) out.body = gossip{};  // an answer without all its objections would count as consent
+  if (is_vote && !all_fit) out.body = gossip{};  // an `ack` that lacks a correction would count as a confirmation
   news_.take(out.news, space);
   bytes content = encode(out);
   news_.mark_sent(options_.retransmit_factor *
@@ -239,7 +240,7 @@ void participant::protocol::queue_news(news_queue::item news) {
   }
   news_.put(std::move(news));
   if (next_gossip_ == instant_never) {
-    // After a quiet period news goes out at once, so a single change does not wait at any hop.
+    // After a quiet period, news is sent immediately, so a single change does not wait at any hop.
     next_gossip_ = last_gossip_ == instant::min() ? now_ : std::max(now_, last_gossip_ + options_.gossip_interval);
   }
 }

@@ -59,8 +59,8 @@ class participant::protocol {
   /// How a claim arrived. This decides how far it is trusted and whether it is passed on.
   enum class claim_source : std::uint8_t {
     first_hand,  ///< from the member that it is about
-    news,        ///< gossip: fresh
-    table,       ///< an exchange of tables: may be as old as the last contact of two sides
+    news,        ///< from gossip, so it is recent
+    table,       ///< from an exchange of tables, so it may be as old as the start of a split
     own_join,    ///< the table received on joining; the other members know it already
   };
 
@@ -84,8 +84,8 @@ class participant::protocol {
   /// One probe under way.
   struct probe {
     member_ptr target;
-    bool introduced{false};    ///< it was a `hello`, which carries no claim
-    bool challenge{false};     ///< it carries the suspicion of the target
+    bool introduced{false};    ///< the probe is a `hello`, which carries no claim
+    bool challenge{false};     ///< the probe carries a suspicion for the target to refute
     bool asked{false};         ///< indirect probes were requested
     bool refused{false};       ///< our own attempt was refused
     std::uint8_t repeated{0};  ///< resends after a broken connection
@@ -118,7 +118,7 @@ class participant::protocol {
   void fire(const timer& due);
   [[nodiscard]] instant next_internal() const;
   void at(instant when, timer_kind kind, std::uint64_t id);
-  [[nodiscard]] duration jittered(duration about);
+  [[nodiscard]] duration jittered(duration mean);
 
   [[nodiscard]] header header_to(incarnation to) const noexcept;
   [[nodiscard]] introduction introduce() const noexcept;
@@ -158,7 +158,7 @@ class participant::protocol {
   void remove(slot index, standing state);
   void announce(slot index, incarnation accuser = {});
   void announce_departure(const member_ptr& member, standing state);
-  /// Asks a member that is alive here to refute another table's suspicion.
+  /// Asks a member to refute another table's accusation. The member is alive in the local table.
   void challenge(const member_ptr& member);
   void refute(std::uint32_t counter);
   /// The claim that refutes a suspicion of this participant.
@@ -170,7 +170,8 @@ class participant::protocol {
 
   // --- probing.cpp ---
   void probe_next();
-  /// Watches this member if it is reachable and closer on the ring than the currently watched one.
+  /// Each participant watches (regularly probes) the next reachable member on a ring. This member becomes the watched
+  /// one if it is reachable and closer on the ring.
   void consider_watching(slot index);
   [[nodiscard]] slot watched();
   void start_probe(slot index, bool urgent, bool challenge = false);
@@ -215,9 +216,10 @@ class participant::protocol {
   [[nodiscard]] claim claim_of(const vote_ledger::statement& stated) const;
   [[nodiscard]] claim final_claim(const member& member, standing state) const;
   void ask_for_vote(slot index);
-  /// Notes which members the sender knows. Returns corrections of its outdated claims; the answer confirms the rest.
+  /// Notes which members the sender knows, and returns corrections of its outdated claims. The answer to the ping
+  /// implicitly confirms all claims that it does not correct.
   [[nodiscard]] std::vector<claim> review_ping(const member& from, std::span<const claim> news);
-  /// If this participant must not support the asker: the claim that says so in the answer.
+  /// Returns the claim with which an answer denies support to `asker`. Empty if this participant may support it.
   [[nodiscard]] std::optional<claim> refusal_of_support(const member& asker) const;
   void update_lease();
 
@@ -250,7 +252,7 @@ class participant::protocol {
 
   std::uint64_t sequence_;
   slot watched_{none};     // the next reachable member on the ring of identity keys; none: not looked up yet
-  bool watch_turn_{true};  // whether the next probe goes to it
+  bool watch_turn_{true};  // whether the next probe goes to `watched_`
   std::unordered_map<std::uint64_t, probe> probes_;
   std::unordered_map<const member*, std::uint64_t> probe_of_;
   std::unordered_map<std::uint64_t, relayed_probe> relayed_probes_;
@@ -272,7 +274,7 @@ class participant::protocol {
   bool accused_{false};                        // the current message calls this participant suspect or unreachable
 
   std::uint64_t version_{1};
-  std::uint64_t shown_version_{1};  // of the last `ready::members_changed`
+  std::uint64_t shown_version_{1};  // the version at the last `ready::members_changed`
   mutable std::shared_ptr<const member_list> list_;
 };
 

@@ -16,7 +16,7 @@ namespace muster::membership {
 /// The traffic class. The driver keeps probes apart from bulk data, so that a large table delays no probe.
 enum class traffic : std::uint8_t { probe, gossip, bulk };
 
-/// A message to send, at most once and without waiting. It may be dropped when the peer's queue is full.
+/// A message to send, at most once and without blocking. The driver may drop it when the peer's queue is full.
 struct outgoing {
   member_ptr to;        ///< if null, the message goes to `address`
   std::string address;  ///< set only if `to` is null
@@ -51,7 +51,7 @@ struct join_refusal {
   std::string sentence;  ///< the problem and its remedy
 };
 
-/// The effects for the driver to carry out, in any order. If `ended()`, they are this participant's last.
+/// The effects for the driver to carry out, in any order. If `ended()` is true, no more effects follow.
 struct ready {
   std::vector<outgoing> messages;
   std::vector<event> events;
@@ -65,16 +65,16 @@ struct ready {
   std::optional<bool> serves;
   /// Unreachable members that have certainly stopped serving, so their work may be taken over. This holds until the
   /// member is reachable again or this process stops serving. When serving resumes, they are reported again. Without
-  /// keep_majority every unreachable member is reported at once.
+  /// keep_majority every unreachable member is reported immediately.
   std::vector<member_ptr> silenced;
   /// The graceful leave is done. Nothing follows.
   bool left{false};
   /// The owner must replace this participant. Nothing follows.
   std::optional<membership::rejoin> rejoin;
-  /// keep_majority: this side must stop serving; the sentence says why. Nothing follows; the owner may come back as
-  /// after `rejoin`.
+  /// With keep_majority: this side of a split must stop serving, and the string gives the reason. Nothing follows. The
+  /// owner may make a new participant, as after `rejoin`.
   std::optional<std::string> must_leave;
-  /// Another living process uses this one's name, at another address; the sentence says where. Nothing follows.
+  /// Another running process uses this one's name. The string is a message with its address. Nothing follows.
   std::optional<std::string> replaced;
 
   [[nodiscard]] bool ended() const noexcept { return left || rejoin || must_leave || replaced; }

@@ -14,8 +14,8 @@ constexpr std::size_t relayed_probes_max = 1024;
 void participant::protocol::receive(const message& message) {
   const header& from = message.from;
   if (from.name == self_->name && from.incarnation == self_->incarnation) {
-    // Our own message came back. It must not count as an answer, since another host may use the same address
-    // (172.17.0.1). If it was sent to a seed, that seed is an alias of this process.
+    // Our own message came back. It must not count as an answer, because the intended receiver may use the same address
+    // on another host (such as 172.17.0.1). If the message was sent to a seed, that seed is an alias of this process.
     if (const auto* greeting = std::get_if<hello>(&message.body)) {
       if (const auto asked = questions_.find(greeting->sequence); asked != questions_.end()) {
         for (seed& seed : seeds_) {
@@ -66,8 +66,8 @@ void participant::protocol::receive_from_removed(departed::record& from, const m
 void participant::protocol::receive_from_stranger(const message& message) {
   if (const auto* greeting = std::get_if<hello>(&message.body)) {
     handle_hello(message, *greeting);
-  } else if (const auto* no = std::get_if<refused>(&message.body)) {
-    handle_refused(*no);
+  } else if (const auto* rejection = std::get_if<refused>(&message.body)) {
+    handle_refused(*rejection);
   } else if (const auto* theirs = std::get_if<digest>(&message.body); theirs && answers_question(theirs->sequence)) {
     handle_digest(message, *theirs);
   } else if (const auto* part = std::get_if<records>(&message.body); part && answers_question(part->sequence)) {
@@ -111,7 +111,8 @@ void participant::protocol::receive_from_member(slot from, const message& messag
         }
       },
       message.body);
-  // The accuser may have missed a refutation that is no longer gossiped. An `ack` to a ping already carries it.
+  // The accuser may have missed a refutation that is no longer gossiped, so send it again. After a ping this is
+  // unnecessary, because the `ack` carries the refutation.
   if (accused_ && phase_ != phase::ended && !std::holds_alternative<ping>(message.body)) {
     send(sender, gossip{}, traffic::gossip, refutation());
   }

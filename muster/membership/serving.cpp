@@ -36,13 +36,13 @@ void participant::protocol::ask_for_vote(slot index) {
                    traffic::probe);
     return lease_->note_asked(index, std::move(asked));
   }
-  // The present counter tells the voter which accusations this participant has refuted.
+  // The current counter shows the voter which accusations this participant has refuted.
   const claim own{.standing = standing::alive,
                   .name = self_->name,
                   .incarnation = self_->incarnation,
                   .counter = table_.at(member_table::self).counter};
-  const auto held = accusation_of(index);
-  std::size_t space = news_bytes_max() - encoded_bytes(own) - (held ? encoded_bytes(*held) : 0);
+  const auto accusation = accusation_of(index);
+  std::size_t space = news_bytes_max() - encoded_bytes(own) - (accusation ? encoded_bytes(*accusation) : 0);
   std::vector<claim> claims;
   for (auto& stated : lease_->votes().statements_for(*voter.member, driver_now_)) {
     const claim next = claim_of(stated);
@@ -84,7 +84,7 @@ std::optional<claim> participant::protocol::refusal_of_support(const member& ask
   if (phase_ != phase::leaving && table_.find(asker) != none && lease_->may_support(asker, driver_now_)) {
     return std::nullopt;
   }
-  // With the lowest counter, so that the asker has to refute it once at most.
+  // The claim has the lowest counter, so that the asker has to refute it at most once.
   return claim{.standing = standing::unreachable, .name = asker.name, .incarnation = asker.incarnation, .counter = 0};
 }
 

@@ -48,7 +48,7 @@ TEST(serving, stops_on_the_smaller_side_before_the_larger_one_may_take_over) {
   EXPECT_EQ(net.serving(), 3U);
 }
 
-TEST(serving, of_a_killed_process_may_be_taken_over_at_once) {
+TEST(serving, of_a_killed_process_may_be_taken_over_immediately) {
   for (const std::size_t count : {2U, 3U, 10U}) {
     majority_cluster net{count};
     net.crash("n01");
@@ -71,7 +71,7 @@ TEST(serving, ends_in_the_first_turn_of_a_process_that_was_stopped_for_longer_th
   EXPECT_TRUE(net.run_until([&] { return net.serving() == 5; }, seconds{15}));
 }
 
-TEST(serving, goes_on_when_one_of_three_is_restarted_while_another_host_is_dead) {
+TEST(serving, continues_when_one_of_three_is_restarted_while_another_host_is_dead) {
   majority_cluster net{3};
   net.run(minutes{2});
   net.isolate("n02");
@@ -118,7 +118,7 @@ TEST(serving, is_not_done_on_both_sides_when_one_gains_members_that_the_other_ne
   EXPECT_FALSE(net.run_until([&] { return net.at("n02").serves; }, seconds{30}));
 }
 
-TEST(serving, goes_on_without_a_gap_while_members_join_and_a_dead_host_is_removed) {
+TEST(serving, continues_without_a_gap_while_members_join_and_a_dead_host_is_removed) {
   majority_cluster net{3};
   const auto has_gap = [&] { return !net.at("n01").serves || !net.at("n02").serves; };
   net.isolate("n00");
@@ -153,7 +153,7 @@ TEST(serving, leaves_no_deadline_in_the_past_while_a_leave_is_unconfirmed) {
     ASSERT_GT(leaving.next_deadline(), now);
 }
 
-TEST(serving, without_keep_majority_an_unreachable_member_is_silenced_at_once) {
+TEST(serving, without_keep_majority_an_unreachable_member_is_silenced_immediately) {
   network net;
   net.start_all(names(3));
   net.run(seconds{10});
@@ -233,10 +233,13 @@ class random_faults {
 };
 
 TEST(serving, is_never_done_on_two_sides_of_a_split) {
-  const char* const item = std::getenv("MUSTER_SEED");
-  const char* const many = std::getenv("MUSTER_SEEDS");
-  const std::uint64_t first = item != nullptr ? std::stoull(item) : 1;
-  const std::uint64_t count = many != nullptr ? std::stoull(many) : item != nullptr ? 1 : tests::sanitized ? 3 : 30;
+  const char* const one_seed = std::getenv("MUSTER_SEED");
+  const char* const seed_count = std::getenv("MUSTER_SEEDS");
+  const std::uint64_t first = one_seed != nullptr ? std::stoull(one_seed) : 1;
+  const std::uint64_t count = seed_count != nullptr ? std::stoull(seed_count)
+                              : one_seed != nullptr ? 1
+                              : tests::sanitized    ? 3
+                                                    : 30;
   for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
     random_faults{seed}.run();
     if (HasFailure()) std::cout << "replay with MUSTER_SEED=" << seed << "\n";

@@ -13,8 +13,8 @@
 namespace muster::membership {
 
 /// A hash index from 64-bit keys to the slots of a table. It stores no keys; the table computes them from slots. A cell
-/// takes four bytes, because a simulation has indexes for 10,000 participants. Eight of its bits come from the key and
-/// filter out most mismatches.
+/// takes only four bytes, because a simulation has indexes for 10,000 participants. Eight bits of a cell come from the
+/// key and filter out most mismatches.
 ///
 /// Uses linear probing. Erasing moves later cells back, so there are no tombstones (Knuth, The Art of Computer
 /// Programming, volume 3, section 6.4, algorithm R).
@@ -22,7 +22,7 @@ class slot_index {
  public:
   using slot = std::uint32_t;
   static constexpr slot none = 0xffffffffU;
-  /// An exclusive bound.
+  /// Every slot is below this number.
   static constexpr slot slots_max = 0x00ffffffU;
 
   /// The slot with this key for which `matches(slot)` is true, or `none`.
@@ -61,7 +61,7 @@ class slot_index {
       hole = next(hole);
     }
     for (std::size_t at = next(hole); cells_[at] != none; at = next(at)) {
-      // A cell may move into the hole if its home does not lie between the hole and itself.
+      // A cell may move into the hole unless its home (its first probe position) lies between the hole and the cell.
       const std::size_t from_home = (at - home(key_of(slot_of(cells_[at])))) & mask();
       const std::size_t from_hole = (at - hole) & mask();
       if (from_home >= from_hole) {
@@ -106,7 +106,7 @@ class slot_index {
     }
   }
 
-  std::vector<cell> cells_;  // a power of two, or empty
+  std::vector<cell> cells_;  // the size is zero or a power of two
   std::size_t used_{0};
 };
 

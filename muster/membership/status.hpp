@@ -18,7 +18,7 @@ enum class event_kind : std::uint8_t {
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;
 
 enum class phase : std::uint8_t {
-  joining,  ///< no seed has answered yet; serves, and others may join it
+  joining,  ///< no seed has answered yet; the process serves, and others may join it
   joined,
   leaving,
   ended,
@@ -37,16 +37,16 @@ struct counters {
   std::uint64_t misdirected{0};     ///< meant for another incarnation
   std::uint64_t impersonated{0};    ///< the sender's name differs from its certificate
   std::uint64_t other_cluster{0};
-  std::uint64_t over_bound{0};  ///< members beyond members_max
+  std::uint64_t over_bound{0};  ///< members that were not added because of members_max
   std::uint64_t probes{0};
   std::uint64_t probes_failed{0};
   std::uint64_t suspicions{0};   ///< raised by this participant
-  std::uint64_t refutations{0};  ///< of suspicions of this participant
-  std::uint64_t tables_sent{0};  ///< parts of a table
-  std::uint64_t pauses{0};       ///< times that this process was stopped
+  std::uint64_t refutations{0};  ///< suspicions that this participant has refuted
+  std::uint64_t tables_sent{0};  ///< counts each part of a table
+  std::uint64_t pauses{0};       ///< how often this process was paused
 };
 
-/// For metrics and `members`; a copy, cheap enough for every scrape.
+/// A copy of the participant's figures, for metrics and `members`. It is cheap enough to make for every scrape.
 struct status {
   membership::phase phase{phase::joining};
   std::size_t up{0};  ///< includes this member and suspects

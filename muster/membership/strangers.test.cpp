@@ -43,7 +43,7 @@ TEST_F(strangers, may_not_ping_gossip_or_ask_for_probes) {
                                     .remembered_s = 100}}}));
   EXPECT_EQ(counted().from_strangers, 5U);
   EXPECT_EQ(counted().messages_sent, sent) << "nothing is answered";
-  EXPECT_EQ(net.view("a"), before) << "and nothing is believed";
+  EXPECT_EQ(net.view("a"), before) << "no claim is merged";
 }
 
 TEST_F(strangers, may_not_send_an_unrequested_table_or_digest) {
@@ -57,7 +57,7 @@ TEST_F(strangers, may_not_send_an_unrequested_table_or_digest) {
   EXPECT_EQ(net.view("a"), before);
 }
 
-TEST_F(strangers, become_members_by_a_hello_with_the_clusters_name_only) {
+TEST_F(strangers, become_members_only_through_a_hello_with_the_right_cluster_name) {
   net.inject("a", from_stranger(hello{hello_purpose::introduce, 1, stranger_introduction("bank"), 0}));
   EXPECT_FALSE(net.at("a").participant->find("stranger"));
   EXPECT_EQ(counted().other_cluster, 1U);
@@ -108,7 +108,7 @@ TEST_F(strangers, a_message_for_an_earlier_process_at_this_address_is_not_answer
   EXPECT_EQ(counted().messages_sent, sent);
 }
 
-TEST_F(strangers, a_removed_incarnation_is_told_so_and_not_listened_to) {
+TEST_F(strangers, a_removed_incarnation_gets_a_notice_and_its_news_is_ignored) {
   net.pause("b");
   net.run(seconds{70});
   ASSERT_TRUE(net.at("a").participant->is_removed("b", incarnation_of("b")));
@@ -125,7 +125,7 @@ TEST_F(strangers, a_removed_incarnation_is_told_so_and_not_listened_to) {
   EXPECT_EQ(sent[0].destination(), "at-b");
   EXPECT_TRUE(std::holds_alternative<removed_notice>(decode(sent[0].content)->body));
   net.inject("a", late);
-  EXPECT_EQ(sent.size(), 1U) << "but not for each of its messages";
+  EXPECT_EQ(sent.size(), 1U) << "a second message gets no second notice";
 }
 
 TEST_F(strangers, a_member_that_learns_of_its_removal_asks_to_rejoin) {
@@ -140,7 +140,7 @@ TEST_F(strangers, a_member_that_learns_of_its_removal_asks_to_rejoin) {
   EXPECT_EQ(net.at("a").rejoins, 1U);
 }
 
-/// `b` says in this message that it suspects `a`.
+/// Sends `a` a message in which `b` suspects `a`.
 void accuse(network& net, body content, std::uint32_t counter) {
   const incarnation accused = net.at("a").last_incarnation;
   const incarnation accuser = net.at("b").last_incarnation;
@@ -157,22 +157,22 @@ TEST(refutation, answers_every_suspicion_with_a_higher_counter) {
   network net;
   net.start_all({"a", "b"});
   net.run(seconds{5});
-  std::vector<std::uint32_t> told;
+  std::vector<std::uint32_t> counters_sent;
   net.on_send = [&](const auto& from, const outgoing& message) {
     if (from.name == "a") {
       const auto read = decode(message.content);
       for (const auto& claim : read->news) {
-        if (claim.name == "a" && std::holds_alternative<ack>(read->body)) told.push_back(claim.counter);
+        if (claim.name == "a" && std::holds_alternative<ack>(read->body)) counters_sent.push_back(claim.counter);
       }
     }
   };
   accuse(net, ping{1}, 0);
-  ASSERT_FALSE(told.empty());
-  EXPECT_EQ(told.back(), 1U);
+  ASSERT_FALSE(counters_sent.empty());
+  EXPECT_EQ(counters_sent.back(), 1U);
   accuse(net, ping{1}, 1);
-  EXPECT_EQ(told.back(), 2U);
+  EXPECT_EQ(counters_sent.back(), 2U);
   accuse(net, ping{1}, 0);
-  EXPECT_EQ(told.back(), 2U) << "an old suspicion is answered again, with what refuted it";
+  EXPECT_EQ(counters_sent.back(), 2U) << "an old suspicion is answered again, with the current counter";
   EXPECT_EQ(net.at("a").participant->status().counters.refutations, 2U);
   EXPECT_GT(net.at("a").participant->status().awareness, 0U);
 }
@@ -195,10 +195,10 @@ TEST(refutation, is_sent_to_a_member_that_passes_on_an_old_suspicion) {
   defended = 0;
   accuse(net, gossip{}, 0);
   EXPECT_EQ(defended, 1U);
-  EXPECT_EQ(net.at("a").participant->status().counters.refutations, 1U) << "the first one stands";
+  EXPECT_EQ(net.at("a").participant->status().counters.refutations, 1U) << "the first refutation is reused";
 }
 
-TEST(refutation, that_has_used_up_its_counter_comes_back_as_a_new_incarnation) {
+TEST(refutation, with_an_exhausted_counter_makes_the_member_rejoin) {
   network net;
   net.auto_rejoin = false;
   net.start_all({"a", "b"});

@@ -16,7 +16,7 @@ class suspicion {
   /// `members` is the size of the cluster. If no other member could confirm, the minimum timeout applies.
   suspicion(const options& options, std::size_t members, incarnation first_accuser, instant now);
 
-  /// Returns true if the accuser is new and still counts. The confirmation is then worth gossiping.
+  /// Returns true if the accuser is new and shortens the timeout. The confirmation is then worth gossiping.
   bool confirm(incarnation accuser);
   [[nodiscard]] instant deadline() const;
 

@@ -48,17 +48,17 @@ void participant::protocol::join_seeds() {
     }
   }
   bool asked = false;
-  bool may_found = seeds_.empty();
+  bool may_start_cluster = seeds_.empty();
   for (const seed& seed : seeds_) {
     if (seed.is_self) {
-      may_found = true;
+      may_start_cluster = true;
     } else {
       ask(nullptr, seed.address, hello_purpose::join);
       asked = true;
     }
   }
   // A seed does not wait for the other seeds, because it may be the first process. They find each other later.
-  if (!asked || (may_found && join_rounds_ > 0)) {
+  if (!asked || (may_start_cluster && join_rounds_ > 0)) {
     note_joined();
     if (!asked) return;
   }
@@ -93,7 +93,7 @@ void participant::protocol::compare_tables() {
 void participant::protocol::try_to_heal() {
   next_heal_ = now_ + jittered(options_.heal_interval);
   if (phase_ == phase::leaving) return;
-  // Try one unreachable member, one former address and one seed, so that no group starves another.
+  // Try one unreachable member, one former address and one seed, so that a large group does not crowd out the others.
   if (table_.unreachable() > 0) {
     const slot index = table_.pick(random_, [&](slot at) { return table_.at(at).standing == standing::unreachable; });
     ask(table_.at(index).member, {}, hello_purpose::compare);

@@ -71,7 +71,7 @@ class network {
   faults link_faults;
   /// Whether to check every event and member list. Too slow for hundreds of members.
   bool checks{true};
-  /// Whether a process that gets `must_leave` or `rejoin` comes back by itself.
+  /// Whether a process that gets `must_leave` or `rejoin` rejoins automatically.
   bool auto_rejoin{true};
   std::function<void(const process& from, const outgoing& message)> on_send = [](const auto&, const auto&) {};
 
@@ -137,7 +137,7 @@ class network {
     }
   }
 
-  /// kill -9. Its host still answers: connections to it break, unless `quietly`, and new ones are refused.
+  /// Like kill -9. The host still answers, so new connections are refused. Open connections break, unless `quietly`.
   void crash(const std::string& name, bool quietly = false) {
     process& host = processes_.at(name);
     if (!host.participant) return;
@@ -162,7 +162,7 @@ class network {
     crash(name);
   }
 
-  /// SIGSTOP and SIGCONT. Inputs are queued meanwhile.
+  /// Like SIGSTOP and SIGCONT. Inputs are queued during the pause.
   void pause(const std::string& name) { processes_.at(name).paused = true; }
   void resume(const std::string& name) {
     process& process = processes_.at(name);
@@ -475,21 +475,21 @@ class network {
     const bool begins =
         before == process.history.end() ||
         (is_last(before->second.last) && now_ - before->second.when >= process.settings.removed_horizon);
-    const auto follows = [&](std::initializer_list<event_kind> those) {
-      return !begins && std::ranges::find(those, before->second.last) != those.end();
+    const auto follows = [&](std::initializer_list<event_kind> allowed) {
+      return !begins && std::ranges::find(allowed, before->second.last) != allowed.end();
     };
-    bool right = false;
+    bool is_allowed = false;
     switch (happened.kind) {
-      case event_kind::up: right = begins; break;
-      case event_kind::unreachable: right = follows({event_kind::up, event_kind::reachable}); break;
-      case event_kind::reachable: right = follows({event_kind::unreachable}); break;
+      case event_kind::up: is_allowed = begins; break;
+      case event_kind::unreachable: is_allowed = follows({event_kind::up, event_kind::reachable}); break;
+      case event_kind::reachable: is_allowed = follows({event_kind::unreachable}); break;
       case event_kind::left:
       case event_kind::removed:
-        right = follows({event_kind::up, event_kind::reachable, event_kind::unreachable});
+        is_allowed = follows({event_kind::up, event_kind::reachable, event_kind::unreachable});
         break;
     }
-    EXPECT_TRUE(right) << process.name << " sees " << happened.member->name << " " << to_string(happened.kind)
-                       << (begins ? "" : fmt::format(" after {}", to_string(before->second.last)));
+    EXPECT_TRUE(is_allowed) << process.name << " sees " << happened.member->name << " " << to_string(happened.kind)
+                            << (begins ? "" : fmt::format(" after {}", to_string(before->second.last)));
     process.history[key] = {happened.kind, now_};
   }
 
@@ -506,11 +506,11 @@ class network {
         listed[{entry.member->name, entry.member->incarnation}] = entry.state == member_state::up;
       }
     }
-    std::map<std::pair<std::string, incarnation>, bool> told;
+    std::map<std::pair<std::string, incarnation>, bool> reported;
     for (const auto& [key, known] : process.history) {
-      if (!is_last(known.last)) told[key] = known.last != event_kind::unreachable;
+      if (!is_last(known.last)) reported[key] = known.last != event_kind::unreachable;
     }
-    EXPECT_EQ(listed, told) << process.name;
+    EXPECT_EQ(listed, reported) << process.name;
   }
 
   prng random_;

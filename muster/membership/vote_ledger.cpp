@@ -25,7 +25,8 @@ void vote_ledger::add(const member_ptr& member, instant now) {
 }
 
 void vote_ledger::end_exclusion(entry& entry, instant now) const {
-  // Others count an exclusion only after it has lasted a lease, so a shorter loss costs the member nothing.
+  // Others count an exclusion only after the member has been unreachable for a lease. After a shorter time there is no
+  // exclusion to wait out, so support resumes immediately.
   if (entry.lost_at && *entry.lost_at + lease_ <= now) entry.withheld_until = now + long_lease();
   entry.lost_at.reset();
   ++entry.revision;
@@ -76,8 +77,8 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
         out.push_back({other.member, fact::removed, false, other.revision});
       }
     } else if (other.lost_at) {
-      // A voter that was away itself may well reach the lost member. It gets time to compare tables first, so that no
-      // member flaps on its side.
+      // A voter that was itself unreachable may be able to reach the lost member. Give it time to compare tables first,
+      // so that members on its side do not briefly become unreachable there.
       if (voter.reachable_since <= *other.lost_at || voter.reachable_since + lease_ <= now) {
         out.push_back({other.member, fact::unreachable, is_new, other.revision});
       }
@@ -143,9 +144,10 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
   for (const auto& [key, voter] : members_) {
     if (&voter == &rival) continue;
     const bool is_in_favour = agrees(voter, voter.stopped_at.value_or(now));
-    // A vote outlives its voter by a lease at most.
+    // A vote stays valid for at most one lease after the voter has stopped.
     if (voter.stopped_at && (is_in_favour || *voter.stopped_at + long_lease() < now)) continue;
-    // A vote counts for us only if the rival counts it against itself, and against us if the rival may count it.
+    // Count a vote in our favour only if the rival certainly counts it as a vote against. Count a vote against us if
+    // the rival might count it in its favour.
     if (is_in_favour ? voter.removed_at || !rival.stance_on(voter).knows : rival.last_sent_at < voter.added_at) {
       continue;
     }
@@ -159,7 +161,7 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
 }
 
 bool vote_ledger::is_supported_against(const entry& rival, instant now) const {
-  // A rival silences no member that it has just met or supported.
+  // A rival never silences a member that it has just met or supported.
   if (!rival.is_rival || now <= rival.added_at + lease_ || now <= rival.supports_until) return true;
   return outvotes(rival, now, [](const entry& voter, instant at) { return at <= voter.supports_until; });
 }

@@ -13,10 +13,12 @@
 
 namespace muster::membership {
 
-/// With `options::keep_majority`: the votes that decide between this participant and each single other member, its
-/// *rival*. This participant silences a rival only while it wins the count of exclusions, and the rival serves only
-/// while it wins its count of support. Both cannot win at once, even if their tables differ; the argument is in
-/// docs/protocols/membership.md. Internal to this folder. All times are the driver's, pauses included.
+/// With `options::keep_majority`: counts the votes between this participant and each other member, called a *rival*.
+/// This participant may silence a rival only while it wins the count of votes that exclude the rival. The rival may
+/// serve only while it wins its own count of votes that support it. They cannot both win at the same time, even if
+/// their tables differ; docs/protocols/membership.md has the proof.
+///
+/// Internal to this folder. All times come from the driver's clock, so they include pauses of the process.
 class vote_ledger {
  public:
   /// A fact about a third member that a ping carries, and that the answer confirms.
@@ -36,7 +38,7 @@ class vote_ledger {
   void add(const member_ptr& member, instant now);
   void set_unreachable(const member& member, instant now);
   void set_reachable(const member& member, instant now);
-  /// Its process has certainly ended, or it has left.
+  /// The member's process has certainly ended, or the member has left.
   void set_stopped(const member& member, instant now);
   /// A removed member may still run, so it stays a rival until the others have confirmed the removal.
   void set_removed(const member& member, instant now);
@@ -47,9 +49,9 @@ class vote_ledger {
   [[nodiscard]] std::vector<statement> statements_for(const member& receiver, instant now) const;
   /// A message with news went to this member, so it may now know every member known here.
   void note_sent(const member& to, instant now);
-  /// `mentioned`: the keys of the living members that the ping names.
+  /// `mentioned` holds the keys of the current members that the ping names.
   void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
-  /// A ping with these statements was answered. The news of the answer must be in the table already.
+  /// A ping with these statements was answered. The caller must merge the answer's news into the table first.
   void handle_confirmation(const member& from, std::span<const statement> stated, instant asked_at, instant now);
   void handle_support(const member& from, instant asked_at);
   /// Whether a third member may still rely on our vote to exclude `from`.
@@ -60,33 +62,35 @@ class vote_ledger {
   [[nodiscard]] bool has_silenced(const member& member) const { return members_.at(member.key).is_silenced; }
   /// Silences an unreachable member if the votes allow it. It stays silenced until it is reachable again.
   [[nodiscard]] bool try_silence(const member& member, instant now);
-  /// No rival can have silenced this participant, and no member that this participant has silenced can serve.
+  /// True if no rival can have silenced this participant, and no member that this participant has silenced can serve.
   [[nodiscard]] bool allows_serving(instant now) const;
-  /// Forgets removed members that no longer matter. False if a removed rival can never be outvoted any more.
+  /// Forgets removed members that can no longer affect a count. Returns false if this participant can never win the
+  /// count against some removed rival.
   [[nodiscard]] bool settle_removals(instant now);
   /// The next time after `now` at which `allows_serving` may turn false.
   [[nodiscard]] instant next_expiry(instant now) const;
 
  private:
-  /// The stance of one member, the voter, on another.
+  /// What is known about one member's (the voter's) view of another member.
   struct stance {
-    bool knows{false};                     ///< the voter has the other one in its table
-    instant stated_at{instant::min()};     ///< when the latest confirmed statement was sent
-    std::uint64_t revision{0};             ///< of that statement
-    instant first_confirmed_at;            ///< in this revision
-    instant excludes_from{instant_never};  ///< in this interval the voter does not support the other member
+    bool knows{false};                  ///< the voter has the other one in its table
+    instant stated_at{instant::min()};  ///< when the latest confirmed statement was sent
+    std::uint64_t revision{0};          ///< the revision in that statement
+    instant first_confirmed_at;         ///< when the voter first confirmed this revision
+    /// From this time until `excludes_until`, the voter does not support the other member.
+    instant excludes_from{instant_never};
     instant excludes_until{instant::min()};
   };
   struct entry {
     member_ptr member;
-    std::uint64_t revision{1};  ///< grows with each change of its standing, which voids statements under way
+    std::uint64_t revision{1};  ///< rises with each change of standing, which invalidates unanswered statements
     instant added_at;
     instant reachable_since;
     std::optional<instant> lost_at;
     std::optional<instant> stopped_at;
     std::optional<instant> removed_at;
-    std::optional<instant> met_at;  ///< it first answered a ping, so it has this participant as a rival
-    bool is_rival{false};           ///< it has pinged this participant, so it may silence it
+    std::optional<instant> met_at;  ///< when it first answered a ping; since then it treats this participant as a rival
+    bool is_rival{false};           ///< it has pinged this participant, so it may silence this participant
     bool is_silenced{false};
     instant last_sent_at{instant::min()};
     instant supports_until{instant::min()};
