@@ -22,20 +22,20 @@ bool replicator::state::admits(const origin_id& from, const origin_id& origin, v
 
 void replicator::state::check_own_identity(const origin_id& from, const origin_id& mentioned, version at,
                                            bool is_forgotten) {
-  std::optional<forgotten_reason> why;
+  std::optional<forgotten_reason> reason;
   if (is_forgotten) {
-    if (mentioned.life >= self_.life) why = forgotten_reason::forgotten;
+    if (mentioned.life >= self_.life) reason = forgotten_reason::forgotten;
   } else if (mentioned.life > self_.life) {
-    why = forgotten_reason::superseded;
+    reason = forgotten_reason::superseded;
   } else if (mentioned.life == self_.life && at > version_of(self_)) {
-    why = forgotten_reason::impostor;
+    reason = forgotten_reason::impostor;
   }
-  if (!why || mentioned.life <= refused_above_) return;
+  if (!reason || mentioned.life <= refused_above_) return;
   refused_above_ = mentioned.life;
-  forgotten_self_ = gossip::forgotten_self{*why, from, refused_above_};
+  forgotten_self_ = gossip::forgotten_self{*reason, from, refused_above_};
   events_.push_back({event_kind::forgotten_self, self_,
                      fmt::format("{} says that {} is {}: this node needs an incarnation above {}", from, mentioned,
-                                 to_string(*why), refused_above_)});
+                                 to_string(*reason), refused_above_)});
 }
 
 void replicator::state::supersede(const origin_id& older, const origin_id& by, instant now) {

@@ -51,7 +51,7 @@ assemblies::taken assemblies::add(const origin_id& from, chunk chunk, instant no
     assemblies_.erase(found);
     return out;
   }
-  // The first chunk opens the window; each later one moves it on.
+  // After the first chunk, request a full window. After each later chunk, request one more.
   const std::size_t wanted = transfer.chunks.size() == 1 ? options_.transfer_window_chunks : 1;
   want_chunks next{transfer.origin, transfer.at.at, {}};
   while (next.indexes.size() < wanted && transfer.next_to_ask < transfer.count) {
@@ -61,10 +61,13 @@ assemblies::taken assemblies::add(const origin_id& from, chunk chunk, instant no
   return out;
 }
 
-assemblies::whole assemblies::join(assembly&& all) {
-  whole out{all.origin, all.at, {}, all.registrations == all.at.count && all.checksum == all.at.checksum};
-  out.content.reserve(all.kept);
-  for (auto& [index, content] : all.chunks) {
+assemblies::whole assemblies::join(assembly&& transfer) {
+  whole out{transfer.origin,
+            transfer.at,
+            {},
+            transfer.registrations == transfer.at.count && transfer.checksum == transfer.at.checksum};
+  out.content.reserve(transfer.kept);
+  for (auto& [index, content] : transfer.chunks) {
     std::ranges::move(content, std::back_inserter(out.content));
   }
   return out;

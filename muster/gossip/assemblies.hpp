@@ -13,8 +13,8 @@
 
 namespace muster::gossip {
 
-/// The receiving end of chunked transfers. An origin becomes visible only when all its chunks have arrived. All chunks
-/// of a transfer come from one member, because another member may split the origin differently.
+/// The receiving end of chunked transfers. An origin's registrations become visible only when all chunks have arrived.
+/// All chunks of a transfer must come from one member, because another member may split the registrations differently.
 class assemblies {
  public:
   explicit assemblies(const options& options) noexcept : options_{options} {}
@@ -40,8 +40,8 @@ class assemblies {
     origin_id source;
   };
 
-  /// Adds a chunk of a wanted version. Starts a transfer if the origin has none and there is room, or if the same
-  /// member sends a newer version. Ignores chunks of any other transfer.
+  /// Adds a chunk of a version that the caller wants. It starts a new transfer if none is running for this origin and
+  /// the limit allows one, or if the same member sends a newer version. Chunks of any other transfer are ignored.
   [[nodiscard]] taken add(const origin_id& from, chunk chunk, instant now);
 
   [[nodiscard]] bool is_receiving(const node_id& node) const { return assemblies_.contains(node); }
@@ -71,7 +71,7 @@ class assemblies {
     unsigned retries{0};
   };
 
-  [[nodiscard]] static whole join(assembly&& all);
+  [[nodiscard]] static whole join(assembly&& transfer);
 
   const options& options_;
   std::map<node_id, assembly> assemblies_;

@@ -36,7 +36,7 @@ class bounds : public ::testing::Test {
   network net_;
 };
 
-TEST_F(bounds, a_local_change_over_a_bound_is_refused_by_name_and_changes_nothing) {
+TEST_F(bounds, a_local_change_over_a_bound_is_refused_with_the_name_of_the_bound_and_changes_nothing) {
   start("A", [](options& settings) {
     settings.registrations_per_origin_max = 3;
     settings.key_bytes_max = 8;
@@ -61,7 +61,7 @@ TEST_F(bounds, a_local_change_over_a_bound_is_refused_by_name_and_changes_nothin
   }
   EXPECT_EQ(refusal("k", some_entry("/x", 4, "t")), "A#1 has more than 3 registrations (registrations_per_origin_max)");
   EXPECT_EQ(a.add("k", some_entry("/x", 4, "t")).error().code, errc::limit_exceeded);
-  EXPECT_TRUE(a.add("k", some_entry("/x", 3, "t"))) << "known already, so no question of bounds";
+  EXPECT_TRUE(a.add("k", some_entry("/x", 3, "t"))) << "it exists already, so no bound applies";
   EXPECT_EQ(a.registration_count(), 3U);
   EXPECT_EQ(a.status_of(node_id{"A"})->at, version{3});
 }
@@ -146,7 +146,7 @@ TEST_F(bounds, a_large_origin_in_chunks_is_taken_up_to_the_bound) {
   expect_idle();
 }
 
-TEST_F(bounds, a_key_that_is_too_long_here_is_left_out_and_not_asked_for_again_and_again) {
+TEST_F(bounds, a_key_that_is_too_long_here_is_left_out_and_not_requested_repeatedly) {
   start("A");
   start("B", [](options& settings) { settings.key_bytes_max = 8; });
   net_.join_all();
@@ -188,7 +188,7 @@ TEST_F(bounds, an_origin_that_does_not_match_its_mark_is_reported_and_fetched_ag
   EXPECT_TRUE(net_.shows("B", "second"));
 }
 
-TEST_F(bounds, an_origin_whose_marks_never_fit_is_asked_for_again_only_now_and_then) {
+TEST_F(bounds, an_origin_whose_marks_never_match_is_requested_again_only_rarely) {
   start("B");
   // The test plays A, and keeps sending the same inconsistent update.
   const origin_id faulty = make_origin("A", 1);
@@ -207,7 +207,7 @@ TEST_F(bounds, an_origin_whose_marks_never_fit_is_asked_for_again_only_now_and_t
   EXPECT_LE(net_.event_count("B", event_kind::diverged), 4U);
 }
 
-TEST_F(bounds, events_of_one_kind_about_one_member_are_not_told_with_each_message) {
+TEST_F(bounds, events_of_one_kind_about_one_member_are_rate_limited) {
   net_.start_all(2);
   for (int i = 0; i < 1000; ++i) {
     net_.inject("B", net_.at("A").id, digest{place{5}, place{4}, {}});
@@ -218,7 +218,7 @@ TEST_F(bounds, events_of_one_kind_about_one_member_are_not_told_with_each_messag
   EXPECT_EQ(net_.event_count("B", event_kind::malformed), 2U);
 }
 
-TEST_F(bounds, no_more_transfers_are_begun_than_allowed_and_all_arrive_in_the_end) {
+TEST_F(bounds, all_origins_arrive_although_concurrent_transfers_are_limited) {
   net_.settings.message_bytes_max = 8192;
   net_.settings.transfers_max = 2;
   for (int n = 0; n < 6; ++n) {

@@ -18,7 +18,7 @@ class change_set {
   change_set(const change_set&) = delete;
   change_set& operator=(const change_set&) = delete;
 
-  /// `hash` is that of the registration, for the index.
+  /// `hash` is `hash_of` the registration.
   void note(change change, std::uint64_t hash);
 
   [[nodiscard]] bool empty() const noexcept { return noted_.empty(); }

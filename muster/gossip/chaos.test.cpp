@@ -64,10 +64,10 @@ class random_faults {
           return net_.all_equal() && net_.view(names_.front()) == truth();
         },
         seconds{90});
-    if (failure_.empty() && !settled) return "the nodes did not become equal to the truth";
+    if (failure_.empty() && !settled) return "the nodes did not converge to the true registrations";
     // The converged state must be stable.
     net_.run(seconds{5});
-    return failure_.empty() && net_.view(names_.front()) != truth() ? "what had settled changed" : failure_;
+    return failure_.empty() && net_.view(names_.front()) != truth() ? "the converged state changed" : failure_;
   }
 
  private:
@@ -170,8 +170,8 @@ class random_faults {
   }
 
   void check(network::node& node) {
-    const std::string me{node.id.node.view()};
-    const auto fails = [&](std::string text) { failure_ = failure_.empty() ? text + " on " + me : failure_; };
+    const std::string node_name{node.id.node.view()};
+    const auto fails = [&](std::string text) { failure_ = failure_.empty() ? text + " on " + node_name : failure_; };
     if (net_.inconsistent || net_.undecodable) {
       fails(net_.inconsistent ? "an impossible change" : "a message that cannot be read");
     }
@@ -182,9 +182,9 @@ class random_faults {
         if (!registered_[origin].contains({std::string{key.view()}, entry.incarnation})) {
           fails(fmt::format("{} of {}, which it never registered,", key, origin));
         }
-        if (refused_[me].contains(origin)) fails(fmt::format("{} of the forgotten {}", key, origin));
+        if (refused_[node_name].contains(origin)) fails(fmt::format("{} of the forgotten {}", key, origin));
         if (!node.shown.contains({std::string{key.view()}, origin, entry})) {
-          fails(fmt::format("{} of {}, which no change told of,", key, origin));
+          fails(fmt::format("{} of {}, which no change reported,", key, origin));
         }
       });
     });
@@ -192,8 +192,8 @@ class random_faults {
       fails("changes that do not add up to what is visible");
     }
     node.gossip->for_each_origin([&](const origin_status& status) {
-      auto& last = seen_versions_[me][status.origin];
-      if (status.at < last) fails(fmt::format("a version of {} that fell", status.origin));
+      auto& last = seen_versions_[node_name][status.origin];
+      if (status.at < last) fails(fmt::format("a version of {} that decreased", status.origin));
       last = status.at;
       if (!status.complete) fails(fmt::format("{} at {}, incomplete,", status.origin, status.at));
     });
@@ -215,7 +215,7 @@ class random_faults {
   std::uint64_t last_incarnation_{0};
   std::uint64_t trust_mode_{0};
   std::map<std::string, std::set<std::pair<std::string, std::uint64_t>>> truth_;
-  std::map<origin_id, std::set<std::pair<std::string, std::uint64_t>>> registered_;  ///< ever
+  std::map<origin_id, std::set<std::pair<std::string, std::uint64_t>>> registered_;  ///< all registrations ever made
   std::map<std::string, std::set<origin_id>> refused_;
   std::map<std::string, std::map<origin_id, version>> seen_versions_;
   std::string failure_;

@@ -1,4 +1,4 @@
-// Incarnations: removing members, refusing stale data, and telling a forgotten node.
+// Incarnations: removing members, refusing stale data, and notifying a forgotten node.
 
 #include <gtest/gtest.h>
 
@@ -24,7 +24,7 @@ class incarnations : public ::testing::Test {
   network net_;
 };
 
-TEST_F(incarnations, the_registrations_of_a_removed_member_go_and_the_others_stay) {
+TEST_F(incarnations, the_registrations_of_a_removed_member_are_dropped_and_the_others_stay) {
   net_.start_all(3);
   net_.add("A", "stays");
   net_.add("C", "goes");
@@ -73,7 +73,7 @@ TEST_F(incarnations, a_peer_that_missed_the_removal_does_not_resend_the_entries)
   EXPECT_TRUE(net_.all_equal());
 }
 
-TEST_F(incarnations, a_forgotten_origin_that_still_lives_is_told_and_comes_back_with_all_it_has) {
+TEST_F(incarnations, a_forgotten_origin_that_still_runs_is_notified_and_returns_with_all_its_registrations) {
   net_.start_all(3);
   net_.add("C", "one");
   net_.add("C", "two");
@@ -102,7 +102,7 @@ TEST_F(incarnations, a_forgotten_origin_that_still_lives_is_told_and_comes_back_
   EXPECT_FALSE(net_.inconsistent);
 }
 
-TEST_F(incarnations, being_forgotten_is_told_once) {
+TEST_F(incarnations, being_forgotten_is_reported_once) {
   net_.start_all(3);
   for (int i = 0; i < 5; ++i) {
     net_.inject("C", net_.at("A").id, forgotten{net_.at("C").id});
@@ -115,7 +115,7 @@ TEST_F(incarnations, being_forgotten_is_told_once) {
   EXPECT_TRUE(net_.gossip("C").reincarnate(incarnation{10}));
 }
 
-TEST_F(incarnations, a_member_of_a_forgotten_incarnation_is_refused_and_told) {
+TEST_F(incarnations, a_member_of_a_forgotten_incarnation_is_refused_and_notified) {
   net_.start_all(2);
   const origin_id gone = net_.at("B").id;
   net_.gossip("A").forget(gone, net_.now());
@@ -134,7 +134,7 @@ TEST_F(incarnations, a_node_whose_clock_was_set_back_learns_which_incarnation_to
   net_.introduce("A", "B");
   net_.settle();
   ASSERT_TRUE(net_.at("B").forgotten_self);
-  EXPECT_EQ(net_.at("B").forgotten_self->above, incarnation{1000}) << "else it would come back again and again";
+  EXPECT_EQ(net_.at("B").forgotten_self->above, incarnation{1000}) << "otherwise it would rejoin repeatedly";
 }
 
 TEST_F(incarnations, two_nodes_that_forgot_each_other_both_learn_it_though_messages_are_lost) {
@@ -155,7 +155,7 @@ TEST_F(incarnations, two_nodes_that_forgot_each_other_both_learn_it_though_messa
   EXPECT_LE(net_.at("A").messages_sent - sent, 12U) << "a refusal is not answered by a refusal";
 }
 
-TEST_F(incarnations, a_returning_node_does_not_revive_nodes_that_it_had_forgotten) {
+TEST_F(incarnations, a_returning_node_accepts_the_nodes_that_it_had_forgotten) {
   net_.start_all(3);
   net_.add("B", "of-b");
   net_.add("C", "of-c");
@@ -198,7 +198,7 @@ TEST_F(incarnations, a_refused_member_gets_no_reminders_once_unreachable) {
   EXPECT_EQ(net_.at("A").messages_sent, sent);
 }
 
-TEST_F(incarnations, a_member_that_was_refused_is_taken_when_the_horizon_has_passed) {
+TEST_F(incarnations, a_member_that_was_refused_is_accepted_when_the_horizon_has_passed) {
   net_.settings.forgotten_horizon = minutes{1};
   net_.start_all(2);
   const origin_id gone = net_.at("B").id;
@@ -224,7 +224,7 @@ TEST_F(incarnations, after_the_horizon_a_forgotten_incarnation_may_be_a_member_a
   EXPECT_TRUE(net_.shows("A", "again"));
 }
 
-TEST_F(incarnations, a_later_incarnation_takes_the_place_of_the_earlier_at_once) {
+TEST_F(incarnations, a_later_incarnation_replaces_the_earlier_one_immediately) {
   net_.start_all(3);
   net_.add("C", "of-the-first");
   net_.settle();
@@ -284,7 +284,7 @@ TEST_F(incarnations, own_operations_that_a_node_never_made_reveal_an_impostor) {
   EXPECT_FALSE(net_.shows("A", "forged"));
 }
 
-TEST_F(incarnations, all_nodes_restart_at_once_and_nothing_of_before_is_left) {
+TEST_F(incarnations, no_old_registration_remains_after_all_nodes_restart_together) {
   net_.start_all(5);
   for (auto& [name, node_entry] : net_.nodes()) {
     net_.add(name, "before");

@@ -20,12 +20,12 @@ class frozen_origins {
  public:
   explicit frozen_origins(const options& options) noexcept : options_{options} {}
 
-  /// Returns the first chunk of a snapshot. Reuses an existing snapshot if it has version `at_least` or later and the
-  /// log covers the operations since; the receiver would drop an older one. When full, evicts the least recently used
-  /// snapshot.
+  /// Returns the first chunk of a snapshot. An existing snapshot is reused if it has version `at_least` or later and
+  /// the log has all later operations. (The receiver would drop an older snapshot.) At `transfers_max` snapshots, the
+  /// least recently used one is evicted.
   [[nodiscard]] chunk first_chunk(const origin_table& table, const origin_record& origin, version at_least,
                                   instant now);
-  /// Empty if that version is not frozen or has no such chunk.
+  /// Empty if there is no snapshot of that version, or if it has no such chunk.
   [[nodiscard]] std::optional<chunk> chunk_of(const origin_id& origin, version at, std::uint32_t index, instant now);
 
   void drop(const node_id& node);
@@ -38,7 +38,7 @@ class frozen_origins {
     origin_id origin;
     mark at;
     std::vector<registration> all;
-    std::vector<std::size_t> starts;  ///< of each chunk, in `all`
+    std::vector<std::size_t> starts;  ///< the index in `all` at which each chunk starts
     instant used;
   };
 

@@ -35,7 +35,7 @@ using incarnation = strong<struct origin_incarnation_tag, std::uint64_t>;
 /// How many operations an origin has made; operation n leads from version n-1 to version n.
 using version = strong<struct version_tag, std::uint64_t>;
 
-/// One incarnation of a node. It is the only writer of its registrations, and the address of messages.
+/// One incarnation of a node. Only the origin changes its registrations. Messages are addressed to origins.
 struct origin_id {
   node_id node;
   incarnation life;
@@ -51,7 +51,7 @@ struct origin_id {
 /// The registered actor. Opaque here; entries are equal if all three fields are.
 struct entry {
   shared_text path;              ///< the actor's path within its node
-  std::uint64_t incarnation{0};  ///< the actor's: a respawned path is another actor
+  std::uint64_t incarnation{0};  ///< of the actor; an actor respawned at the same path has another one
   shared_text type;              ///< the name of the message type
 
   friend bool operator==(const entry&, const entry&) = default;

@@ -30,12 +30,12 @@ bool members::is_up(const origin_id& origin) const {
 
 std::vector<origin_id> members::pick(std::size_t count, prng& random, const origin_id& not_this,
                                      const origin_id& nor_this) const {
-  const auto may_be = [&](const origin_id& origin) { return origin != not_this && origin != nor_this; };
+  const auto is_allowed = [&](const origin_id& origin) { return origin != not_this && origin != nor_this; };
   const std::span<const origin_id> up = this->up();
   std::vector<origin_id> out;
   if (up.size() <= 2 * count + 2) {
     // Few candidates: shuffle them.
-    std::ranges::copy_if(up, std::back_inserter(out), may_be);
+    std::ranges::copy_if(up, std::back_inserter(out), is_allowed);
     for (std::size_t i = 0; i + 1 < out.size() && i < count; ++i) {
       std::swap(out[i], out[i + random.below(out.size() - i)]);
     }
@@ -45,14 +45,14 @@ std::vector<origin_id> members::pick(std::size_t count, prng& random, const orig
   // Many candidates: most random draws succeed.
   while (out.size() < count) {
     const origin_id& peer = up[random.below(up.size())];
-    if (may_be(peer) && std::ranges::find(out, peer) == out.end()) out.push_back(peer);
+    if (is_allowed(peer) && std::ranges::find(out, peer) == out.end()) out.push_back(peer);
   }
   return out;
 }
 
 void members::swap_places(place left, place right) {
   if (left == right) return;
-  // The index hashes a position by its member, so both must be reinserted.
+  // The index hashes a position by the member stored there, so both positions must be reinserted.
   by_node_.erase(left);
   by_node_.erase(right);
   std::swap(all_[left], all_[right]);

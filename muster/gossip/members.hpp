@@ -43,10 +43,10 @@ class members {
   void set_unreachable(const origin_id& origin);
   void remove(const node_id& node);
 
-  /// Refuses this and earlier incarnations until `until`. Keeps at most `most` nodes, dropping the oldest.
+  /// Refuses this and earlier incarnations until `until`. Remembers at most `most` nodes and drops the oldest entries.
   void forget(const origin_id& origin, instant now, instant until, std::size_t most);
   [[nodiscard]] bool is_forgotten(const origin_id& origin) const;
-  /// The highest refused incarnation of the node, which it must exceed to return.
+  /// The highest refused incarnation of the node. The node needs a higher one to return.
   [[nodiscard]] origin_id forgotten_of(const node_id& node) const;
   void clear_forgotten();
   /// Drops the refusals that have expired.
@@ -90,7 +90,7 @@ class members {
   place take_from_up(place index);
   void drop_oldest_forgotten();
 
-  std::vector<origin_id> all_;  ///< those that are up come first
+  std::vector<origin_id> all_;  ///< the members that are up come first
   std::size_t up_count_{0};
   boost::unordered_flat_set<place, place_hash, place_equal> by_node_{0, place_hash{this}, place_equal{this}};
   boost::unordered_flat_map<node_id, refused, text_hash> forgotten_;

@@ -1,7 +1,7 @@
 // Bounds the memory used per registration.
 //
-// The test program counts what is allocated by replacing the global operators: unlike the figures of malloc this works
-// under AddressSanitizer, too. Clang's ThreadSanitizer does not allow replacing them.
+// The test program counts allocations by replacing the global operators. Unlike malloc's statistics, this also works
+// under AddressSanitizer. Clang's ThreadSanitizer does not allow replacing the operators.
 
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -98,7 +98,7 @@ TEST_F(memory, of_a_registration_is_small_where_each_has_its_own_path) { expect_
 
 TEST_F(memory, of_a_registration_is_smaller_where_actors_have_many_keys) { expect_below(150, false); }
 
-TEST_F(memory, is_given_back_when_an_origin_goes) {
+TEST_F(memory, is_freed_when_an_origin_is_forgotten) {
   register_all(true);
   const std::vector<bytes> sent = encoded_output();
   const std::size_t before = held_bytes;
@@ -110,7 +110,7 @@ TEST_F(memory, is_given_back_when_an_origin_goes) {
   EXPECT_LT(held_bytes - before, full / 4);
 }
 
-TEST_F(memory, does_not_grow_with_changes_that_take_each_other_back) {
+TEST_F(memory, does_not_grow_with_changes_that_cancel_each_other) {
   constexpr int until_full = 20'000;
   std::size_t after_some = 0;
   for (int i = 0; i < (tests::sanitized ? 2 : 3) * until_full; ++i) {

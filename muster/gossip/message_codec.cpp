@@ -63,18 +63,18 @@ class registration_writer {
   explicit registration_writer(byte_writer& out) noexcept : out_{out} {}
 
   void put(const registration& registration, bool removes) {
-    const entry& now = registration.entry;
-    const bool same_path = now.path == before_.path;
-    const bool same_incarnation = now.incarnation == before_.incarnation;
-    const bool same_type = now.type == before_.type;
+    const entry& current = registration.entry;
+    const bool same_path = current.path == before_.path;
+    const bool same_incarnation = current.incarnation == before_.incarnation;
+    const bool same_type = current.type == before_.type;
     out_.u8(static_cast<std::uint8_t>((removes ? flag_removes : 0U) | (same_path ? flag_same_path : 0U) |
                                       (same_incarnation ? flag_same_incarnation : 0U) |
                                       (same_type ? flag_same_type : 0U)));
     out_.string(registration.key.view());
-    if (!same_path) out_.string(now.path.view());
-    if (!same_incarnation) out_.size(now.incarnation);
-    if (!same_type) out_.string(now.type.view());
-    before_ = now;
+    if (!same_path) out_.string(current.path.view());
+    if (!same_incarnation) out_.size(current.incarnation);
+    if (!same_type) out_.string(current.type.view());
+    before_ = current;
   }
 
  private:
@@ -141,7 +141,7 @@ origin_update get_origin_update(byte_reader& in) {
   return out;
 }
 
-// --- messages: `put` and `get` of one kind stand together ---
+// --- messages: each writer next to its reader ---
 
 void put(byte_writer& out, const update& update) {
   out.u8(update.hops);
@@ -295,11 +295,12 @@ bytes encode(const message& content) {
 
 result<message> decode(byte_view input) {
   byte_reader in{input};
-  const std::uint8_t spoken = in.u8();
+  const std::uint8_t sender_version = in.u8();
   const std::uint8_t kind = in.u8();
   if (in.failed()) return fail(errc::corrupt, "a gossip message of {} bytes is too short", input.size());
-  if (spoken != wire_version) {
-    return fail(errc::incompatible, "a gossip message of version {}; this program speaks {}", spoken, wire_version);
+  if (sender_version != wire_version) {
+    return fail(errc::incompatible, "a gossip message has version {}; this program speaks {}", sender_version,
+                wire_version);
   }
   message out;
   if (!get_alternative(in, kind, out, [](byte_reader& from, auto& alternative) { get(from, alternative); })) {
@@ -312,7 +313,7 @@ result<message> decode(byte_view input) {
 }
 
 std::size_t encoded_bytes_max(const registration& registration) noexcept {
-  // The flags, three sizes of at most three bytes each, a number of at most ten.
+  // One byte of flags, three sizes of at most three bytes each, and an incarnation of at most ten bytes.
   return registration.key.size() + registration.entry.path.size() + registration.entry.type.size() + 1 + 9 + 10;
 }
 

@@ -17,13 +17,13 @@ inline constexpr std::size_t wire_text_bytes_max = 65'535;
 /// No transfer has more chunks.
 inline constexpr std::uint32_t wire_chunks_max = 1U << 20U;
 
-/// The bytes of a message: a version byte, a kind byte (the alternative's index), the fields. Integers are LEB128,
-/// hashes 8 bytes little-endian, texts preceded by their size. Within a list of operations a path, type or actor
-/// incarnation equal to the one before takes no bytes.
+/// Encodes a message as a version byte, a kind byte (the index in the variant) and the fields. Integers are LEB128,
+/// hashes are 8 bytes little-endian, and texts are preceded by their size. Within a list of operations, a path, type or
+/// actor incarnation is omitted if it equals that of the previous operation.
 [[nodiscard]] bytes encode(const message& content);
 
 /// Decodes a message. Fails with `incompatible` for an unknown version or kind, and with `corrupt` for malformed input.
-/// Allocates at most a small multiple of the input; equal neighbours share their text.
+/// Allocates at most a small multiple of the input. Consecutive operations share equal paths and types.
 [[nodiscard]] result<message> decode(byte_view input);
 
 /// An upper bound on the encoded size.

@@ -20,7 +20,7 @@ using place = strong<struct place_tag, std::uint64_t>;
 inline constexpr std::size_t bucket_count = 256;
 
 /// A summary of an origin at version `at`: it has `count` registrations, whose hashes add up to `checksum`. A copy that
-/// does not match has lost something.
+/// does not match the mark is wrong or incomplete.
 struct mark {
   version at;
   std::uint64_t count{0};
@@ -43,7 +43,7 @@ struct origin_update {
   version base;
   std::vector<operation> operations;
   mark after;
-  std::uint64_t more{0};  ///< later operations that the sender has; the receiver requests them
+  std::uint64_t more{0};  ///< how many later operations the sender has; the receiver requests them
 
   friend bool operator==(const origin_update&, const origin_update&) = default;
 };
@@ -83,7 +83,7 @@ struct digest {
   friend bool operator==(const digest&, const digest&) = default;
 };
 
-/// Tells a new peer the sender's own mark.
+/// Gives a new peer the sender's own mark.
 struct greeting {
   mark own;
   bool asks{false};  ///< requests a greeting in return
@@ -92,7 +92,7 @@ struct greeting {
 
 struct wanted {
   origin_id origin;
-  version have;  ///< 0: everything
+  version have;  ///< the version that the sender has; 0 requests all registrations
 
   friend bool operator==(const wanted&, const wanted&) = default;
 };
@@ -121,7 +121,7 @@ struct want_chunks {
   friend bool operator==(const want_chunks&, const want_chunks&) = default;
 };
 
-/// The answer to an origin whose incarnation is refused here: it needs a greater one.
+/// Tells an origin that the sender refuses its incarnation, so it needs a higher one.
 struct forgotten {
   origin_id origin;
   friend bool operator==(const forgotten&, const forgotten&) = default;

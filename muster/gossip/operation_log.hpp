@@ -28,8 +28,8 @@ class operation_log {
   /// Returns the new operation's position. `previous` is that of the origin's previous operation, or 0.
   position append(operation operation, const mark& after, position previous);
 
-  /// The operations after `base` of the chain that ends at `last`, oldest first; nothing if the log does not reach back
-  /// so far. They are valid until the next `append`.
+  /// Returns an origin's operations after version `base`, oldest first. `last` is the position of its latest operation.
+  /// Returns nothing if the log does not reach back that far. The pointers are valid until the next `append`.
   [[nodiscard]] std::optional<std::vector<const logged*>> since(position last, version base) const;
 
   [[nodiscard]] std::size_t size() const noexcept { return kept_.size(); }

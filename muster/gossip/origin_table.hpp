@@ -28,9 +28,10 @@ struct origin_record {
   registration_table::chain held;
   operation_log::position last_logged{0};
   registration_table::owner number{0};
-  /// False if registrations were left out over a bound or do not match the mark. Such a copy is never sent to peers.
+  /// False if registrations were left out because of a bound, or if they do not match the mark. Such a copy is never
+  /// sent to peers.
   bool complete{true};
-  /// Fetching the origin again may complete it. False if a registration was too long.
+  /// Whether fetching the origin again may complete the copy. False if a registration was too long.
   bool may_heal{false};
 };
 
@@ -76,7 +77,7 @@ class origin_table {
 
   [[nodiscard]] std::uint64_t root_hash() const noexcept { return root_; }
   [[nodiscard]] const std::array<std::uint64_t, bucket_count>& bucket_hashes() const noexcept { return buckets_; }
-  /// Records in the order of their places, then names.
+  /// The records whose place is in this range, sorted by place and then by name.
   [[nodiscard]] std::vector<const origin_record*> between(place first, place last) const;
   [[nodiscard]] std::size_t origin_count() const noexcept { return by_place_.size(); }
 
@@ -105,7 +106,7 @@ class origin_table {
   registration_table registrations_;
   operation_log log_;
   change_set changes_;
-  std::vector<std::unique_ptr<origin_record>> records_;  ///< by number; null where one is free
+  std::vector<std::unique_ptr<origin_record>> records_;  ///< indexed by origin number; null if unused
   std::vector<registration_table::owner> free_numbers_;
   std::vector<placed> by_place_;
   std::uint64_t root_{0};

@@ -10,8 +10,8 @@
 namespace muster::gossip {
 
 /// Checks a new local registration against the per-node bounds, for callers that track registrations outside the
-/// replicator. `count` is the node's current number. Fails with `invalid_argument` for an empty key or path, or with
-/// `limit_exceeded` naming the bound.
+/// replicator. `count` is how many registrations the node has. Fails with `invalid_argument` for an empty key or path,
+/// or with `limit_exceeded` and a message that names the bound.
 [[nodiscard]] result<void> check_own_bounds(const options& bounds, const shared_text& key, const entry& entry,
                                             std::int64_t count);
 

@@ -1,4 +1,4 @@
-// A local change is visible locally at once and is pushed to peers at once.
+// A local change is immediately visible locally and pushed to peers.
 
 #include <gtest/gtest.h>
 
@@ -96,7 +96,7 @@ TEST_F(push, a_large_turn_is_cut_into_messages_within_the_bound) {
   EXPECT_EQ(net_.gossip("B").counters().gaps_seen, 0U);
 }
 
-TEST_F(push, a_registration_from_before_joining_is_known_after_it) {
+TEST_F(push, a_registration_from_before_joining_reaches_the_peers) {
   net_.start("A");
   net_.add("A", "early");
   net_.run(seconds{5});
@@ -169,7 +169,7 @@ TEST_F(push, a_deregistration_is_not_lost_among_changes_of_others_or_while_a_pee
   }
 }
 
-TEST_F(push, an_entry_that_was_removed_never_comes_back_whatever_arrives_late) {
+TEST_F(push, an_entry_that_was_removed_never_comes_back_through_late_updates) {
   net_.start_all(3);
   std::vector<update> all;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
@@ -235,7 +235,7 @@ class infection : public ::testing::Test {
   std::size_t to_origin_{0};
 };
 
-TEST_F(infection, reaches_nearly_all_without_a_timer_and_ends) {
+TEST_F(infection, reaches_nearly_all_nodes_without_a_timer_and_then_stops) {
   net_.add("A", "news");
   net_.settle();
   EXPECT_GE(nodes_with("news"), nodes * 9 / 10);
@@ -246,13 +246,13 @@ TEST_F(infection, reaches_nearly_all_without_a_timer_and_ends) {
   EXPECT_EQ(to_origin_, 0U) << "updates are not relayed to their origin";
 }
 
-TEST_F(infection, leaves_the_rest_to_the_comparisons) {
+TEST_F(infection, is_completed_by_comparisons_when_messages_are_lost) {
   net_.link_faults.lost_percent = 30;
   net_.add("A", "news");
   EXPECT_TRUE(net_.run_until([&] { return nodes_with("news") == nodes; }, seconds{15}));
 }
 
-TEST_F(infection, a_hop_count_from_outside_is_bounded) {
+TEST_F(infection, a_hop_count_from_a_peer_is_capped) {
   update wild{255, {{make_origin("A", 1), false, version{0}, {{{shared_text{"k"}, some_entry("/x")}, false}}, {}, 0}}};
   wild.parts[0].after = {version{1}, 1, 0};
   std::uint8_t most = 0;

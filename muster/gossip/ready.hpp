@@ -28,14 +28,14 @@ struct change {
 };
 
 enum class forgotten_reason : std::uint8_t {
-  forgotten,   ///< a member refuses this incarnation: it was removed while it lived
+  forgotten,   ///< a member refuses this incarnation: it was removed while it was running
   superseded,  ///< a member knows a later incarnation of this node's name
   impostor,    ///< a member knows operations of this incarnation that this node never made
 };
 
 [[nodiscard]] std::string_view to_string(forgotten_reason value) noexcept;
 
-/// This node's incarnation can no longer be used: choose one greater than `above` and call `replicator::reincarnate`.
+/// This node's incarnation cannot be used any more. Choose one greater than `above` and call `replicator::reincarnate`.
 struct forgotten_self {
   forgotten_reason reason{};
   origin_id told_by;
@@ -48,7 +48,7 @@ enum class event_kind : std::uint8_t {
   origin_forgotten,     ///< a removed member's entries were dropped
   forgotten_came_back,  ///< a forgotten incarnation reappeared and was refused
   over_bound,           ///< an origin's registrations exceed a local bound; the excess is left out
-  within_bounds_again,  ///< all registrations of such an origin are here now
+  within_bounds_again,  ///< an origin that exceeded a bound is complete again
   diverged,             ///< an origin's registrations do not match its mark; they are fetched again
   malformed,            ///< a member sent an invalid message, which was dropped
   transfer_failed,      ///< a chunked transfer stalled; the next comparison restarts it
@@ -59,7 +59,7 @@ enum class event_kind : std::uint8_t {
 /// An event for the operator's log. Repeats are suppressed for a while.
 struct event {
   event_kind kind{};
-  origin_id about;       ///< the offender, where there is one
+  origin_id about;       ///< the origin that the event is about, if any
   std::string sentence;  ///< readable without the other fields
 };
 

@@ -6,7 +6,7 @@ namespace muster::gossip {
 
 namespace {
 
-/// The index knows registrations of all origins, so the origin is part of the hash.
+/// The index holds the registrations of all origins, so the origin is part of the hash.
 std::uint32_t index_hash(std::uint64_t hash, registration_table::owner owner_number) noexcept {
   return static_cast<std::uint32_t>(mixed(hash + owner_number));
 }

@@ -24,7 +24,7 @@ class registration_table {
   /// The caller's number for an origin.
   using owner = std::uint32_t;
 
-  /// The registrations of one origin, oldest first. The caller keeps it.
+  /// The list of one origin's registrations, oldest first. The caller stores it.
   struct chain {
     slot_number first{none};
     slot_number last{none};
@@ -35,7 +35,7 @@ class registration_table {
     shared_text key;
     gossip::entry entry;
     owner owner_number{0};
-    std::uint32_t hash{0};  ///< of the index
+    std::uint32_t hash{0};  ///< cached for the index
     slot_number next_of_key{none};
     slot_number previous_of_key{none};
     slot_number next_of_owner{none};
@@ -46,7 +46,7 @@ class registration_table {
   registration_table(const registration_table&) = delete;
   registration_table& operator=(const registration_table&) = delete;
 
-  /// `hash` is `hash_of` the registration, here and below.
+  /// In all functions, `hash` is `hash_of` the registration.
   [[nodiscard]] slot_number find(owner owner_number, std::string_view key, const entry& entry,
                                  std::uint64_t hash) const;
   /// The registration must not exist yet.

@@ -77,7 +77,7 @@ void replicator::state::send_digests(const origin_id& to, place first, place las
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const auto& [at, line] = lines[i];
     filled += encoded_bytes_max(line.origin) + 10;
-    // Never split between equal places: the second digest would seem to lack the origins in the first.
+    // Never split between equal places: both digests would cover that place, and each would seem to lack an origin.
     if (filled > options_.message_bytes_max && i > 0 && at != lines[i - 1].first) {
       part.last = place{at.value() - 1};
       send(to, std::exchange(part, digest{at, last, {}}));
@@ -117,10 +117,10 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
       request_if_newer(from, line.origin, line.at, now);
     }
   }
-  for (const origin_record* const item : table_.between(digest.first, digest.last)) {
-    const auto found = mentioned.find(item->id.node);
-    if (item->now.at > version{0} && (found == mentioned.end() || found->second < item->id.life)) {
-      offer(from, *item, version{0}, budget_bytes, now);
+  for (const origin_record* const record : table_.between(digest.first, digest.last)) {
+    const auto found = mentioned.find(record->id.node);
+    if (record->now.at > version{0} && (found == mentioned.end() || found->second < record->id.life)) {
+      offer(from, *record, version{0}, budget_bytes, now);
     }
   }
 }
@@ -168,7 +168,7 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
     send_missing(to, origin, have, budget_bytes, now);
     return;
   }
-  // An empty update at this version: a peer that is behind sees a gap, and others ignore it.
+  // Send an update without operations at this version. A peer that is behind sees a gap, and other peers ignore it.
   const std::size_t size = frame_bytes + encoded_bytes_max(origin.id);
   if (size <= budget_bytes) {
     budget_bytes -= size;
@@ -222,7 +222,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
 }
 
 void replicator::state::answer(const origin_id& to, origin_update part, std::size_t part_bytes) {
-  // Small answers to one peer travel together.
+  // Combine small answers to one peer into one message.
   const bool is_open = open_answer_bytes_ > 0 && !sent_.empty() && sent_.back().to.front() == to;
   if (auto* const last = is_open ? std::get_if<update>(&sent_.back().message) : nullptr;
       last != nullptr && open_answer_bytes_ + part_bytes <= options_.message_bytes_max) {
@@ -237,23 +237,24 @@ void replicator::state::answer(const origin_id& to, origin_update part, std::siz
 void replicator::state::heal(instant now) {
   constexpr duration retry_delay{std::chrono::minutes{1}};
   for (auto i = to_heal_.begin(); i != to_heal_.end();) {
-    const origin_record* const item = table_.find(i->first);
-    if (item == nullptr || item->complete || !item->may_heal) {
+    const origin_record* const record = table_.find(i->first);
+    if (record == nullptr || record->complete || !record->may_heal) {
       i = to_heal_.erase(i);
       continue;
     }
     instant& not_before = (i++)->second;
-    const std::size_t lacking = item->now.count - std::min<std::uint64_t>(item->now.count, item->held.count);
-    if (not_before > now || asked_.contains(item->id.node) || item->now.count > options_.registrations_per_origin_max ||
+    const std::size_t lacking = record->now.count - std::min<std::uint64_t>(record->now.count, record->held.count);
+    if (not_before > now || asked_.contains(record->id.node) ||
+        record->now.count > options_.registrations_per_origin_max ||
         table_.registrations().size() + lacking > options_.registrations_max ||
         table_.registrations().key_count() + lacking > options_.keys_max) {
       continue;
     }
     // Prefer the origin itself. The delay limits the cost of an origin whose marks are always wrong.
-    const auto others = members_.pick(1, random_, self_, item->id);
-    if (members_.is_up(item->id) || (!others.empty() && is_trusted_source(others.front(), item->id))) {
+    const auto others = members_.pick(1, random_, self_, record->id);
+    if (members_.is_up(record->id) || (!others.empty() && is_trusted_source(others.front(), record->id))) {
       not_before = now + retry_delay;
-      ask(members_.is_up(item->id) ? item->id : others.front(), item->id, version{0}, now);
+      ask(members_.is_up(record->id) ? record->id : others.front(), record->id, version{0}, now);
     }
   }
 }

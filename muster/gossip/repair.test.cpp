@@ -33,8 +33,8 @@ class repair : public ::testing::Test {
   network net_;
 };
 
-TEST_F(repair, equal_states_cost_the_same_few_bytes_however_much_there_is) {
-  std::set<std::size_t> bytes_a_round;
+TEST_F(repair, equal_states_cost_the_same_few_bytes_for_any_number_of_registrations) {
+  std::set<std::size_t> bytes_per_round;
   for (const auto& [nodes, registrations] : {std::pair{2, 10}, {2, 3000}, {8, 10}, {8, 3000}}) {
     network g;
     g.start_all(static_cast<std::size_t>(nodes));
@@ -48,9 +48,9 @@ TEST_F(repair, equal_states_cost_the_same_few_bytes_however_much_there_is) {
     g.run(seconds{20});
     const std::size_t rounds = g.at("B").messages_sent - messages_before;
     EXPECT_NEAR(static_cast<double>(rounds), 20.0, 3.0);
-    bytes_a_round.insert((g.at("B").bytes_sent - bytes_before) / rounds);
+    bytes_per_round.insert((g.at("B").bytes_sent - bytes_before) / rounds);
   }
-  EXPECT_EQ(bytes_a_round, std::set<std::size_t>{10});
+  EXPECT_EQ(bytes_per_round, std::set<std::size_t>{10});
 }
 
 TEST_F(repair, a_lost_change_is_found_by_the_next_comparisons) {
@@ -60,7 +60,7 @@ TEST_F(repair, a_lost_change_is_found_by_the_next_comparisons) {
   EXPECT_TRUE(net_.run_until([&] { return net_.shows("B", "key-0") && net_.shows("C", "key-0"); }, seconds{8}));
 }
 
-TEST_F(repair, a_gap_is_filled_at_once_by_the_sender) {
+TEST_F(repair, a_gap_is_filled_immediately_by_the_sender) {
   net_.start_all(2);
   net_.add("A", "before");
   net_.settle();
@@ -72,7 +72,7 @@ TEST_F(repair, a_gap_is_filled_at_once_by_the_sender) {
   EXPECT_EQ(net_.gossip("B").counters().wholes_installed, 0U);
 }
 
-TEST_F(repair, operations_that_overlap_with_what_is_known_are_applied_once) {
+TEST_F(repair, operations_that_arrive_a_second_time_are_applied_once) {
   net_.start_all(2);
   std::vector<operation> all;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
@@ -100,7 +100,7 @@ TEST_F(repair, operations_that_overlap_with_what_is_known_are_applied_once) {
   EXPECT_TRUE(net_.all_equal());
 }
 
-TEST_F(repair, overtaking_changes_are_put_in_order) {
+TEST_F(repair, reordered_changes_are_applied_in_order) {
   net_.start_all(2);
   net_.link_faults.in_order = false;
   net_.link_faults.delay_max = milliseconds{50};
@@ -151,7 +151,7 @@ TEST_F(repair, a_whole_transfer_applies_removals_that_the_log_has_dropped) {
   }
   net_.link_faults.lost_percent = 0;
   ASSERT_TRUE(net_.run_until([&] { return known("B") == 10; }, seconds{4}));
-  EXPECT_EQ(net_.at("B").changes, 30U) << "20 appeared, 10 vanished; the others were not told again";
+  EXPECT_EQ(net_.at("B").changes, 30U) << "20 appeared, 10 vanished; the others were not reported again";
 }
 
 class in_chunks : public repair {
@@ -162,7 +162,7 @@ class in_chunks : public repair {
   }
 };
 
-TEST_F(in_chunks, a_large_origin_appears_at_once_and_in_bounded_messages) {
+TEST_F(in_chunks, a_large_origin_arrives_in_bounded_messages_and_appears_atomically) {
   net_.start("A");
   for (int i = 0; i < 3000; ++i) {
     ASSERT_TRUE(net_.gossip("A").add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
@@ -183,7 +183,7 @@ TEST_F(in_chunks, a_large_origin_appears_at_once_and_in_bounded_messages) {
   EXPECT_TRUE(net_.all_equal());
 }
 
-TEST_F(in_chunks, an_origin_that_goes_on_meanwhile_is_shown_at_one_version_and_then_caught_up_with) {
+TEST_F(in_chunks, an_origin_that_changes_during_the_transfer_appears_consistently_and_then_catches_up) {
   net_.start("A");
   for (int i = 0; i < 3000; ++i) {
     ASSERT_TRUE(net_.gossip("A").add(fmt::format("key-{}", i), some_entry("/user/a")));
@@ -203,7 +203,7 @@ TEST_F(in_chunks, an_origin_that_goes_on_meanwhile_is_shown_at_one_version_and_t
   EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{5}));
 }
 
-TEST_F(in_chunks, a_transfer_survives_loss_doubling_and_overtaking) {
+TEST_F(in_chunks, a_transfer_survives_loss_duplication_and_reordering) {
   net_.start("A");
   add_silently("A", 0, 3000);
   net_.start("B");
@@ -212,7 +212,7 @@ TEST_F(in_chunks, a_transfer_survives_loss_doubling_and_overtaking) {
   EXPECT_TRUE(net_.run_until([&] { return net_.all_equal() && known("B") == 3000; }, seconds{60}));
 }
 
-TEST_F(in_chunks, another_peer_gives_what_the_first_one_could_not_finish) {
+TEST_F(in_chunks, another_peer_takes_over_a_stalled_transfer) {
   net_.start_all(3);
   add_silently("A", 0, 3000);
   ASSERT_TRUE(net_.run_until([&] { return known("B") == 3000 && known("C") == 3000; }, seconds{10}));
@@ -245,7 +245,7 @@ TEST_F(in_chunks, a_transfer_restarts_after_its_snapshot_expired) {
   EXPECT_TRUE(net_.run_until([&] { return known("B") == 3100; }, seconds{60}));
 }
 
-TEST_F(in_chunks, one_frozen_origin_serves_all_who_ask) {
+TEST_F(in_chunks, one_snapshot_serves_all_receivers) {
   net_.start("A");
   add_silently("A", 0, 3000);
   std::set<std::uint64_t> versions;
@@ -345,7 +345,7 @@ TEST_F(repair, a_long_partition_heals) {
   EXPECT_EQ(known("B"), 200U);
 }
 
-TEST_F(repair, with_many_origins_only_the_buckets_that_differ_are_told) {
+TEST_F(repair, with_many_origins_only_the_buckets_that_differ_are_listed) {
   net_.settings.push_peers_max = 200;
   net_.start_all(100);
   for (auto& [name, node_entry] : net_.nodes()) {
@@ -365,7 +365,7 @@ TEST_F(repair, with_many_origins_only_the_buckets_that_differ_are_told) {
   EXPECT_LT(lines, 8U);
 }
 
-TEST_F(repair, digests_of_origins_with_long_names_are_cut_and_still_cover_all) {
+TEST_F(repair, digests_of_origins_with_long_names_are_split_and_still_cover_all_origins) {
   net_.settings.message_bytes_max = 8192;
   net_.start("A");
   std::vector<std::string> names;
@@ -390,7 +390,7 @@ TEST_F(repair, digests_of_origins_with_long_names_are_cut_and_still_cover_all) {
   }
 }
 
-TEST_F(repair, a_digest_is_answered_with_what_it_lacks_and_a_question_for_what_it_has) {
+TEST_F(repair, a_digest_is_answered_with_missing_updates_and_a_request_for_newer_ones) {
   net_.start_all(3);
   net_.link_faults.lost_percent = 100;
   net_.add("A", "of-a");

@@ -17,7 +17,7 @@ replicator::state::state(const options& options, origin_id self, prng& random, i
       frozen_{options_},
       assemblies_{options_} {
   table_.open(self_);
-  // A random offset keeps nodes that start together from comparing together.
+  // A random offset keeps nodes that start together from comparing at the same time.
   next_comparison_ =
       now +
       duration{static_cast<duration::rep>(random_.below(static_cast<std::uint64_t>(options_.gossip_interval.count())))};
@@ -96,8 +96,9 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
     send(origin, forgotten{members_.forgotten_of(origin.node)});
     refused_members_.insert_or_assign(origin.node, origin.life);
     report(event_kind::forgotten_came_back, origin,
-           fmt::format("{} was announced as a member, and was forgotten before: it is told to take a new incarnation",
-                       origin),
+           fmt::format(
+               "{} was announced as a member although it was removed earlier: it is told to take a new incarnation",
+               origin),
            now);
     return;
   }
@@ -158,8 +159,8 @@ void replicator::state::drop_member(const origin_id& origin) {
 void replicator::state::handle_message(const origin_id& from, const message& content, instant now) {
   ++counters_.messages_received;
   if (!members_.contains(from)) {
-    // Two nodes may have forgotten each other. Answering a refusal with a refusal would loop, and ignoring it would
-    // keep them apart.
+    // Accept `forgotten` even from a non-member, because two nodes may have forgotten each other. Answering it with
+    // another `forgotten` would loop, and ignoring it would keep the nodes apart.
     if (const auto* const refused = std::get_if<forgotten>(&content)) {
       handle(from, *refused, now);
       return;
@@ -167,9 +168,10 @@ void replicator::state::handle_message(const origin_id& from, const message& con
     ++counters_.messages_dropped;
     if (members_.is_forgotten(from)) {
       send(from, forgotten{members_.forgotten_of(from.node)});
-      report(event_kind::forgotten_came_back, from,
-             fmt::format("{} sent a message, and was forgotten before: it is told to take a new incarnation", from),
-             now);
+      report(
+          event_kind::forgotten_came_back, from,
+          fmt::format("{} sent a message although it was removed earlier: it is told to take a new incarnation", from),
+          now);
     }
     return;
   }
@@ -183,7 +185,8 @@ void replicator::state::handle_tick(instant now) {
   }
   for (const assemblies::given_up& transfer : given_up) {
     report(event_kind::transfer_failed, transfer.origin,
-           fmt::format("the registrations of {} stopped coming from {}", transfer.origin, transfer.source), now);
+           fmt::format("the transfer of the registrations of {} from {} has stalled", transfer.origin, transfer.source),
+           now);
   }
   if (now < next_comparison_) return;
   members_.expire(now);
@@ -237,9 +240,9 @@ gossip::counters replicator::state::counted() const {
 
 result<std::unique_ptr<replicator>> replicator::make(const options& options, origin_id self, prng& random,
                                                      instant now) {
-  if (auto sound = options.check(); !sound) return fail(std::move(sound).error());
+  if (auto valid = options.check(); !valid) return fail(std::move(valid).error());
   if (self.node.value().empty() || self.node.value().size() > options.node_bytes_max) {
-    return fail(errc::invalid_argument, "the node's name has {} bytes; allowed are 1 to {}", self.node.value().size(),
+    return fail(errc::invalid_argument, "the node's name has {} bytes; 1 to {} are allowed", self.node.value().size(),
                 options.node_bytes_max);
   }
   if (self.life == incarnation{0}) {
@@ -300,15 +303,15 @@ void replicator::for_each_registration(const node_id& node,
 }
 
 std::optional<origin_status> replicator::status_of(const node_id& node) const {
-  const origin_record* const item = state_->table().find(node);
-  return item == nullptr || item->now.at == version{0}
+  const origin_record* const record = state_->table().find(node);
+  return record == nullptr || record->now.at == version{0}
              ? std::nullopt
-             : std::optional{origin_status{item->id, item->now.at, item->held.count, item->complete}};
+             : std::optional{origin_status{record->id, record->now.at, record->held.count, record->complete}};
 }
 
 void replicator::for_each_origin(const std::function<void(const origin_status&)>& visit) const {
-  for (const origin_record* const item : state_->table().between(place{0}, place{~std::uint64_t{0}})) {
-    if (item->now.at > version{0}) visit({item->id, item->now.at, item->held.count, item->complete});
+  for (const origin_record* const record : state_->table().between(place{0}, place{~std::uint64_t{0}})) {
+    if (record->now.at > version{0}) visit({record->id, record->now.at, record->held.count, record->complete});
   }
 }
 

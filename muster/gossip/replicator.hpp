@@ -22,12 +22,12 @@ struct counters {
   std::uint64_t messages_received{0};
   std::uint64_t messages_dropped{0};        ///< from non-members, or malformed
   std::uint64_t origins_refused{0};         ///< parts about an unknown or forgotten origin
-  std::uint64_t operations_applied{0};      ///< of other origins, one by one
-  std::uint64_t wholes_installed{0};        ///< of other origins, all registrations at once
+  std::uint64_t operations_applied{0};      ///< single operations of other origins
+  std::uint64_t wholes_installed{0};        ///< complete copies of other origins
   std::uint64_t gaps_seen{0};               ///< operations that arrived before their predecessors
   std::uint64_t comparisons_begun{0};       ///< roots sent
   std::uint64_t comparisons_different{0};   ///< roots received that differ
-  std::uint64_t registrations_left_out{0};  ///< over a bound
+  std::uint64_t registrations_left_out{0};  ///< because of a bound
 };
 
 /// The local state of one origin's registrations.
@@ -35,7 +35,7 @@ struct origin_status {
   origin_id origin;
   version at;
   std::size_t registrations{0};
-  bool complete{true};  ///< false: some were left out over a bound
+  bool complete{true};  ///< false if registrations were left out because of a bound
 };
 
 /// Replicates the registrations of a cluster on one node. A sans-IO object owned by one strand.
@@ -48,15 +48,15 @@ struct origin_status {
 ///     show(effects.changes); send(effects.messages); ...
 ///     wake_at(gossip.next_deadline());   // then handle_tick
 ///
-/// Trust: `from` is the member that the transport authenticated; the driver passes in only messages of members. Members
-/// may relay each other's registrations unless `options::taken_from` forbids it. Registrations are accepted only for
-/// the exact incarnation passed to `handle_member_up`.
+/// Trust: `from` is the member that the transport authenticated, and the driver passes in only messages of members.
+/// Members may relay each other's registrations unless `options::taken_from` forbids it. Registrations are accepted
+/// only for the exact incarnation passed to `handle_member_up`.
 ///
 /// Invariants:
 /// - an origin's version never decreases, and its visible registrations are those of that version (except any over a
 ///   local bound; see `origin_status::complete`);
 /// - forgotten, superseded and unknown incarnations have no visible registrations;
-/// - a local change is visible here at once, and goes out with the next `poll_ready`.
+/// - a local change is visible here immediately, and is sent with the next `poll_ready`.
 class replicator {
  public:
   /// `self` is this node, with a higher incarnation than any earlier run. `random` must outlive the result. Fails with
@@ -79,16 +79,17 @@ class replicator {
   /// Removes up to `most` of the oldest registrations. Returns how many are left.
   std::size_t remove_oldest(std::size_t most);
   /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Also
-  /// clears the forgotten members, because this node was removed and they were not. Fails with `invalid_argument`
-  /// unless `next` exceeds the current incarnation and `forgotten_self::above`.
+  /// stops refusing the forgotten members: the cluster has removed this node, so its own removals may be wrong. Fails
+  /// with `invalid_argument` unless `next` exceeds the current incarnation and `forgotten_self::above`.
   [[nodiscard]] result<void> reincarnate(incarnation next);
 
   // --- members, as reported by the driver ---
 
-  /// Starts sending changes to the member. A higher incarnation replaces the known one at once; a lower one is ignored.
-  /// A forgotten one is refused with a `forgotten` message.
+  /// Starts sending changes to the member. A higher incarnation replaces the known one immediately, and a lower one is
+  /// ignored. A forgotten incarnation is refused with a `forgotten` message.
   void handle_member_up(const origin_id& origin, instant now);
-  /// Sends the member a greeting behind all local changes. The member requests any that it lacks, and greets back.
+  /// Sends the member a greeting, after all pending local changes. The member requests the changes that it lacks, and
+  /// sends a greeting back.
   void greet(const origin_id& origin);
   /// Stops sending to the member until it is up again. Its registrations stay.
   void handle_member_unreachable(const origin_id& origin);
@@ -103,7 +104,7 @@ class replicator {
   void handle_tick(instant now);
   /// Sets the time between comparisons. The value must pass `options::check`.
   void set_gossip_interval(duration wanted, instant now);
-  /// When `handle_tick` is due; `instant_never` if only an input can change anything.
+  /// When to call `handle_tick` next; `instant_never` if no timer is pending.
   [[nodiscard]] instant next_deadline() const;
   [[nodiscard]] ready poll_ready();
 
@@ -120,7 +121,7 @@ class replicator {
   void for_each_registration(const node_id& node,
                              const std::function<void(const shared_text&, const entry&)>& visit) const;
   [[nodiscard]] std::optional<origin_status> status_of(const node_id& node) const;
-  /// All origins that have made an operation.
+  /// Visits all origins that have made an operation.
   void for_each_origin(const std::function<void(const origin_status&)>& visit) const;
   /// Equal on two nodes exactly when they know the same versions of the same origins (barring hash collisions).
   [[nodiscard]] std::uint64_t root_hash() const noexcept;

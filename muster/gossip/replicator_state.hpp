@@ -16,8 +16,8 @@
 
 namespace muster::gossip {
 
-/// The state and logic behind `replicator`. Inputs change the tables at once and queue their output; `poll_ready` turns
-/// the queues into messages.
+/// The state and logic behind `replicator`. Inputs change the tables immediately and queue their output; `poll_ready`
+/// turns the queues into messages.
 class replicator::state {
  public:
   state(const options& options, origin_id self, prng& random, instant now);
@@ -70,8 +70,8 @@ class replicator::state {
   void ask(const origin_id& from, const origin_id& origin, version have, instant now);
   /// `from` knows this version of the origin. If it is newer than ours, requests it from a trusted source.
   void request_if_newer(const origin_id& from, const origin_id& origin, version at, instant now);
-  /// Sends `to` the operations that it lacks, within the budget. With `origin_only`, sends only the version of another
-  /// origin.
+  /// Sends `to` the operations that it lacks, within the budget. With `origin_only`, if the origin is another node, it
+  /// sends only the version.
   void offer(const origin_id& to, const origin_record& origin, version have, std::size_t& budget_bytes, instant now);
   /// Sends the operations after `have`, or the whole origin, within the budget.
   void send_missing(const origin_id& to, const origin_record& origin, version have, std::size_t& budget_bytes,
@@ -117,12 +117,12 @@ class replicator::state {
   gossip::counters counters_;
   incarnation refused_above_{};  ///< this node's next incarnation must exceed it
   instant next_comparison_;
-  /// Members that are up but forgotten here. They get a reminder with each comparison: the first notice may be lost,
-  /// and two nodes that forgot each other exchange nothing else.
+  /// Members that are up but forgotten here. They get another `forgotten` message at each comparison interval, because
+  /// the first may be lost and two nodes that forgot each other exchange nothing else.
   std::map<node_id, incarnation> refused_members_;
   /// The expiry of the pending request for each origin.
   std::map<node_id, instant> asked_;
-  std::map<node_id, instant> to_heal_;  ///< incomplete origins, and when to try
+  std::map<node_id, instant> to_heal_;  ///< incomplete origins, and when to request each again
   std::map<std::pair<event_kind, node_id>, instant> reported_at_;
 
   // Output for the next `poll_ready`.
@@ -139,7 +139,7 @@ class replicator::state {
   std::vector<pending_relay> to_relay_;
   std::map<origin_id, std::vector<wanted>> wants_;
   std::vector<outgoing> sent_;
-  std::size_t open_answer_bytes_{0};  ///< of the last of `sent_`, if it is an answer that may grow
+  std::size_t open_answer_bytes_{0};  ///< size of the last message in `sent_` if more parts may be added to it
   std::optional<gossip::forgotten_self> forgotten_self_;
   std::vector<event> events_;
 };

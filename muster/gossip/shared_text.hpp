@@ -47,7 +47,7 @@ class shared_text {
   }
 
  private:
-  /// The characters follow it.
+  /// The header of an allocation. The characters follow it.
   struct block {
     std::atomic<std::uint32_t> holders;
     std::uint32_t size;

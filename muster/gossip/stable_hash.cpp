@@ -6,7 +6,7 @@ namespace muster::gossip {
 
 namespace {
 
-// Any odd number with about as many ones as zeroes will do; this is the golden ratio's fraction.
+// Any odd number with about as many one bits as zero bits works. This is the fractional part of the golden ratio.
 constexpr std::uint64_t step = 0x9e3779b97f4a7c15U;
 
 /// Up to 8 characters as a little-endian number.

@@ -7,12 +7,12 @@
 #include "muster/gossip/identity.hpp"
 #include "muster/gossip/messages.hpp"
 
-/// Hashes that are equal on all nodes, whatever their processor and program version: digests and marks are made of
-/// them. They are part of the wire format. Not for secrets.
+/// Hashes that are equal on all nodes, whatever their processor and program version. Digests and marks use them, so
+/// they are part of the wire format. They are not cryptographic.
 namespace muster::gossip {
 
 /// The finalizer of splitmix64 (Steele, Lea, Flood, "Fast splittable pseudorandom number generators", 2014, figure 16):
-/// each bit of the result depends on all bits of the input, and no two inputs give the same.
+/// each bit of the result depends on all bits of the input, and no two inputs give the same result.
 [[nodiscard]] constexpr std::uint64_t mixed(std::uint64_t value) noexcept {
   value ^= value >> 30U;
   value *= 0xbf58476d1ce4e5b9U;

@@ -48,7 +48,7 @@ TEST(stable_hash, is_the_same_on_every_machine) {
   EXPECT_NE(digest_of(place{5}, incarnation{1}, version{2}), digest_of(place{5}, incarnation{2}, version{1}));
 }
 
-RC_GTEST_PROP(registration_table, shows_what_a_plain_model_shows, ()) {
+RC_GTEST_PROP(registration_table, agrees_with_a_simple_model, ()) {
   registration_table table;
   std::map<registration_table::owner, registration_table::chain> chains;
   std::set<std::pair<registration_table::owner, registration>> model;
@@ -121,7 +121,7 @@ change shown(const registration& registration, bool vanished) {
   return {registration.key, make_origin("A", 1), registration.entry, vanished};
 }
 
-RC_GTEST_PROP(change_set, tells_the_difference_and_nothing_else, ()) {
+RC_GTEST_PROP(change_set, reports_exactly_the_net_changes, ()) {
   change_set changes;
   std::set<registration> before;
   for (int turn = 0; turn < 4; ++turn) {
@@ -166,7 +166,7 @@ TEST(operation_log, finds_one_origins_operations_among_those_of_others) {
   EXPECT_FALSE(log.since(0, version{0}));
 }
 
-TEST(operation_log, lets_the_oldest_go_at_its_bounds) {
+TEST(operation_log, drops_the_oldest_operations_at_its_bounds) {
   operation_log by_count{10, 1'000'000};
   operation_log by_bytes{1000, 10 * (sizeof(operation_log::logged) + 9)};
   for (operation_log* const log : {&by_count, &by_bytes}) {
@@ -184,7 +184,7 @@ TEST(operation_log, lets_the_oldest_go_at_its_bounds) {
   EXPECT_EQ(none.size_bytes(), 0U);
 }
 
-TEST(members, picks_distinct_peers_and_never_those_that_were_named) {
+TEST(members, picks_distinct_peers_and_never_the_excluded_ones) {
   members all;
   prng random{5};
   for (int i = 0; i < 20; ++i) {
@@ -212,12 +212,12 @@ TEST(members, picks_every_member_in_the_long_run) {
     ++times[all.pick(1, random, make_origin("me", 1), make_origin("me", 1)).at(0)];
   }
   ASSERT_EQ(times.size(), 20U);
-  for (const auto& [origin, often] : times) {
-    EXPECT_GT(often, 100) << fmt::format("{}", origin);
+  for (const auto& [origin, count] : times) {
+    EXPECT_GT(count, 100) << fmt::format("{}", origin);
   }
 }
 
-RC_GTEST_PROP(members, knows_who_is_up_whatever_came_before, ()) {
+RC_GTEST_PROP(members, tracks_which_members_are_up_after_any_changes, ()) {
   members all;
   std::map<std::string, std::pair<std::uint64_t, bool>> model;
   for (int step = *rc::gen::inRange(0, 100); step > 0; --step) {
@@ -262,7 +262,7 @@ TEST(members, refuses_a_forgotten_incarnation_and_those_before_until_the_horizon
   EXPECT_FALSE(all.is_forgotten(make_origin("a", 5)));
 }
 
-TEST(members, keeps_no_more_forgotten_nodes_than_it_may) {
+TEST(members, keeps_no_more_forgotten_nodes_than_the_limit) {
   members all;
   const instant now{std::chrono::seconds{1}};
   for (int i = 0; i < 100; ++i) {
@@ -275,14 +275,14 @@ TEST(members, keeps_no_more_forgotten_nodes_than_it_may) {
   EXPECT_FALSE(all.is_forgotten(make_origin("n1", 1)));
 }
 
-TEST(gossip_options, name_the_one_that_is_wrong_its_value_and_what_is_allowed) {
+TEST(gossip_options, errors_name_the_option_its_value_and_the_allowed_range) {
   EXPECT_TRUE(options{}.check());
   options settings;
   settings.message_bytes_max = 100;
-  EXPECT_EQ(settings.check().error().message, "message_bytes_max is 100; allowed is 8192 to 67108864");
+  EXPECT_EQ(settings.check().error().message, "message_bytes_max is 100; 8192 to 67108864 are allowed");
   settings = {};
   settings.gossip_interval = duration{0};
-  EXPECT_EQ(settings.check().error().message, "gossip_interval is 0 ms; allowed is 1 ms to a year");
+  EXPECT_EQ(settings.check().error().message, "gossip_interval is 0 ms; 1 ms to a year are allowed");
   settings = {};
   settings.forgotten_horizon = std::chrono::seconds{5};
   EXPECT_NE(settings.check().error().message.find("forgotten_horizon is 5000 ms"), std::string::npos);

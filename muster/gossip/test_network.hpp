@@ -173,7 +173,7 @@ class network {
   void run(duration how_long) {
     run_until([] { return false; }, how_long);
   }
-  /// True as soon as `condition` holds; false when it does not within `bound` of virtual time.
+  /// Returns true as soon as `condition` holds, or false after `bound` of virtual time.
   bool run_until(const std::function<bool()>& condition, duration bound) {
     const instant end = now_ + bound;
     while (!condition()) {

@@ -102,7 +102,7 @@ TEST_F(trust, a_lost_change_is_fetched_only_from_its_origin) {
   EXPECT_EQ(passed_on_, 0U);
 }
 
-TEST_F(trust, a_large_origin_comes_in_chunks_from_itself) {
+TEST_F(trust, a_large_origin_comes_in_chunks_from_the_origin_itself) {
   net_.settings.message_bytes_max = 8192;
   net_.settings.log_operations_max = 10;
   net_.start_all(3);
@@ -125,7 +125,7 @@ TEST_F(trust, a_change_goes_to_every_peer_directly_however_many_there_are) {
   }
 }
 
-TEST_F(trust, a_newcomer_to_many_learns_from_the_first_comparison_whom_to_ask) {
+TEST_F(trust, a_newcomer_to_a_large_cluster_learns_from_the_first_comparison_which_origins_to_ask) {
   net_.start_all(80);
   for (auto& [name, node_entry] : net_.nodes()) {
     net_.add(name, "key-of-" + name);

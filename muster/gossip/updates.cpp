@@ -72,15 +72,15 @@ void replicator::state::report_outcome(const origin_id& from, origin_record& ori
              fmt::format("{}: the excess is left out on this node", table_.last_objection()), now);
       return;
     case origin_table::outcome::diverged:
-      report(
-          event_kind::diverged, origin.id,
-          fmt::format("the registrations of {} at version {}, by {}, do not match its checksum: they are fetched again",
-                      origin.id, origin.now.at, from),
-          now);
+      report(event_kind::diverged, origin.id,
+             fmt::format(
+                 "the registrations of {} at version {}, sent by {}, do not match its checksum: fetching them again",
+                 origin.id, origin.now.at, from),
+             now);
       return;
     case origin_table::outcome::complete_again:
       report(event_kind::within_bounds_again, origin.id,
-             fmt::format("all {} registrations of {} are here now", origin.held.count, origin.id), now);
+             fmt::format("all {} registrations of {} have arrived", origin.held.count, origin.id), now);
       return;
   }
 }
@@ -142,11 +142,11 @@ void replicator::state::push_own(ready& out) {
   const std::vector<own_operation> news = std::exchange(own_news_, {});
   if (news.empty() || members_.up_count() == 0) return;
   // With `origin_only` relayed updates are not trusted, so send to every peer directly.
-  const bool tells_all =
+  const bool sends_to_all =
       members_.up_count() <= options_.push_peers_max || options_.taken_from == news_source::origin_only;
-  const std::uint8_t hops = tells_all ? 0 : hops_needed();
+  const std::uint8_t hops = sends_to_all ? 0 : hops_needed();
   const std::vector<origin_id> to =
-      members_.pick(tells_all ? members_.up_count() : options_.push_fan_out, random_, self_, self_);
+      members_.pick(sends_to_all ? members_.up_count() : options_.push_fan_out, random_, self_, self_);
   const std::size_t frame = frame_bytes + encoded_bytes_max(self_);
   for (std::size_t i = 0; i < news.size();) {
     origin_update part;

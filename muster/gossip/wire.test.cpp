@@ -17,7 +17,7 @@ origin_id some_origin() { return {node_id{some_text()}, incarnation{number()}}; 
 
 mark some_mark() { return {version{number()}, number(), number()}; }
 
-/// Few different parts, so that neighbours are often equal.
+/// Draws from few values, so that consecutive registrations often have equal fields.
 registration some_registration() {
   return {some_text(),
           {shared_text{*rc::gen::element<std::string>("/user/a", "/user/b", "")},
@@ -95,7 +95,7 @@ message some_message() {
   }
 }
 
-RC_GTEST_PROP(gossip_codec, reads_what_it_wrote, ()) {
+RC_GTEST_PROP(gossip_codec, round_trips_every_message, ()) {
   const message sent = some_message();
   const auto read = decode(encode(sent));
   RC_ASSERT(read.has_value());
@@ -111,7 +111,7 @@ RC_GTEST_PROP(gossip_codec, refuses_every_message_that_was_cut_short_or_made_lon
   RC_ASSERT(!decode(content).has_value());
 }
 
-RC_GTEST_PROP(gossip_codec, writes_again_whatever_it_can_read, ()) {
+RC_GTEST_PROP(gossip_codec, rejects_or_round_trips_corrupted_bytes, ()) {
   bytes content = encode(some_message());
   for (int i = *rc::gen::inRange(1, 4); i > 0; --i) {
     content[static_cast<std::size_t>(number()) % content.size()] = *rc::gen::arbitrary<std::uint8_t>();
@@ -123,7 +123,7 @@ RC_GTEST_PROP(gossip_codec, writes_again_whatever_it_can_read, ()) {
   }
 }
 
-RC_GTEST_PROP(gossip_codec, has_an_upper_bound_of_what_a_registration_takes, ()) {
+RC_GTEST_PROP(gossip_codec, encoded_bytes_max_bounds_the_size_of_a_registration, ()) {
   update update{0, {{}}};
   const std::size_t empty = encode(update).size();
   const registration registration = some_registration();
@@ -145,10 +145,10 @@ TEST(gossip_codec, refuses_inconsistent_fields) {
   EXPECT_FALSE(decode(encode(chunk{make_origin("A", 1), {}, 3, 3, {}}))) << "a chunk beyond the last";
   EXPECT_FALSE(decode(encode(want_chunks{make_origin("A", 1), {}, {wire_chunks_max}})));
   update update{0, {{make_origin("A", 1), true, version{}, {{{shared_text{"k"}, {}}, true}}, {}, 0}}};
-  EXPECT_FALSE(decode(encode(update))) << "a removal in a whole";
+  EXPECT_FALSE(decode(encode(update))) << "a removal in a whole part";
   update.parts[0].is_whole = false;
   update.parts[0].base = version{~std::uint64_t{0}};
-  EXPECT_FALSE(decode(encode(update))) << "versions beyond the last number";
+  EXPECT_FALSE(decode(encode(update))) << "the version overflows";
 }
 
 TEST(gossip_codec, does_not_allocate_for_a_count_that_exceeds_the_input) {
@@ -157,7 +157,7 @@ TEST(gossip_codec, does_not_allocate_for_a_count_that_exceeds_the_input) {
   EXPECT_FALSE(decode(bytes{1, 0, 0, 1, 0, 1, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20}));
 }
 
-TEST(gossip_codec, shares_the_text_of_equal_neighbours) {
+TEST(gossip_codec, shares_the_text_of_consecutive_operations) {
   update sent{0, {{}}};
   for (const char* const key : {"a", "b"}) {
     sent.parts[0].operations.push_back({{shared_text{key}, {shared_text{"/user/x"}, 1, shared_text{"api"}}}, false});
