@@ -66,8 +66,8 @@ void shipping::refuse(peer_id from, const open& received, objection cause) {
     if (reported_refusals_.size() >= remembered_max && !reported_refusals_.contains(received.from.name)) {
       reported_refusals_.clear();
     }
-    if (auto& told = reported_refusals_[received.from.name]; told != cause.sentence) {
-      told = cause.sentence;
+    if (auto& reported = reported_refusals_[received.from.name]; reported != cause.sentence) {
+      reported = cause.sentence;
       shared_.report(event_kind::slave_refused, received.from.name, cause.sentence);
     }
   }
@@ -79,8 +79,8 @@ void shipping::refuse(peer_id from, const open& received, objection cause) {
 
 void shipping::handle_open(peer_id from, const open& received, instant now) {
   if (received.from.incarnation == shared_.incarnation) return;
-  // Each process has one session. A newer attempt replaces the session. An older one is a late duplicate. The same
-  // attempt again means that the answer was lost.
+  // Each process has at most one session. A newer attempt replaces the session, and an older one is a late duplicate.
+  // If the same attempt arrives again, our answer was lost.
   for (auto& [id, session] : sessions_) {
     if (session.incarnation != received.from.incarnation || session.purpose != received.purpose) continue;
     if (received.attempt < session.attempt) return;
@@ -116,7 +116,7 @@ void shipping::admit(peer_id from, const open& received, const follow_verdict& h
     slave.join_from = trouble->second;
   }
   slave.matched = histories.fork;
-  // The log may be longer than `log_entries_max`; a snapshot is then faster.
+  // The log may hold more than `log_entries_max` changes. If the slave missed that many, a snapshot is faster.
   const std::uint64_t missed = shared_.position().last.value() - histories.fork.value();
   const bool by_log = received.purpose == open_purpose::follow && received.from.history.has_copy() &&
                       !received.wants_snapshot && !histories.has_tail && missed <= shared_.options.log_entries_max &&

@@ -52,7 +52,7 @@ TEST_F(catch_up, a_fresh_slave_has_no_copy_before_its_snapshot_is_whole) {
   expect_equal("A", "M");
 }
 
-TEST_F(catch_up, of_a_slave_that_searches_seldom_begins_when_its_master_is_back) {
+TEST_F(catch_up, begins_when_the_master_returns_even_if_the_slave_searches_rarely) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -62,7 +62,7 @@ TEST_F(catch_up, of_a_slave_that_searches_seldom_begins_when_its_master_is_back)
   EXPECT_TRUE(g_.run_until([&] { return g_.is("A", phase::active); }, milliseconds{500}));
 }
 
-TEST_F(catch_up, of_a_slave_begins_at_endpoints_that_only_the_masters_own_question_tells) {
+TEST_F(catch_up, a_slave_learns_new_endpoints_of_its_master_from_the_masters_describe) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -80,17 +80,17 @@ TEST_F(catch_up, of_a_slave_begins_at_endpoints_that_only_the_masters_own_questi
   };
   master.history.database = {};
   g_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
-  EXPECT_FALSE(recorded()) << "of another database";
+  EXPECT_FALSE(recorded()) << "a master of another database is not recorded";
   master.history = g_.at("A").replica->history();
   master.phase = phase::showing;
   g_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
-  EXPECT_FALSE(recorded()) << "read-only";
+  EXPECT_FALSE(recorded()) << "a read-only master is not recorded";
   master.phase = phase::serving;
   g_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
   EXPECT_TRUE(recorded());
 }
 
-TEST_F(catch_up, a_slave_without_master_and_copy_says_so) {
+TEST_F(catch_up, a_slave_without_master_and_copy_reports_that_it_has_no_data) {
   start_slave("A");
   g_.run(seconds{10});
   EXPECT_FALSE(g_.at("A").replica->has_copy());
@@ -105,7 +105,7 @@ TEST_F(catch_up, an_empty_database_is_a_copy_too) {
   EXPECT_EQ(g_.at("A").replica->history().last, serial{0});
 }
 
-TEST_F(catch_up, a_slave_that_missed_a_few_changes_gets_just_these) {
+TEST_F(catch_up, a_slave_that_missed_a_few_changes_gets_only_those_changes) {
   start_master();
   write("M", 0, 50);
   start_slave("A");
@@ -152,7 +152,7 @@ TEST_F(catch_up, changes_that_come_during_a_snapshot_follow_from_the_log) {
   expect_equal("A", "M");
 }
 
-TEST_F(catch_up, begins_again_when_the_log_cannot_be_kept_that_long) {
+TEST_F(catch_up, begins_again_when_the_log_exceeds_its_hard_limit) {
   start_master([](options& options) {
     options.log_entries_max = 5;
     options.log_bytes_max = 100;
@@ -229,7 +229,7 @@ TEST_F(catch_up, a_change_bigger_than_a_frame_arrives_whole) {
   expect_equal("B", "M");
 }
 
-TEST_F(catch_up, a_slave_that_cannot_apply_a_change_resynchronises_and_says_so) {
+TEST_F(catch_up, a_slave_that_cannot_apply_a_change_resynchronises_and_reports_it) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -263,7 +263,7 @@ TEST_F(catch_up, a_slave_whose_store_is_full_keeps_serving_and_is_visibly_refuse
   expect_equal("A", "M");
 }
 
-TEST_F(catch_up, slaves_that_cannot_keep_up_do_not_take_turns_in_keeping_callers_waiting) {
+TEST_F(catch_up, slaves_that_cannot_keep_up_do_not_take_turns_in_delaying_callers) {
   start_master();
   start_slave("A");
   start_slave("B");
@@ -314,7 +314,7 @@ TEST_F(catch_up, an_unacknowledged_tail_is_saved_before_it_is_dropped) {
   EXPECT_TRUE(g_.reported("M", event_kind::tail_saved));
 }
 
-TEST_F(catch_up, a_tail_longer_than_the_log_is_kept_is_saved_whole) {
+TEST_F(catch_up, a_tail_longer_than_the_log_limit_is_saved_whole) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -342,7 +342,7 @@ TEST_F(catch_up, a_tail_longer_than_the_log_is_kept_is_saved_whole) {
   EXPECT_EQ(decode_tail(g_.at("B").tails.front().content)->entries.size(), 6U);
 }
 
-TEST_F(catch_up, a_master_that_took_more_alone_than_its_log_keeps_returns_with_a_whole_tail) {
+TEST_F(catch_up, a_former_master_saves_its_whole_tail_even_if_it_exceeds_the_log_limit) {
   const auto forgetful = [](options& options) { options.log_entries_max = 5; };
   start_master(forgetful);
   start_slave("A");
@@ -416,7 +416,7 @@ TEST_F(catch_up, initdb_copies_a_replica_and_then_starts_in_its_own_role) {
   ASSERT_TRUE(active("A"));
   expect_equal("A", "M");
 
-  // From a slave, as master, once the old master is gone.
+  // Copy from a slave and start as master, once the old master is gone.
   g_.stop("M");
   options = cluster::defaults("N", role::master);
   options.initdb_from_replica = "A";
@@ -428,7 +428,7 @@ TEST_F(catch_up, initdb_copies_a_replica_and_then_starts_in_its_own_role) {
   expect_equal("A", "N");
 }
 
-TEST_F(catch_up, initdb_says_how_much_of_a_tail_the_log_still_had) {
+TEST_F(catch_up, initdb_reports_how_much_of_a_tail_the_log_still_had) {
   const auto with_short_log = [](options& options) { options.log_bytes_hard_max = options.log_bytes_max = 300; };
   start_master(with_short_log);
   start_slave("A");
@@ -453,7 +453,7 @@ TEST_F(catch_up, initdb_says_how_much_of_a_tail_the_log_still_had) {
       << g_.last_report("M", event_kind::tail_saved);
 }
 
-TEST_F(catch_up, initdb_replaces_another_database_because_the_operator_said_so) {
+TEST_F(catch_up, initdb_replaces_a_different_database) {
   start_master();
   write("M", 0, 5);
   g_.start(cluster::defaults("X", role::slave));
@@ -487,7 +487,7 @@ TEST_F(catch_up, initdb_from_a_replica_that_does_not_answer_changes_nothing) {
   EXPECT_FALSE(g_.at("A").disk.present.meta);
 }
 
-TEST_F(catch_up, new_endpoints_reach_everyone) {
+TEST_F(catch_up, new_endpoints_reach_every_replica) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -506,7 +506,7 @@ TEST_F(catch_up, new_endpoints_reach_everyone) {
   EXPECT_NE(std::ranges::find(met_by_slave, replica_info{"M", text("master-moved")}), met_by_slave.end());
 }
 
-TEST_F(catch_up, new_endpoints_outlive_a_crash_that_follows_soon) {
+TEST_F(catch_up, new_endpoints_survive_a_crash_shortly_after_the_change) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -548,7 +548,7 @@ TEST_F(catch_up, a_slave_whose_endpoints_change_stays_active) {
   EXPECT_FALSE(g_.reported("M", event_kind::slave_dropped));
 }
 
-TEST_F(catch_up, endpoints_that_come_during_a_snapshot_reach_the_master_with_it) {
+TEST_F(catch_up, endpoints_that_change_during_a_snapshot_reach_the_master) {
   start_master();
   write("M", 0, 1000);
   start_slave("A");

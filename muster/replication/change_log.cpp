@@ -14,7 +14,7 @@ result<change_log> change_log::from_entries(std::vector<log_entry> entries, seri
   change_log out{serial{last.value() - entries.size()}};
   for (auto& entry : entries) {
     if (entry.number != next(out.last_)) {
-      return fail(errc::corrupt, "the log has change {} in the place of change {}; the database ends at {}",
+      return fail(errc::corrupt, "the log has change {} where change {} is expected; the database ends at {}",
                   entry.number, next(out.last_), last);
     }
     out.append(std::move(entry));

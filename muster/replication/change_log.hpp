@@ -11,8 +11,8 @@
 
 namespace muster::replication {
 
-/// The recent changes, in memory and equal to those in the store. They are numbered without gaps up to the last change
-/// of the database. A slave that missed a few changes catches up from the log, and a diverged tail is saved from it.
+/// An in-memory copy of the recent changes in the store. They are numbered without gaps up to the last change of the
+/// database. A slave that missed a few changes catches up from the log, and a diverged tail is saved from it.
 class change_log {
  public:
   /// An empty log after change `last`.
@@ -27,7 +27,7 @@ class change_log {
   [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
   [[nodiscard]] std::size_t held_bytes() const noexcept { return held_bytes_; }
 
-  /// The log holds all changes after `after`.
+  /// Whether the log holds all changes after `after`.
   [[nodiscard]] bool reaches_back_to(serial after) const noexcept { return next(after) >= first(); }
 
   /// Appends the changes after `after` to `out`: at most `count_max` changes and `bytes_max` bytes, but at least one
@@ -49,7 +49,7 @@ class change_log {
     /// step by step, so that no single commit has to erase all of it.
     std::size_t trimmed_max{1000};
   };
-  /// The number below which to trim the log after appending `added`, so that it keeps `limits`.
+  /// The serial below which to trim the log after appending `added`, so that it stays within `limits`.
   [[nodiscard]] serial trim_point(const bounds& limits, const std::vector<log_entry>& added) const;
 
  private:

@@ -32,7 +32,7 @@ TEST(change_log, reaches_back_to_just_before_its_first_change) {
   EXPECT_TRUE(log.reaches_back_to(serial{9}));
 }
 
-TEST(change_log, copies_at_least_one_change_and_then_so_many_bytes_or_changes) {
+TEST(change_log, copies_at_least_one_change_and_respects_the_byte_and_count_limits) {
   const auto log = filled(5, 9);
   std::vector<log_entry> out;
   log.copy_after(serial{5}, 1, out);
@@ -49,7 +49,7 @@ TEST(change_log, copies_at_least_one_change_and_then_so_many_bytes_or_changes) {
   EXPECT_TRUE(out.empty());
 }
 
-TEST(change_log, keeps_what_is_needed_beyond_the_soft_bound_but_not_the_hard_one) {
+TEST(change_log, keeps_needed_changes_beyond_the_soft_bound_but_not_the_hard_one) {
   const auto log = filled(1, 100);
   change_log::bounds limits{.entries_max = 10,
                             .bytes_max = 1'000'000,
@@ -76,10 +76,10 @@ TEST(change_log, erases_a_long_log_that_is_no_longer_needed_little_by_little) {
                             .trimmed_max = 20};
   EXPECT_EQ(log.trim_point(limits, {entry(101), entry(102)}), serial{23});
   limits.bytes_max = limits.bytes_hard_max = 300;
-  EXPECT_EQ(log.trim_point(limits, {}), serial{71}) << "the hard bound holds at once";
+  EXPECT_EQ(log.trim_point(limits, {}), serial{71}) << "the hard bound applies immediately";
 }
 
-RC_GTEST_PROP(change_log, keeps_its_bounds_and_never_cuts_what_it_must_keep, ()) {
+RC_GTEST_PROP(change_log, keeps_its_bounds_and_never_trims_changes_that_it_must_keep, ()) {
   const auto number = [](int max) { return static_cast<std::uint64_t>(*rc::gen::inRange(0, max)); };
   change_log log;
   for (int step = 0; step < 20; ++step) {

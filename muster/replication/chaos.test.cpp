@@ -93,13 +93,13 @@ class chaos {
     std::ranges::copy_if(names_, std::back_inserter(fit),
                          [&](const auto& name) { return holds_all_acknowledged(name); });
     if (fit.empty()) {
-      ADD_FAILURE() << "no replica holds all that was acknowledged";
+      ADD_FAILURE() << "no replica holds all acknowledged changes";
       return;
     }
     const std::string chosen = fit[random_.below(fit.size())];
-    options with = options_of(chosen, role::master);
-    with.force = true;  // this replica has lost nothing, as checked above
-    g_.start(with);
+    options settings = options_of(chosen, role::master);
+    settings.force = true;  // this replica has lost nothing, as checked above
+    g_.start(settings);
   }
 
   void act() {
@@ -216,9 +216,9 @@ class chaos {
       // A master may have marked a commit as acknowledged and died before it answered. Its copy is then refused, which
       // is correct, until the operator gives it up.
       if (needs_operator(name)) {
-        options with = options_of(name, role::slave);
-        with.initdb_from_replica = master;
-        g_.start(with);
+        options settings = options_of(name, role::slave);
+        settings.initdb_from_replica = master;
+        g_.start(settings);
       }
     }
     ASSERT_TRUE(g_.run_until(
@@ -247,7 +247,7 @@ class chaos {
   std::map<std::pair<uuid, serial>, std::string> written_;
 };
 
-TEST(chaos, keeps_what_was_acknowledged_and_ends_with_all_replicas_equal) {
+TEST(chaos, keeps_acknowledged_changes_and_ends_with_all_replicas_equal) {
   const char* chosen = std::getenv("MUSTER_SEED");
   const std::uint64_t first = chosen != nullptr ? std::stoull(chosen) : 1;
   const char* wanted = std::getenv("MUSTER_SEEDS");

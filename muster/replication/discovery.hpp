@@ -29,7 +29,8 @@ class discovery {
   void handle_complete(std::uint64_t round) noexcept;
   void handle_peer_gone(peer_id peer) noexcept;
 
-  /// Shortens the round to end at `at`. Used once a suitable replica has answered, to give a better one a short chance.
+  /// Shortens the round to end at `at`. Used once a suitable replica has answered, to wait only briefly for a better
+  /// one.
   void end_by(instant at) noexcept;
 
   [[nodiscard]] bool running() const noexcept { return running_; }

@@ -50,10 +50,10 @@ bytes encode(const diverged_tail& tail) {
 }
 
 result<diverged_tail> decode_tail(byte_view file) {
-  const auto starts_so =
+  const auto has_magic =
       file.size() >= magic.size() &&
       std::ranges::equal(magic, file.first(magic.size()), {}, [](char c) { return static_cast<std::uint8_t>(c); });
-  if (!starts_so || file.size() < magic.size() + 1 + checksum_bytes) {
+  if (!has_magic || file.size() < magic.size() + 1 + checksum_bytes) {
     return fail(errc::corrupt, "this file does not contain diverged changes");
   }
   if (file[magic.size()] != format_version) {

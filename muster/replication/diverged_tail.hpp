@@ -14,7 +14,7 @@ namespace muster::replication {
 /// file that `save_tail` writes. `muster db diverged FILE` shows the changes and can propose them again.
 struct diverged_tail {
   std::string replica;             ///< the replica that drops the changes
-  replication::history dropped;    ///< its history before; the tail ends at `dropped.last`
+  replication::history dropped;    ///< its history before the drop; the tail ends at `dropped.last`
   term in_favour_of;               ///< the term that the replica follows now
   std::vector<log_entry> entries;  ///< without gaps
 

@@ -25,12 +25,14 @@ struct durable_meta {
   /// The role of the replica that last wrote this database; nothing before the first start. A master begins a new term
   /// unless this is `master`.
   std::optional<role> last_role;
-  /// The other replicas of this database that this one has met, the latest last. A starting master asks them.
+  /// The other replicas of this database that this one has met, the most recent at the end. A starting master asks
+  /// them.
   std::vector<replica_info> known_replicas;
   /// The lineage before the present term. It is kept until the term has a change or a slave. Until then no other
   /// replica depends on the term, and the master can take it back.
   std::optional<lineage> terms_before{};
-  /// What the present term's master gave up with --force. After a restart it does not need --force again for the same.
+  /// The changes that the present term's master gave up with --force. After a restart it does not need --force again to
+  /// ignore them.
   std::optional<given_up_history> given_up{};
 
   friend bool operator==(const durable_meta&, const durable_meta&) = default;
@@ -40,8 +42,8 @@ struct durable_meta {
 /// `corrupt`, or `incompatible` if a later version of the program wrote the input.
 [[nodiscard]] result<durable_meta> decode_meta(byte_view input);
 
-/// The meta for a database that `muster db restore` restores from a backup. Other replicas may have later changes with
-/// the serials that the restored one uses next, so its next master must begin a new term.
+/// The meta for a database that `muster db restore` restores from a backup. Other replicas may already have used the
+/// serials that follow the backup, so the next master of this database must begin a new term.
 [[nodiscard]] result<bytes> mark_restored(byte_view meta);
 
 }  // namespace muster::replication

@@ -41,7 +41,7 @@ void follower::search(instant now) {
 void follower::handle_description(peer_id from, const description& received, instant now) {
   if (step_ != step::searching) return;
   round_.handle_description(from, received, now);
-  // All masters have the same name. So if a stepped-down master answers first, its successor may still follow.
+  // All masters have the same name. So if a stepped-down master answers first, keep waiting for its successor.
   const bool is_source = received.from.name == copy_from_ && received.from.phase != phase::stepped_down;
   if (copy_from_.empty() ? suits(received.from) : is_source) round_.end_by(now + shared_.options.discovery_grace);
 }
@@ -126,10 +126,10 @@ std::optional<discovery::answer> follower::choose_source(instant now) {
     names.push_back(fmt::format("'{}'", answer.replica.name));
   }
   if (best != nullptr) return *best;
-  copy_failed(
-      fmt::format("no replica named '{}' answers ({}). Nothing has changed", copy_from_,
-                  names.empty() ? std::string{"nor does any other"} : fmt::format("only {}", fmt::join(names, ", "))),
-      false, now);
+  copy_failed(fmt::format("no replica named '{}' answers ({}). Nothing has changed", copy_from_,
+                          names.empty() ? std::string{"no other replica answers either"}
+                                        : fmt::format("answers came from {}", fmt::join(names, ", "))),
+              false, now);
   return std::nullopt;
 }
 
@@ -157,11 +157,11 @@ void follower::open_session(const discovery::answer& with, instant now) {
 
 void follower::handle_refused(peer_id from, const refused& received, instant now) {
   if (step_ != step::opening || received.attempt != attempts_ || from != asked_.from) return;
-  const bool passing = received.reason == refusal::not_master || received.reason == refusal::not_ready;
+  const bool is_temporary = received.reason == refusal::not_master || received.reason == refusal::not_ready;
   if (!copy_from_.empty()) {
-    copy_failed(received.sentence, !passing, now);
+    copy_failed(received.sentence, !is_temporary, now);
     if (!copied_) rest(now);
-  } else if (passing) {
+  } else if (is_temporary) {
     rest(now);
   } else {
     become_refused(event_kind::refused_by_master, received.from.name, received.sentence, now);
@@ -176,7 +176,7 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
       shared_.send(from,
                    closed{.session = received.session,
                           .reason = refusal::asked_to_leave,
-                          .sentence = fmt::format("'{}' has given this attempt up", shared_.options.name)},
+                          .sentence = fmt::format("'{}' has abandoned this attempt", shared_.options.name)},
                    shared_.options.versions.min);
     }
     return;
@@ -264,14 +264,14 @@ bool follower::accept(const opened& received, follow_verdict& histories, instant
 void follower::save_tail_after(serial fork, const self_description& master) {
   step_ = step::saving_tail;
   if (tail_being_saved_) {
-    return;  // an earlier session has begun it, and its outcome counts for this one, too
+    return;  // an earlier session has begun to save the tail; its outcome counts for this session too
   }
   const change_log& log = shared_.journal.log();
   diverged_tail tail;
   tail.replica = shared_.options.name;
   tail.dropped = shared_.position();
   tail.in_favour_of = master.history.terms.current();
-  // The whole tail without a size limit, because the rest would be lost.
+  // Copy the whole tail without a size limit, because any change that is not copied would be lost.
   log.copy_after(std::max(fork, serial{log.first().value() - 1}), std::numeric_limits<std::size_t>::max(),
                  tail.entries);
   tail_sentence_ = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
@@ -312,9 +312,9 @@ void follower::become_refused(event_kind kind, const std::string& replica, const
   if (std::exchange(reported_, sentence) != sentence) shared_.report(kind, replica, sentence);
 }
 
-void follower::copy_failed(std::string sentence, bool for_good, instant now) {
+void follower::copy_failed(std::string sentence, bool is_final, instant now) {
   constexpr unsigned attempts_max = 3;
-  if (for_good || ++copy_failures_ >= attempts_max) {
+  if (is_final || ++copy_failures_ >= attempts_max) {
     step_ = step::stopped;
     copied_ = fail(errc::unavailable, "{}", sentence);
   }
@@ -323,7 +323,7 @@ void follower::copy_failed(std::string sentence, bool for_good, instant now) {
 void follower::observe(const self_description& other, instant now) {
   if (!copy_from_.empty() || !is_serving_master(other)) return;
   if (!session_) {
-    // The master may have restarted with new endpoints. Its own question may be the only way to learn them.
+    // The master may have restarted with new endpoints. Its `describe` message may be the only way to learn them.
     if (suits(other)) shared_.journal.note_replica({other.name, other.endpoints}, now);
     if (step_ == step::resting) due_ = std::min(due_, now + shared_.options.retry_delay_min);
     return;
@@ -341,7 +341,7 @@ void follower::observe(const self_description& other, instant now) {
 void follower::announce_endpoints(instant now) {
   if (!copy_from_.empty()) return;
   if (step_ == step::opening) {
-    search(now);  // the present attempt sent the old endpoints to the master
+    search(now);  // the pending `open` has the old endpoints, so start again
   } else if (session_) {
     session_->moved = true;
     if (step_ == step::following && shared_.stepping == step_owner::none) acknowledge(now);

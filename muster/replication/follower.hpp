@@ -63,13 +63,13 @@ class follower {
  private:
   enum class step : std::uint8_t {
     stopped,
-    resting,  ///< until `due_`
+    resting,  ///< waits until `due_`, then searches
     searching,
-    opening,  ///< until `due_`
+    opening,  ///< waits until `due_` for the answer to `open`
     saving_tail,
     adopting,  ///< persists the master's terms before it acknowledges anything
     following,
-    receiving,  ///< a snapshot
+    receiving,  ///< receives a snapshot
   };
   enum class stored : std::uint8_t { nothing, terms, changes, chunk, snapshot };
 
@@ -82,7 +82,7 @@ class follower {
     std::uint64_t roster_version{0};
     instant heard{};
     instant sent{};
-    serial acknowledged{};         ///< the master's
+    serial acknowledged{};         ///< the master's acknowledged serial
     bool moved{false};             ///< this replica's endpoints have changed since `open`
     std::optional<append> next{};  ///< arrived while an earlier message was being stored
   };
@@ -91,7 +91,8 @@ class follower {
   void search(instant now);
   void rest(instant now);
   void finish_search(instant now);
-  /// Whether this master serves this replica's database, or any if this replica has none, in a term that is not lower.
+  /// Whether this master serves this replica's database in a term that is not lower than this replica's. If this
+  /// replica has no database, any serving master is suitable.
   [[nodiscard]] bool suits(const self_description& master) const;
   [[nodiscard]] std::optional<discovery::answer> choose(instant now);
   [[nodiscard]] std::optional<discovery::answer> choose_source(instant now);
@@ -101,7 +102,7 @@ class follower {
   void save_tail_after(serial fork, const self_description& master);
   void begin_session(instant now);
   void become_refused(event_kind kind, const std::string& replica, const std::string& sentence, instant now);
-  void copy_failed(std::string sentence, bool for_good, instant now);
+  void copy_failed(std::string sentence, bool is_final, instant now);
   void set_phase(phase next);
 
   // follower_session.cpp: an open session
@@ -116,7 +117,7 @@ class follower {
   void finish_snapshot(const snapshot_chunk& last, instant now);
   void store(stored content, commit next);
   void cannot_apply(const std::string& sentence, instant now);
-  /// Ends the session. If `reason` is set, tells the other side.
+  /// Ends the session. If `reason` is set, sends `closed` to the other side.
   void leave(std::optional<refusal> reason, const std::string& sentence);
   void lose_master(const std::string& sentence, instant now);
   [[nodiscard]] duration silence_bound() const;

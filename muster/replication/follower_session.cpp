@@ -73,8 +73,8 @@ void follower::handle_append(peer_id from, append received, instant now) {
   }
   note_from_master(received, now);
   if (shared_.stepping != step_owner::none) {
-    // This message waits for the present step to the store. A master has only one message with changes in flight, so
-    // the newest one with changes is sufficient.
+    // Keep this message until the current store step ends. A master has only one message with changes in flight, so it
+    // is enough to keep the newest one that has changes.
     if (!session_->next || !received.entries.empty()) session_->next = std::move(received);
     return;
   }
@@ -125,8 +125,8 @@ void follower::apply(append received, instant now) {
     if (auto staged = shared_.machine.stage(entry.number, entry.change.view(), rows); !staged) {
       shared_.machine.discard();
       wants_snapshot_ = true;
-      cannot_apply(fmt::format("change {} does not apply at '{}' ({}): it resynchronises by a snapshot", entry.number,
-                               shared_.options.name, staged.error().message),
+      cannot_apply(fmt::format("change {} does not apply at '{}' ({}): the replica resynchronises by a snapshot",
+                               entry.number, shared_.options.name, staged.error().message),
                    now);
       return;
     }
@@ -182,7 +182,7 @@ void follower::finish_snapshot(const snapshot_chunk& last, instant now) {
     whole = fail(errc::corrupt, "its database or term differs from the session's");
   }
   if (!whole) {
-    cannot_apply(fmt::format("the snapshot of '{}' does not fit together at '{}': {}", session_->master.name,
+    cannot_apply(fmt::format("the snapshot of '{}' is inconsistent at '{}': {}", session_->master.name,
                              shared_.options.name, whole.error().message),
                  now);
     return;
@@ -203,7 +203,7 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
     receiver_.reset();
     if (still_wanted) {
       const std::string sentence =
-          fmt::format("'{}' cannot store what its master sends: {}", shared_.options.name, outcome.error().message);
+          fmt::format("'{}' cannot store its master's data: {}", shared_.options.name, outcome.error().message);
       leave(refusal::storage, sentence);
       if (copy_from_.empty()) {
         become_refused(event_kind::storage_refused, shared_.options.name, sentence, now);
@@ -228,8 +228,8 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
     receiver_.reset();
     return;
   }
-  // The store may have blocked this thread for longer than `master_silence_timeout`, while the master did send
-  // messages.
+  // The store may have blocked this thread for longer than `master_silence_timeout`. That does not mean that the master
+  // was silent, so restart the timeout.
   session_->heard = now;
   switch (content) {
     case stored::nothing: break;
@@ -282,15 +282,15 @@ void follower::leave(std::optional<refusal> reason, const std::string& sentence)
 
 void follower::lose_master(const std::string& sentence, instant now) {
   if (!copy_from_.empty()) {
-    copy_failed(fmt::format("'{}' did not send its database to the end: {}", copy_from_, sentence), false, now);
+    copy_failed(fmt::format("'{}' did not finish sending its database: {}", copy_from_, sentence), false, now);
   } else {
     shared_.report(event_kind::master_lost, asked_.replica.name,
                    fmt::format("'{}' has lost master '{}' at change {}: {}", shared_.options.name, asked_.replica.name,
                                shared_.position().last, sentence));
     if (shared_.roster.master_first) {
-      std::vector<replica_info> left = shared_.roster.replicas;
-      std::erase_if(left, [&](const replica_info& replica) { return replica.name == asked_.replica.name; });
-      shared_.set_replicas(false, std::move(left));
+      std::vector<replica_info> remaining = shared_.roster.replicas;
+      std::erase_if(remaining, [&](const replica_info& replica) { return replica.name == asked_.replica.name; });
+      shared_.set_replicas(false, std::move(remaining));
     }
   }
   if (!copied_) rest(now);
@@ -319,7 +319,8 @@ void follower::handle_tick(instant now) {
       if (now >= due_) search(now);
       return;
     case step::searching:
-      // The store may still be writing changes of the last master. The next one must learn the position after them.
+      // The store may still be writing changes of the previous master. Wait, so that the next master gets the position
+      // after these changes.
       if (round_.over(now) && shared_.stepping != step_owner::follower) finish_search(now);
       return;
     case step::opening:

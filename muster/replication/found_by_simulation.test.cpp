@@ -65,7 +65,7 @@ TEST(found_by_simulation, barriers_waited_without_bound) {
   EXPECT_EQ(last->error().code, errc::limit_exceeded);
 }
 
-TEST(found_by_simulation, a_change_stored_late_left_without_a_saved_tail_when_another_master_had_taken_over) {
+TEST(found_by_simulation, a_change_stored_after_another_master_took_over_was_dropped_without_a_saved_tail) {
   cluster grid;
   grid.faults.store_max = milliseconds{1};
   grid.start(cluster::defaults("M", role::master));
@@ -125,7 +125,7 @@ TEST(found_by_simulation, a_snapshot_without_all_unacknowledged_changes_was_refu
   EXPECT_FALSE(grid.reported("B", event_kind::apply_failed));
 }
 
-TEST(found_by_simulation, endpoints_that_changed_while_a_session_was_being_opened_were_never_told) {
+TEST(found_by_simulation, endpoints_that_changed_while_a_session_was_being_opened_were_never_announced) {
   cluster grid;
   grid.start(cluster::defaults("M", role::master));
   ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::serving); }, seconds{5}));

@@ -50,7 +50,7 @@ instant journal::flush_due() const noexcept {
 
 commit journal::begin(commit out, durable_meta after, std::vector<log_entry> entries) {
   MUSTER_INVARIANT(!busy(), "the store gets one step at a time");
-  MUSTER_INVARIANT(after.history.acknowledged <= after.history.last, "only what is durable can be acknowledged");
+  MUSTER_INVARIANT(after.history.acknowledged <= after.history.last, "only durable changes can be acknowledged");
   step begun;
   begun.operation = out.operation;
   if (out.operation != commit::kind::replacement_rows) {
@@ -143,7 +143,7 @@ void journal::fail(instant now) {
   MUSTER_INVARIANT(busy(), "an outcome belongs to a step");
   const step failed = *std::exchange(pending_, std::nullopt);
   if (failed.was_dirty) {
-    flush_at_ = now + options_.idle_flush_delay;  // not at once, because the store has just refused
+    flush_at_ = now + options_.idle_flush_delay;  // not immediately, because the store has just refused a step
   }
 }
 

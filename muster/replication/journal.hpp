@@ -15,11 +15,11 @@
 
 namespace muster::replication {
 
-/// The durable position and log of this replica, and the step to the store that may be in progress.
+/// The durable position and log of this replica, and the store *step* (one `commit`) that may be in progress.
 ///
 /// `position().last` and the log always equal the store's content. Some other values, such as the acknowledged serial
-/// and the known replicas, may be newer here than in the store. The next step stores them, or a step of their own at
-/// `flush_due`.
+/// and the known replicas, may be newer here than in the store. The next step stores them. If none comes before
+/// `flush_due`, an extra step does.
 class journal {
  public:
   journal(durable_meta meta, change_log log, const options& options);
@@ -27,7 +27,7 @@ class journal {
   [[nodiscard]] const durable_meta& meta() const noexcept { return meta_; }
   [[nodiscard]] const history& position() const noexcept { return meta_.history; }
   [[nodiscard]] const change_log& log() const noexcept { return log_; }
-  /// The acknowledged serial as soon as the step in progress is durable.
+  /// The value that the acknowledged serial will have when the step in progress is durable.
   [[nodiscard]] serial acknowledged_soon() const noexcept {
     const serial now = meta_.history.acknowledged;
     return pending_ ? std::max(now, pending_->after.history.acknowledged) : now;
@@ -35,27 +35,27 @@ class journal {
   /// A step is in progress, so no other one may begin.
   [[nodiscard]] bool busy() const noexcept { return pending_.has_value(); }
 
-  /// Callers may get a success for changes up to here. A lower value than before has no effect.
+  /// Callers may be told that the changes up to `upto` succeeded. A lower value than before has no effect.
   void note_acknowledged(serial upto, instant now);
-  /// Another replica also holds all changes up to here. A lower value than before has no effect.
+  /// Another replica also holds all changes up to `upto`. A lower value than before has no effect.
   void note_replicated(serial upto, instant now);
   /// This replica has met another one, or knows new endpoints of it. The other becomes the last of the known replicas.
-  /// This is stored at once, because the next start needs it and it happens rarely.
+  /// This is stored immediately, because the next start needs it and it happens rarely.
   void note_replica(const replica_info& replica, instant now);
   /// A slave follows the present term, which can therefore no longer be taken back.
   void note_followed(instant now);
-  /// When a step is due to store noted values; `instant_never` if all are stored.
+  /// When to begin a step that stores the values passed to `note_*`; `instant_never` if all are stored.
   [[nodiscard]] instant flush_due() const noexcept;
 
   /// These functions begin a step. `after` is the meta that the step stores: pass a modified copy of `meta()`.
-  /// `log_read_after`: a slave still needs the changes after this one.
+  /// `log_read_after` is the serial after which a slave still needs the log.
   [[nodiscard]] commit begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
                                      serial log_read_after);
   [[nodiscard]] commit begin_meta(durable_meta after);
   [[nodiscard]] commit begin_replacement_rows(bool first, std::vector<row_write> rows);
   [[nodiscard]] commit begin_replacement_swap(bool first, durable_meta after, std::vector<log_entry> recent);
 
-  /// The outcome of the step in progress.
+  /// These functions report the outcome of the step in progress.
   void succeed();
   void fail(instant now);
 
@@ -68,7 +68,7 @@ class journal {
     bool was_dirty{false};
   };
 
-  /// Makes a step due at this instant, unless one is due earlier.
+  /// Sets `flush_due` to this instant, unless it is earlier already.
   void mark_dirty(instant flush_at);
   commit begin(commit out, durable_meta after, std::vector<log_entry> entries);
 

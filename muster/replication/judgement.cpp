@@ -29,7 +29,7 @@ std::string running_master_sentence(const self_description& master) {
                      master.history.terms.current());
 }
 
-/// Why `self` must not start as master beside `other`; empty if it may.
+/// Why `self` must not start as master while `other` runs; empty if it may.
 std::string objection(const self_description& self, const durable_meta& known, const self_description& other) {
   if (!self.history.has_copy()) {
     if (!other.history.has_copy() && !is_live_master(other)) return {};
@@ -146,14 +146,14 @@ follow_verdict judge_following(const self_description& slave, const self_descrip
   }
   out.fork = fork_point(slave.history, master.history);
   out.has_tail = slave.history.last > out.fork;
-  // When the operator promotes another replica, that gives up changes that only this one has. It does not give up
-  // changes that other replicas have held, too.
+  // By promoting another replica, the operator gives up changes that only this slave has. The operator does not give up
+  // changes that other replicas have also held.
   if (slave.history.replicated > out.fork) {
     out.refused = refusal::lost_acknowledged;
     out.sentence = fmt::format(
-        "the histories of slave '{}' and master '{}' part after change {}, but changes up to {} were acknowledged and "
-        "'{}' does not have them. To keep them, start '{}' as the master. To give them up, start it once with "
-        "--initdb-from-replica {}",
+        "the histories of slave '{}' and master '{}' diverge after change {}, but changes up to {} were acknowledged "
+        "and '{}' does not have them. To keep them, start '{}' as the master. To give them up, start the slave once "
+        "with --initdb-from-replica {}",
         slave.name, master.name, out.fork, slave.history.replicated, master.name, slave.name, master.name);
   }
   return out;
@@ -172,12 +172,13 @@ start_verdict judge_start(const self_description& self, const durable_meta& know
   }
   for (const auto* const next_other : masters_first) {
     const self_description& other = *next_other;
-    const bool only_looks = options.read_only && options.force;
+    const bool is_forced_read_only = options.read_only && options.force;
     std::string reason = objection(self, known, other);
-    const bool gives_way = reason.empty() && is_predecessor(other, self);
-    if (other.name == self.name && !only_looks && !gives_way) {
-      // All masters have the same name, so a replaced master meets its successor here. The reason in `why` explains
-      // that, so it takes precedence. Not even --force allows two replicas with one name, unless the other steps down.
+    const bool other_steps_down = reason.empty() && is_predecessor(other, self);
+    if (other.name == self.name && !is_forced_read_only && !other_steps_down) {
+      // All masters have the same name, so a replaced master meets its successor here. In that case `reason` explains
+      // the conflict better, so it takes precedence. Even --force allows no two replicas with one name, unless the
+      // other steps down.
       if (options.force) reason.clear();
       out.refused = reason.empty() ? fmt::format(
                                          "'{}' is running already, and --force does not stop it. Stop it first, or "
@@ -227,9 +228,9 @@ std::optional<std::string> judge_running(const self_description& self, const sel
         "changes; restart it as a slave",
         to_string(other.role), other.name, theirs, own);
   }
-  const bool reigns =
+  const bool is_started_master =
       other.role == role::master && (other.phase == phase::serving || other.phase == phase::stepped_down);
-  if (reigns && theirs.number == own.number) {
+  if (is_started_master && theirs.number == own.number) {
     if (theirs.id != own.id) return split_brain_sentence(self, other);
     return fmt::format(
         "'{}' is also master of term {}: the same database was started twice. Neither accepts changes now. Stop one, "

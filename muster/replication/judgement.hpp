@@ -52,12 +52,12 @@ struct start_verdict {
   std::optional<std::string> refused;
   /// Set if --force overrode a refusal; the sentence gives its reason.
   std::optional<std::string> overridden;
-  /// The one of `others` that caused `refused` or `overridden`.
+  /// The element of `others` that caused `refused` or `overridden`.
   const self_description* objector{nullptr};
   /// The number of the term to begin; nothing for a restart without --force. A forced start always begins a term above
   /// all known ones, so that its changes cannot be confused with those that it gives up.
   std::optional<std::uint64_t> new_term_number;
-  /// For `durable_meta`, with a new term.
+  /// With a new term and --force: the value for `durable_meta::given_up`.
   std::optional<given_up_history> given_up{};
 };
 
@@ -75,8 +75,8 @@ struct start_verdict {
                                         const std::vector<self_description>& others, const options& options);
 
 /// Why a running master must step down after it has met `other`: the other has a higher term, or is a master in a term
-/// with the same number. Nothing if it may continue. A master that is still starting, or that is read-only, is no
-/// reason: if it does begin to serve, it announces itself at once.
+/// with the same number. Nothing if it may continue. A master that is still starting or is read-only is no reason to
+/// step down: if it begins to serve, it announces itself immediately.
 [[nodiscard]] std::optional<std::string> judge_running(const self_description& self, const self_description& other);
 
 }  // namespace muster::replication

@@ -17,7 +17,7 @@ self_description a_master() {
   return out;
 }
 
-TEST(judgement, of_a_start_beside_a_successor_of_the_same_name_speaks_of_the_higher_term) {
+TEST(judgement, of_a_start_beside_a_successor_of_the_same_name_names_the_higher_term) {
   self_description self = a_master();
   self_description successor = self;
   successor.phase = phase::serving;
@@ -44,7 +44,7 @@ TEST(judgement, of_a_start_beside_a_predecessor_of_the_same_name_lets_the_succes
   }
 }
 
-TEST(judgement, of_a_start_by_force_beside_one_of_its_name_allows_only_to_look) {
+TEST(judgement, of_a_forced_start_beside_a_master_of_the_same_name_allows_only_read_only_mode) {
   self_description self = a_master();
   self_description running = self;
   running.phase = phase::serving;

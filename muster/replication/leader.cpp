@@ -13,7 +13,7 @@ void leader::start(instant now) {
   shared_.phase = shared_.options.read_only ? phase::showing : phase::serving;
   shared_.trouble.clear();
   batch_changes_max_ = shared_.options.batch_changes_max;
-  watch_due_ = now;  // announces this master at once to slaves that search only at long intervals
+  watch_due_ = now;  // announce this master immediately, because slaves may search only at long intervals
   shared_.report(event_kind::master_serving, shared_.options.name,
                  fmt::format("'{}' is the master in term {} with {} changes{}", shared_.options.name,
                              shared_.position().terms.current(), shared_.position().last,
@@ -67,9 +67,9 @@ void leader::look_for_others(instant now) {
 
 instant leader::batch_due() const {
   // A commit costs each replica about the same, however many changes it has, and slaves handle one batch at a time.
-  // Without a delay, callers that wait for their answers would split into two groups that take turns, with twice the
-  // commits on every replica. So while a batch is with the slaves, new proposals wait for its end, and then for the
-  // next proposals of the callers that it answers.
+  // Without a delay, callers that wait for their answers would split into two groups that take turns, which doubles the
+  // commits on every replica. So while the slaves work on a batch, new proposals wait until it is acknowledged. They
+  // then wait briefly for the next proposals of that batch's callers.
   if (!slaves_.answers_wait_for_slaves() || proposals_.proposed() >= batch_changes_max_) return instant::min();
   if (proposals_.committed() > 0) {
     // This wait is short, even for a slave that does not answer: `shipping` decides when to drop such a slave.
@@ -91,7 +91,7 @@ void leader::begin_batch(instant now) {
     after.history.last = batch.entries.back().number;
     after.terms_before.reset();
     if (!slaves_.answers_wait_for_slaves() && shared_.options.active_slaves_min == 0) {
-      // Callers are answered as soon as the commit is durable, so the commit must store that they are.
+      // Callers are answered as soon as the commit is durable, so the commit itself must mark its changes acknowledged.
       after.history.acknowledged = after.history.last;
     }
     shared_.begin_step(step_owner::leader,
@@ -106,8 +106,9 @@ void leader::handle_committed(const result<void>& outcome, instant now) {
     proposals_.batch_failed(outcome.error());
     batch_changes_max_ = 1;
     if (outcome.error().code != errc::io_error && !std::exchange(storage_failure_reported_, true)) {
-      shared_.report(event_kind::storage_refused, shared_.options.name,
-                     fmt::format("changes are refused, but all else continues: {}", outcome.error().message));
+      shared_.report(
+          event_kind::storage_refused, shared_.options.name,
+          fmt::format("changes are refused, but the replica continues to serve: {}", outcome.error().message));
     }
     advance(now);
     return;
@@ -131,7 +132,7 @@ void leader::advance(instant now) {
   if (!shared_.is_master_now()) return;
   const std::size_t active = slaves_.active_count();
   if (active < std::exchange(active_seen_, active)) {
-    // The slave may have gone to another master.
+    // A slave has left and may follow another master now, so look for one soon.
     constexpr duration between_looks = std::chrono::seconds{1};
     watch_due_ = std::min(watch_due_, std::max(now, watched_ + between_looks));
   }
@@ -157,7 +158,8 @@ void leader::advance(instant now) {
 
 void leader::answer(instant now) {
   if (const std::size_t answered = proposals_.release(shared_.position().acknowledged); answered > 0) {
-    // The wait is at most half of the last batch's time, so a caller without another change delays the others little.
+    // Wait at most half as long as the last batch took. A caller that sends no further change then costs the others
+    // little time.
     gather_until_ = now + std::min((now - begun_) / 2, shared_.options.gather_time_max);
     expected_after_answer_ = answered + proposals_.proposed();
   }
@@ -198,8 +200,8 @@ void leader::step_down(const self_description& other, const std::string& reason,
   stop(phase::stepped_down, refusal::stepped_down, {errc::not_master, reason}, now);
 }
 
-void leader::stop(phase as, refusal reason, const error& uncommitted, instant now) {
-  shared_.phase = as;
+void leader::stop(phase next, refusal reason, const error& uncommitted, instant now) {
+  shared_.phase = next;
   const error unknown{
       errc::outcome_unknown,
       fmt::format("the change is stored here, but it is not known whether it will stay: {}", uncommitted.message)};

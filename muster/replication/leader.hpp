@@ -16,7 +16,7 @@
 namespace muster::replication {
 
 /// The work of a started master. It commits proposals in batches, answers callers once the slaves hold their changes,
-/// and steps down for good when it meets another master of its database.
+/// and steps down permanently when it meets another master of its database.
 class leader {
  public:
   leader(shared_state& shared, shipping& slaves) noexcept : shared_{shared}, slaves_{slaves}, proposals_{shared} {}
@@ -27,8 +27,8 @@ class leader {
   void handle_barrier(ticket id, instant now);
   /// The outcome of the batch's commit.
   void handle_committed(const result<void>& outcome, instant now);
-  /// Called after this process did not run for so long that its slaves may follow another master by now. It asks the
-  /// other replicas. Until they have answered, or a time limit has passed, it commits and answers nothing.
+  /// Called after this process was paused for so long that its slaves may follow another master by now. The leader asks
+  /// the other replicas. Until they have answered, or a time limit has passed, it commits and answers nothing.
   void doubt(instant now);
   void handle_discovery_complete(std::uint64_t round) noexcept { watch_.handle_complete(round); }
   /// Answers all callers whose changes the slaves hold. Called after an acknowledgement and after a slave comes or
@@ -42,13 +42,13 @@ class leader {
   /// ones that the slaves have not acknowledged get `outcome_unknown`.
   void stop(phase next, refusal reason, const error& uncommitted, instant now);
 
-  /// Begins the next batch if it is due and the store is free.
+  /// Begins the next batch if `batch_due` has passed and the store is free.
   void begin_batch(instant now);
   [[nodiscard]] std::size_t waiting() const noexcept { return proposals_.size(); }
   [[nodiscard]] bool has_changes_to_come() const noexcept { return proposals_.anything_proposed(); }
 
  private:
-  /// When the queued proposals are to be committed, unless something happens before.
+  /// When to commit the queued proposals. A later input may change this time.
   [[nodiscard]] instant batch_due() const;
   /// Answers all callers whose changes are acknowledged.
   void answer(instant now);
@@ -69,8 +69,8 @@ class leader {
   bool storage_failure_reported_{false};
   instant shipped_{};                     ///< when the newest batch was sent to the slaves
   instant begun_{};                       ///< when the newest batch began
-  instant gather_until_{};                ///< how long the next batch waits for more changes of the answered callers
-  std::size_t expected_after_answer_{0};  ///< the queued changes if each answered caller proposes another one
+  instant gather_until_{};                ///< until when the next batch waits for more changes of the answered callers
+  std::size_t expected_after_answer_{0};  ///< the queue's length if each answered caller proposes another change
   /// After `storage_full` the master commits changes one by one, so that changes that free space succeed.
   std::size_t batch_changes_max_{1};
   std::string reported_master_;

@@ -34,13 +34,13 @@ TEST(leader, without_slaves_answers_when_the_change_is_durable) {
   EXPECT_EQ(g.at("M").disk.present.rows.size(), 1U);
 }
 
-TEST(leader, without_slaves_persists_with_a_change_that_it_is_acknowledged) {
+TEST(leader, without_slaves_marks_a_change_acknowledged_in_the_same_commit) {
   grid g{{}};
   g.propose("M", "a=1");
   EXPECT_EQ(decode_meta(*g.at("M").disk.present.meta)->history.acknowledged, serial{1});
 }
 
-TEST(leader, commits_waiting_proposals_together_and_a_lone_one_at_once) {
+TEST(leader, commits_waiting_proposals_together_and_a_lone_one_immediately) {
   grid g{{}};
   const int before = g.at("M").disk.steps;
   g.propose("M", "lone=1");
@@ -57,7 +57,7 @@ TEST(leader, commits_waiting_proposals_together_and_a_lone_one_at_once) {
   }
 }
 
-TEST(leader, that_was_stopped_answers_nothing_before_it_has_looked_for_a_successor) {
+TEST(leader, that_was_paused_answers_nothing_before_it_has_looked_for_a_successor) {
   grid g{{"A", "B"}};
   g.propose("M", "a=1");
   g.pause("M");
@@ -76,7 +76,7 @@ TEST(leader, that_was_stopped_answers_nothing_before_it_has_looked_for_a_success
   EXPECT_EQ(g.at("M").replica->history().last, serial{1});
 }
 
-TEST(leader, that_was_stopped_twice_looks_for_a_successor_twice) {
+TEST(leader, that_was_paused_twice_looks_for_a_successor_twice) {
   grid g{{"A", "B"}};
   g.pause("M");
   g.run(seconds{4});
@@ -92,7 +92,7 @@ TEST(leader, that_was_stopped_twice_looks_for_a_successor_twice) {
   EXPECT_FALSE(g.answer("M", ticket)->has_value());
 }
 
-TEST(leader, that_was_stopped_and_finds_no_successor_goes_on_within_its_bound) {
+TEST(leader, that_was_paused_and_finds_no_successor_continues_within_the_time_limit) {
   grid g{{"A", "B"}};
   g.pause("M");
   g.run(seconds{5});
@@ -116,11 +116,11 @@ TEST(leader, answers_only_after_every_active_slave_has_acknowledged) {
   EXPECT_EQ(g.at("B").machine->published, g.at("M").machine->published);
 }
 
-TEST(leader, commits_together_what_is_proposed_while_a_batch_is_with_the_slaves) {
+TEST(leader, batches_proposals_that_arrive_while_the_slaves_work_on_a_batch) {
   grid g{{"A"}};
   g.pause("A");
   const auto first = g.propose("M", "a=1");
-  EXPECT_EQ(g.at("M").replica->history().last, serial{1}) << "a lone change is committed at once";
+  EXPECT_EQ(g.at("M").replica->history().last, serial{1}) << "a lone change is committed immediately";
   g.propose("M", "b=1");
   const auto third = g.propose("M", "c=1");
   EXPECT_EQ(g.at("M").replica->history().last, serial{1});
@@ -139,10 +139,10 @@ TEST(leader, waits_briefly_for_the_next_changes_of_the_callers_that_it_has_just_
   g.propose("M", "c=1");
   EXPECT_EQ(g.at("M").disk.steps, before);
   g.propose("M", "d=1");
-  EXPECT_EQ(g.at("M").disk.steps, before + 1) << "both are back";
+  EXPECT_EQ(g.at("M").disk.steps, before + 1) << "both callers have proposed again";
 }
 
-TEST(leader, gathers_no_longer_than_its_bound) {
+TEST(leader, waits_for_more_proposals_no_longer_than_the_time_limit) {
   grid g{{"A"}};
   const auto two = g.propose_together("M", {"a=1", "b=1"});
   ASSERT_TRUE(g.run_until([&] { return g.done(two.back()); }, milliseconds{100}));
@@ -159,7 +159,7 @@ TEST(leader, lets_no_batch_wait_for_a_slave_that_does_not_answer) {
   g.resume("A");
 }
 
-TEST(leader, is_delayed_by_a_stopped_slave_once_and_by_its_bound) {
+TEST(leader, is_delayed_by_a_paused_slave_only_once_and_within_the_time_limit) {
   grid g{{"A", "B"}};
   g.pause("B");
   const instant begin = g.now();
@@ -195,7 +195,7 @@ TEST(leader, is_not_held_up_by_a_slave_that_answers_in_time_but_falls_behind) {
   EXPECT_NE(g.last_report("M", event_kind::slave_dropped).find("did not store a change"), std::string::npos);
 }
 
-TEST(leader, lets_go_of_a_slave_at_once_when_its_connection_breaks) {
+TEST(leader, drops_a_slave_immediately_when_its_connection_breaks) {
   grid g{{"A"}};
   g.pause("A");
   const auto ticket = g.propose("M", "a=1");
@@ -204,7 +204,7 @@ TEST(leader, lets_go_of_a_slave_at_once_when_its_connection_breaks) {
   EXPECT_TRUE(g.done(ticket));
 }
 
-TEST(leader, drops_a_silent_slave_without_any_change) {
+TEST(leader, drops_a_silent_slave_even_when_idle) {
   grid g{{"A"}};
   g.pause("A");
   g.run(seconds{4});
@@ -224,7 +224,7 @@ TEST(leader, takes_a_dropped_slave_back_when_it_has_caught_up_by_the_log) {
   EXPECT_EQ(g.at("A").machine->installs, 1) << "only the first copy was a snapshot";
 }
 
-TEST(leader, answers_each_of_a_failed_batch_with_the_error_and_changes_nothing) {
+TEST(leader, answers_each_proposal_of_a_failed_batch_with_the_error_and_changes_nothing) {
   grid g{{}};
   g.propose("M", "a=1");
   g.at("M").disk.refuses = error{errc::storage_full, "the disk is full"};
@@ -293,7 +293,7 @@ TEST(leader, answers_a_refusal_when_the_changes_that_it_depends_on_are_acknowled
   EXPECT_EQ(g.answer("M", tickets[2])->error().code, errc::not_found);
 }
 
-TEST(leader, completes_a_barrier_when_all_that_is_committed_is_acknowledged) {
+TEST(leader, completes_a_barrier_when_all_committed_changes_are_acknowledged) {
   grid g{{"A"}};
   EXPECT_TRUE(g.done(g.barrier("M")));
   g.pause("A");
@@ -306,7 +306,7 @@ TEST(leader, completes_a_barrier_when_all_that_is_committed_is_acknowledged) {
   EXPECT_EQ(*g.answer("M", ticket), serial{1});
 }
 
-TEST(leader, completes_a_barrier_after_what_was_proposed_before_it) {
+TEST(leader, completes_a_barrier_after_all_earlier_proposals) {
   grid g{{}};
   g.faults.store_max = milliseconds{50};
   const auto first = g.propose("M", "a=1");
@@ -327,7 +327,7 @@ TEST(leader, refuses_changes_below_the_minimum_of_active_slaves) {
   EXPECT_EQ(g.at("M").replica->history().last, serial{1});
 }
 
-TEST(leader, does_not_claim_a_change_that_fewer_slaves_hold_than_asked_for) {
+TEST(leader, reports_an_unknown_outcome_if_too_few_slaves_hold_a_change) {
   grid g{{"A"}, 1};
   g.pause("A");
   const auto ticket = g.propose("M", "a=1");
@@ -337,7 +337,7 @@ TEST(leader, does_not_claim_a_change_that_fewer_slaves_hold_than_asked_for) {
   EXPECT_EQ(g.at("M").replica->history().acknowledged, serial{0});
 }
 
-TEST(leader, takes_a_new_slave_after_a_restart_with_no_more_of_the_log_than_was_needed) {
+TEST(leader, accepts_a_new_slave_after_a_restart_with_a_minimal_log) {
   grid g{{"A"}, 1};
   g.at("M").disk.has_little_room = true;
   g.pause("A");
@@ -355,7 +355,7 @@ TEST(leader, takes_a_new_slave_after_a_restart_with_no_more_of_the_log_than_was_
   EXPECT_EQ(g.at("B").replica->history().last, serial{3});
 }
 
-TEST(leader, bounds_what_waits) {
+TEST(leader, limits_the_number_of_waiting_proposals) {
   cluster g;
   auto options = cluster::defaults("M", role::master);
   options.proposals_max = 3;
@@ -378,7 +378,7 @@ TEST(leader, does_not_advise_to_retry_a_change_that_can_never_fit) {
   EXPECT_EQ(g.answer("M", tickets[0])->error().message, "this change has 9 bytes; at most 8 are allowed");
 }
 
-TEST(leader, tells_slaves_soon_what_is_acknowledged_and_all_persist_it_when_idle) {
+TEST(leader, sends_the_acknowledged_serial_to_slaves_and_all_persist_it_when_idle) {
   grid g{{"A"}};
   g.propose("M", "a=1");
   g.run(seconds{3});

@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint8_t last_handshake_kind = 3;
 static_assert(std::is_same_v<std::variant_alternative_t<last_handshake_kind, message>, refused>);
 
-/// More replicas than a master can have, but few enough to limit the memory for a malicious message.
+/// More replicas than a master can have, but few enough to limit the memory that a malicious message can take.
 constexpr std::size_t roster_replicas_max = 2'048;
 
 // --- parts ---

@@ -29,7 +29,7 @@ enum class role : std::uint8_t { master, slave };
 enum class phase : std::uint8_t {
   asking,         ///< master: asks the replicas that it knows whether it may serve
   copying,        ///< both, with initdb_from_replica: copies another replica's database before anything else
-  beginning,      ///< both: persists its role, and as a master also its database id and term
+  beginning,      ///< both: persists its role; a master also persists its database id and term
   serving,        ///< master: accepts changes
   stepped_down,   ///< master: has met another master, and only answers reads until an operator decides
   searching,      ///< slave: looks for the master of the highest term
@@ -37,7 +37,7 @@ enum class phase : std::uint8_t {
   catching_up,    ///< slave: receives the changes that it missed, one by one or as a snapshot
   active,         ///< slave: holds every change that the master has answered
   refused,        ///< slave: the master refused it, or it refused the master; reports why, and tries again at intervals
-  start_refused,  ///< both: may not start; the process ends with the sentence of the event
+  start_refused,  ///< both: may not start; the process ends and logs the reason
   failed,         ///< both: the storage failed; the process ends
   showing,        ///< master, read-only: serves the data of its database and does not interfere with other masters
 };
@@ -65,7 +65,7 @@ struct replica_info {
 };
 
 /// The replicas that serve now: the master first, if there is one, then the slaves by name. A master lists its active
-/// slaves. A slave has its master's list; without a master it lists itself and the replicas that answer.
+/// slaves. A slave uses its master's list. A slave without a master lists itself and the replicas that answer.
 struct roster {
   std::uint64_t version{0};  ///< rises with each change, within one process
   bool master_first{false};  ///< the first replica is the master
@@ -78,7 +78,7 @@ struct roster {
 struct self_description {
   version_range versions;
   std::string name;
-  uuid incarnation;  ///< random for each process, to distinguish a restarted replica from a second one of its name
+  uuid incarnation;  ///< random for each process; distinguishes a restarted replica from another with the same name
   replication::role role{role::slave};
   replication::phase phase{phase::searching};
   replication::history history;
@@ -105,7 +105,7 @@ struct description {
 
 enum class open_purpose : std::uint8_t {
   follow,  ///< to be a slave of this master
-  copy,    ///< to copy one snapshot (--initdb-from-replica); any replica with data gives it
+  copy,    ///< to copy one snapshot (--initdb-from-replica); any replica with data can send one
 };
 
 /// Asks for a session.
@@ -172,9 +172,9 @@ struct append {
   term current;                    ///< the master's term
   serial previous;                 ///< the serial before the first entry
   std::vector<log_entry> entries;  ///< numbered from next(previous) on without a gap
-  serial acknowledged;             ///< the master's; may be beyond this slave's last change
+  serial acknowledged;             ///< the master's acknowledged serial; may exceed this slave's last change
   bool active{false};              ///< the master counts this slave as active
-  std::optional<roster> replicas;  ///< set unless the slave is known to have this version
+  std::optional<roster> replicas;  ///< omitted if the slave is known to have this roster version
   std::uint64_t roster_version{0};
   friend bool operator==(const append&, const append&) = default;
 };
@@ -192,7 +192,7 @@ struct appended {
 /// A part of a snapshot. The last chunk has no content and ends the snapshot.
 struct snapshot_chunk {
   session_id session;
-  std::uint64_t index{0};  ///< from 0 on
+  std::uint64_t index{0};  ///< the first chunk has 0
   bool is_last{false};
   shared_bytes content;
   /// The position of the snapshot; the same in all chunks.

@@ -19,11 +19,11 @@ struct options {
   std::string name;  ///< unique among the replicas; not empty
   replication::role role{role::master};
   bytes endpoints;  ///< how others reach this replica, encoded by the registry
-  /// Turns encoded endpoints into text. All masters have the same name, so messages also say where a replica runs. If
-  /// this is empty, they do not.
+  /// Turns encoded endpoints into text. All masters have the same name, so log messages also say where a replica runs.
+  /// If this function is not set, they omit that.
   std::function<std::string(byte_view endpoints)> describe_place;
-  /// --force: a master starts even if others have a higher term or more changes. It begins a term above all that it
-  /// knows of.
+  /// --force: a master starts even if others have a higher term or more changes. It begins a term above all known
+  /// terms.
   bool force{false};
   /// --initdb-from-replica: before anything else, replace the database with a copy of that replica's.
   std::optional<std::string> initdb_from_replica;
@@ -38,7 +38,7 @@ struct options {
 
   /// How long a starting master waits for the answers of other replicas.
   duration startup_check_timeout{std::chrono::seconds{2}};
-  /// How long a searching slave waits for them.
+  /// How long a searching slave waits for the answers of other replicas.
   duration discovery_timeout{std::chrono::seconds{2}};
   /// After a suitable master has answered, how long the slave waits for one with a higher term.
   duration discovery_grace{std::chrono::milliseconds{200}};
@@ -48,12 +48,12 @@ struct options {
   duration acknowledge_timeout{std::chrono::seconds{2}};
   /// How long callers wait for a slave that is about to become active.
   duration join_timeout{std::chrono::milliseconds{500}};
-  /// After a slave has exceeded `join_timeout`, how long callers do not wait for it while it joins.
+  /// After a slave has exceeded `join_timeout`, callers do not wait for it again for this long.
   duration join_retry_delay{std::chrono::seconds{30}};
   /// How long the master waits for the acknowledgement of one step of a slave's catch-up.
   duration catch_up_timeout{std::chrono::seconds{30}};
   duration heartbeat_interval{std::chrono::milliseconds{500}};
-  /// After this silence a slave gives its master up.
+  /// A slave ends its session if the master is silent for this long.
   duration master_silence_timeout{std::chrono::seconds{3}};
   /// After this time an unanswered message is sent again.
   duration resend_interval{std::chrono::milliseconds{500}};

@@ -17,8 +17,8 @@ using serial = strong<struct serial_tag, std::uint64_t>;
 [[nodiscard]] constexpr serial next(serial from) noexcept { return serial{from.value() + 1}; }
 
 /// The period in which one master orders the changes. The number rises by one when a slave's database starts as master.
-/// If two slaves are promoted at once, their terms have the same number and different random ids. Number 0 is "no
-/// term".
+/// If two slaves are promoted at the same time, their terms have the same number and different random ids. Number 0 is
+/// "no term".
 struct term {
   std::uint64_t number{0};
   uuid id;
@@ -35,7 +35,7 @@ struct lineage_step {
   friend bool operator==(const lineage_step&, const lineage_step&) = default;
 };
 
-/// Tells which term wrote which changes. Both the term numbers and the first serials of the steps rise. If two
+/// Records which term wrote which changes. Both the term numbers and the first serials of the steps rise. If two
 /// databases have the same steps up to a serial, they hold the same changes up to it, because each term has only one
 /// master.
 class lineage {
@@ -67,7 +67,7 @@ struct history {
   uuid database;        ///< created with the database; none if this replica has never had a copy
   lineage terms;        ///< may reach beyond `last`, because a replica learns of a term before its first change
   serial last;          ///< the last durable change
-  serial acknowledged;  ///< callers may have got a success for changes up to this one; never beyond `last`
+  serial acknowledged;  ///< callers may have been told that changes up to this one succeeded; never beyond `last`
   /// Another replica, too, has held all changes up to this one durably. Later changes exist only here: a master commits
   /// and answers them while it has no active slave. If the operator then promotes another replica, these changes are
   /// not part of its history, and this replica saves them to a file as a diverged tail.

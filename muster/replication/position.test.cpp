@@ -31,14 +31,14 @@ TEST(lineage, names_the_term_that_wrote_each_change) {
   EXPECT_TRUE(lineage{}.term_of(serial{1}).is_none());
 }
 
-TEST(lineage, forgets_terms_of_which_nothing_is_kept) {
+TEST(lineage, forgets_terms_that_have_no_remaining_changes) {
   lineage terms = of({{number(1), 1}, {number(2), 15}}, 10).terms;
   terms.begin(number(3), serial{11});
   ASSERT_EQ(terms.steps().size(), 2U);
   EXPECT_EQ(terms.term_of(serial{15}), number(3));
 }
 
-TEST(lineage, is_read_only_when_numbers_and_serials_rise) {
+TEST(lineage, is_accepted_only_if_numbers_and_serials_rise) {
   EXPECT_TRUE(lineage::from_steps({{number(1), serial{1}}, {number(4), serial{2}}}));
   EXPECT_FALSE(lineage::from_steps({{number(1), serial{2}}}));
   EXPECT_FALSE(lineage::from_steps({{number(1), serial{1}}, {number(1, 5), serial{2}}}));
@@ -46,7 +46,7 @@ TEST(lineage, is_read_only_when_numbers_and_serials_rise) {
   EXPECT_FALSE(lineage::from_steps({{term{}, serial{1}}}));
 }
 
-TEST(fork_point, of_one_history_is_the_shorter_end) {
+TEST(fork_point, of_a_history_and_its_prefix_is_the_end_of_the_prefix) {
   const auto longer = of({{number(1), 1}}, 20);
   const auto shorter = of({{number(1), 1}}, 12);
   EXPECT_EQ(fork_point(longer, shorter), serial{12});
@@ -59,7 +59,7 @@ TEST(fork_point, is_before_the_first_change_of_a_term_that_only_one_side_knows) 
   EXPECT_EQ(fork_point(old_master, promoted), serial{10});
 }
 
-TEST(fork_point, of_two_promotions_to_one_number_is_before_the_earlier_one) {
+TEST(fork_point, of_two_terms_with_the_same_number_is_before_the_earlier_one) {
   const auto left = of({{number(1), 1}, {number(2, 1), 11}}, 50);
   const auto right = of({{number(1), 1}, {number(2, 2), 16}}, 60);
   EXPECT_EQ(fork_point(left, right), serial{10});
@@ -71,13 +71,13 @@ TEST(fork_point, is_the_end_of_a_slave_that_knows_a_term_before_it_has_its_chang
   EXPECT_EQ(fork_point(slave, master), serial{10});
 }
 
-TEST(fork_point, of_nothing_in_common_is_zero) {
+TEST(fork_point, is_zero_without_common_changes) {
   EXPECT_EQ(fork_point(of({{number(1, 1), 1}}, 9), of({{number(1, 2), 1}}, 9)), serial{0});
   EXPECT_EQ(fork_point(history{}, of({{number(1), 1}}, 9)), serial{0});
 }
 
 /// Two replicas write, are promoted and follow each other at random. The fork point must be where their changes differ.
-RC_GTEST_PROP(fork_point, is_where_the_changes_really_part, ()) {
+RC_GTEST_PROP(fork_point, is_where_the_changes_really_diverge, ()) {
   struct replica {
     history position;
     std::vector<uuid> wrote;  // which term wrote each change
@@ -123,7 +123,7 @@ RC_GTEST_PROP(fork_point, is_where_the_changes_really_part, ()) {
   }
 }
 
-TEST(history, survives_its_encoding_and_refuses_what_cannot_be) {
+TEST(history, round_trips_and_rejects_impossible_values) {
   history position = of({{number(1), 1}, {number(7), 30}}, 40);
   prng source{5};
   position.database = uuid::random(source);

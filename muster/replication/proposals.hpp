@@ -38,15 +38,15 @@ class proposals {
     std::vector<row_write> rows;
   };
   /// Stages queued proposals on the state machine, in order: at most `changes_max` changes and about `bytes_max` bytes.
-  /// A refusal may rest on changes staged before it, so it is answered only once these are acknowledged; if the commit
-  /// fails, the caller gets the commit's error instead. If `entries` is empty, there is nothing to commit.
+  /// A refusal may depend on changes staged before it, so it is answered only once those are acknowledged. If the
+  /// commit fails, the caller gets the commit's error instead. If `entries` is empty, there is nothing to commit.
   [[nodiscard]] batch stage_batch(std::size_t changes_max, std::size_t bytes_max);
   void batch_succeeded();
   void batch_failed(const error& cause);
 
   /// Answers all calls that wait only for changes up to `upto`. Returns their number.
   std::size_t release(serial upto);
-  /// Answers the same calls, but with `cause` in place of each success.
+  /// Like `release`, but reports `cause` instead of each success.
   void release_failed(serial upto, const error& cause);
   /// Answers all calls: those of uncommitted changes with `uncommitted`, the others with `committed`.
   void fail_all(const error& uncommitted, const error& committed);
@@ -71,7 +71,7 @@ class proposals {
   shared_state& shared_;
   std::deque<proposal> proposed_;
   std::vector<answer> staged_;  // in the batch that is being committed
-  std::deque<answer> waiting_;  // by `after`
+  std::deque<answer> waiting_;  // sorted by `after`
   std::size_t held_bytes_{0};
 };
 

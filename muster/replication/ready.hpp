@@ -82,7 +82,7 @@ enum class event_kind : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;
 
-/// An event for the log: an operator acts on it, or must be able to reconstruct it later.
+/// An event for the log. Events are reported if an operator must act on them or reconstruct them later.
 struct event {
   event_kind kind{};
   std::string replica;         ///< the replica that the event is about; may be empty
@@ -91,9 +91,9 @@ struct event {
   std::optional<refusal> reason{};
 };
 
-/// The effects that the driver must perform, best in the order of the members. Any order is safe: effects that must
-/// follow a commit come only after `handle_committed`. To send before committing lets the slaves work on one batch
-/// while the master commits the next.
+/// The effects that the driver must perform, preferably in the order of the members. Any order is safe, because effects
+/// that must follow a commit appear only after `handle_committed`. Sending before committing lets the slaves work on
+/// one batch while the master commits the next.
 struct ready {
   std::vector<outgoing> messages;
   std::vector<completion> completions;

@@ -87,7 +87,7 @@ TEST_F(refusals, another_database_is_refused_on_both_sides_and_nothing_is_overwr
   EXPECT_NE(g_.last_report("M", event_kind::slave_refused).find("--initdb-from-replica M"), std::string::npos);
 }
 
-TEST_F(refusals, a_living_duplicate_of_a_name_is_refused_until_the_first_is_gone) {
+TEST_F(refusals, a_second_replica_with_the_same_name_is_refused_until_the_first_is_gone) {
   const auto answer = answer_to<refused>(open_request("A"));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::duplicate_name);
@@ -96,20 +96,20 @@ TEST_F(refusals, a_living_duplicate_of_a_name_is_refused_until_the_first_is_gone
   EXPECT_TRUE(answer_to<opened>(open_request("A")));
 }
 
-TEST_F(refusals, the_masters_own_name_is_taken) {
+TEST_F(refusals, a_slave_with_the_masters_name_is_refused) {
   const auto answer = answer_to<refused>(open_request("M"));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::duplicate_name);
 }
 
-TEST_F(refusals, a_restarted_slave_is_let_in_as_soon_as_its_old_session_is_overdue) {
+TEST_F(refusals, a_restarted_slave_is_admitted_as_soon_as_its_old_session_times_out) {
   g_.crash("A", false);  // its connection does not break: a power cut
   begin("A", role::slave);
   ASSERT_TRUE(active("A"));
   EXPECT_LE(g_.now().time_since_epoch(), seconds{20});
 }
 
-TEST_F(refusals, only_a_master_gives_sessions_but_any_copy_can_be_copied) {
+TEST_F(refusals, only_a_master_can_be_followed_but_any_replica_with_data_can_be_copied) {
   open request = open_request("B");
   g_.sent_elsewhere.clear();
   g_.inject("A", peer_id{1'000'000}, request);
@@ -208,7 +208,7 @@ TEST_F(refusals, split_brain_is_found_at_the_first_contact_and_both_stop) {
   EXPECT_EQ(g_.at("M").machine->published.at("from").value, "m");
 }
 
-TEST_F(refusals, split_brain_ends_as_the_sentence_says) {
+TEST_F(refusals, split_brain_is_resolved_by_following_the_advice_in_the_message) {
   split();
   g_.mend_all();
   ASSERT_TRUE(
@@ -226,7 +226,7 @@ TEST_F(refusals, split_brain_ends_as_the_sentence_says) {
 }
 
 TEST_F(refusals, a_slave_leaves_its_master_for_one_of_a_higher_term) {
-  // B becomes master while M cannot be reached from it, then A learns of B.
+  // B becomes master while it cannot reach M. Then A learns of B.
   begin("B", role::slave);
   ASSERT_TRUE(active("B"));
   g_.run(seconds{2});

@@ -220,12 +220,12 @@ class replica::state {
   }
 
  private:
-  /// Called before each input. A master that knows other replicas plans timers well within `master_silence_timeout`. So
-  /// if it gets no input for that long, its process was stopped or had no processor time, and another master may have
+  /// Called before each input. A master that knows other replicas sets its timers well within `master_silence_timeout`.
+  /// So if it gets no input for that long, its process was paused or had no processor time, and another master may have
   /// taken over.
   void notice(instant now) {
-    const bool was_away = now - noticed_ > shared_.options.master_silence_timeout;
-    if (was_away && may_be_replaced()) leader_->doubt(now);
+    const bool was_paused = now - noticed_ > shared_.options.master_silence_timeout;
+    if (was_paused && may_be_replaced()) leader_->doubt(now);
     noticed_ = now;
   }
 
@@ -388,7 +388,7 @@ class replica::state {
 
 result<std::unique_ptr<replica>> replica::make(options options, loaded from, state_machine& machine, prng& random,
                                                instant now) {
-  if (auto fine = check(options); !fine) return fail(fine.error());
+  if (auto valid = check(options); !valid) return fail(valid.error());
   durable_meta meta;
   if (from.meta) {
     auto read = decode_meta(*from.meta);

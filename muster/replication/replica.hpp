@@ -38,7 +38,7 @@ struct loaded {
 ///     }
 ///     wake_at(replica.next_deadline());   // then handle_tick
 ///
-/// All proposals between two calls of `poll_ready` become one commit (group commit). A single proposal commits at once.
+/// All proposals between two calls of `poll_ready` become one commit (group commit). A lone proposal is not delayed.
 ///
 /// These rules always hold:
 /// - The master persists each change, then publishes it, then sends it to the slaves, then answers the caller. A slave
@@ -62,9 +62,9 @@ class replica {
   /// Proposes a change. Exactly one completion follows for each call. Successful changes complete in the order of their
   /// calls.
   void handle_proposal(ticket id, bytes change, instant now);
-  /// Completes once every earlier proposal is either refused or held by every active slave. If an answer rests only on
-  /// the published state ("it exists already"), the caller must wait for a barrier first. Otherwise a promotion could
-  /// lose the change that the answer rests on.
+  /// Completes once every earlier proposal is either refused or held by every active slave. If an answer depends only
+  /// on the published state ("it exists already"), the caller must wait for a barrier first. Otherwise a promotion
+  /// could lose the change that the answer depends on.
   void handle_barrier(ticket id, instant now);
 
   void handle_message(peer_id from, message received, instant now);
@@ -76,7 +76,7 @@ class replica {
   void handle_tail_saved(const result<std::string>& outcome, instant now);
   /// All replicas that were asked in `round` have answered or are unreachable.
   void handle_discovery_complete(std::uint64_t round, instant now);
-  /// This replica's endpoints have changed, or are known only now. The replica announces them to the others at once.
+  /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);
   void handle_tick(instant now);
   /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a
@@ -85,7 +85,7 @@ class replica {
   void handle_stop(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);
-  /// When `handle_tick` is due; `instant_never` if no timer runs.
+  /// When to call `handle_tick` next; `instant_never` if no timer runs.
   [[nodiscard]] instant next_deadline() const;
 
   [[nodiscard]] role own_role() const noexcept;
@@ -96,7 +96,7 @@ class replica {
   [[nodiscard]] bool has_copy() const noexcept;
   /// This replica is a master and accepts changes.
   [[nodiscard]] bool takes_changes() const noexcept;
-  /// Proposals are queued whose effects the published state does not show yet.
+  /// Whether there are queued proposals, whose effects the published state does not show yet.
   [[nodiscard]] bool has_changes_to_come() const noexcept;
   /// The master that this slave has a session with; nothing on a master, or without a session.
   [[nodiscard]] std::optional<replica_info> current_master() const;

@@ -50,7 +50,7 @@ class nicknames {
 class script {
  public:
   script() {
-    g_.faults.delay_max = duration{1};  // no randomness on the way
+    g_.faults.delay_max = duration{1};  // a fixed delay, so that the order of messages is not random
     g_.on_send = [this](const std::string& from, const std::string& to, const message& message) {
       if (tracing_) out_ += fmt::format("  {} -> {}: {}\n", from, to, describe_message(message));
     };
@@ -61,7 +61,7 @@ class script {
                        : fmt::format("{} ({})", to_string(done.outcome.error().code), done.outcome.error().message));
     };
     g_.after_turn = [this](cluster::node& node) {
-      for (std::size_t& reported = told_[node.name]; reported < node.events.size(); ++reported) {
+      for (std::size_t& reported = events_shown_[node.name]; reported < node.events.size(); ++reported) {
         out_ += fmt::format("{} {}: {}\n", node.name, to_string(node.events[reported].kind),
                             node.events[reported].sentence);
       }
@@ -75,7 +75,7 @@ class script {
     for (std::string word; words >> word;) {
       all.push_back(word);
     }
-    obey(all);
+    execute(all);
     return names_(out_);
   }
 
@@ -109,7 +109,7 @@ class script {
     return std::visit(visitor{}, message);
   }
 
-  void obey(const std::vector<std::string>& words) {
+  void execute(const std::vector<std::string>& words) {
     const auto& verb = words.at(0);
     if (verb == "start") {
       start(words);
@@ -166,7 +166,7 @@ class script {
         out_ += fmt::format("there is no option '{}'\n", words[i]);
       }
     }
-    told_[options.name] = g_.nodes().contains(options.name) ? g_.at(options.name).events.size() : 0;
+    events_shown_[options.name] = g_.nodes().contains(options.name) ? g_.at(options.name).events.size() : 0;
     g_.start(options);
   }
 
@@ -215,7 +215,7 @@ class script {
   bool tracing_{false};
   std::uint64_t last_ticket_{0};
   std::map<std::uint64_t, std::string> asked_;
-  std::map<std::string, std::size_t> told_;
+  std::map<std::string, std::size_t> events_shown_;
 };
 
 /// Runs a script. Returns its comments and commands, with the present output after each command.
@@ -237,7 +237,7 @@ std::string played(std::istream& file) {
   return out;
 }
 
-TEST(scenarios, come_out_as_written) {
+TEST(scenarios, produce_their_recorded_output) {
   const bool rewrite = std::getenv("MUSTER_REWRITE") != nullptr;
   std::size_t count = 0;
   for (const auto& entry : std::filesystem::directory_iterator{MUSTER_SCENARIOS}) {

@@ -20,14 +20,15 @@
 
 namespace muster::replication {
 
-/// The part of a replica that began the current step to the store. It receives the step's outcome.
+/// The part of a replica that began the current store step (see `journal`). That part receives the step's outcome.
 enum class step_owner : std::uint8_t { none, flush, starter, leader, follower };
 
 /// The state that all parts of one replica share: the options, what is durable, the phase, and the effects collected
 /// for the driver. For use inside this folder only.
 struct shared_state {
-  shared_state(replication::options with, durable_meta meta, change_log log, state_machine& machine_used, prng& entropy)
-      : options{std::move(with)},
+  shared_state(replication::options settings, durable_meta meta, change_log log, state_machine& machine_used,
+               prng& entropy)
+      : options{std::move(settings)},
         machine{machine_used},
         random{entropy},
         incarnation{uuid::random(entropy)},
@@ -95,9 +96,9 @@ struct shared_state {
     }
   }
 
-  /// A random time between 0.5 and 1.5 times `about`, so that replicas do not act in lockstep.
-  [[nodiscard]] duration jittered(duration about) {
-    const auto span = static_cast<std::uint64_t>(about.count());
+  /// A random time between 0.5 and 1.5 times `mean`, so that replicas do not act in lockstep.
+  [[nodiscard]] duration jittered(duration mean) {
+    const auto span = static_cast<std::uint64_t>(mean.count());
     return duration{static_cast<duration::rep>(span / 2 + random.below(span + 1))};
   }
 };

@@ -34,10 +34,10 @@ void shipping::handle_appended(peer_id from, const appended& received, instant n
   }
   if (received.last > shared_.position().last || received.last < slave->matched) {
     if (received.last > shared_.position().last) {
-      dismiss(
-          *slave, refusal::cannot_apply,
-          fmt::format("it acknowledges change {}, but this master has only {}", received.last, shared_.position().last),
-          now);
+      dismiss(*slave, refusal::cannot_apply,
+              fmt::format("the slave acknowledges change {}, but this master has only {}", received.last,
+                          shared_.position().last),
+              now);
     }
     return;
   }
@@ -173,12 +173,12 @@ void shipping::handle_overdue(slave_session& slave, instant now) {
     slave.join_from = now + shared_.options.join_retry_delay;
     return;
   }
-  const bool answers = now < slave.overdue_at(shared_.options);
-  if (answers) remember_trouble(slave.info.name, now);
+  const bool is_responding = now < slave.overdue_at(shared_.options);
+  if (is_responding) remember_trouble(slave.info.name, now);
   const auto bound =
       slave.stage == session_stage::active ? shared_.options.acknowledge_timeout : shared_.options.catch_up_timeout;
   dismiss(slave, refusal::missed_bound,
-          fmt::format("it did not {} within {} ms", answers ? "store a change" : "answer",
+          fmt::format("the slave did not {} within {} ms", is_responding ? "store a change" : "answer",
                       std::chrono::duration_cast<std::chrono::milliseconds>(bound).count()),
           now);
 }
@@ -219,7 +219,8 @@ void shipping::send_again(slave_session& slave, instant now) {
 
 bool shipping::keeps_up(slave_session& slave, instant now) {
   if (shared_.journal.log().reaches_back_to(slave.matched)) return true;
-  dismiss(slave, refusal::log_overrun, "it fell behind the start of the log, and begins its catch-up again", now);
+  dismiss(slave, refusal::log_overrun, "the slave fell behind the start of the log, and begins its catch-up again",
+          now);
   return false;
 }
 
@@ -239,8 +240,9 @@ void shipping::send_append(slave_session& slave, std::vector<log_entry> entries,
 }
 
 bool shipping::may_be_active(const slave_session& slave, instant now) const {
-  // A slave that recently failed to keep up must hold every change, even those that other slaves still delay. Otherwise
-  // it would delay the same changes at once, and a few such slaves could take turns and make callers wait forever.
+  // A slave that recently failed to keep up must hold every change, even those that still wait for other slaves.
+  // Otherwise these changes would immediately wait for it too. A few such slaves could then take turns and make callers
+  // wait forever.
   const serial answered = shared_.journal.acknowledged_soon();
   return slave.matched >= (now < slave.join_from ? std::max(answered, shared_.position().last) : answered);
 }

@@ -42,11 +42,11 @@ class shipping {
   void refresh_roster(instant now);
   void close_all(refusal reason, const std::string& sentence);
 
-  /// The last change that all slaves hold for which callers wait. If callers wait for no slave, the last change.
+  /// The last change that is held by every slave for which callers wait. If there is no such slave, the last change.
   [[nodiscard]] serial held_by_all() const;
   [[nodiscard]] bool answers_wait_for_slaves() const;
   [[nodiscard]] std::size_t active_count() const;
-  /// Some slave still needs the log after this change.
+  /// The serial after which at least one slave still needs the log.
   [[nodiscard]] serial log_needed_after() const;
   [[nodiscard]] std::vector<slave_status> slaves() const;
   [[nodiscard]] bool is_active(peer_id peer) const;
@@ -78,18 +78,18 @@ class shipping {
   /// Whether the slave holds every change that was confirmed to a caller.
   [[nodiscard]] bool may_be_active(const slave_session& slave, instant now) const;
   void become_active(slave_session& slave, instant now);
-  /// When the slave exceeds its time limit, either for its next answer or for the oldest change that it delays. The
-  /// second limit is for a slave that answers each message in time but still falls behind. Without it, callers could
-  /// wait forever.
+  /// When the slave exceeds a time limit: the one for its next answer, or the one for the oldest change that it has not
+  /// acknowledged. The second limit is for a slave that answers each message in time but still falls behind. Without
+  /// it, callers could wait forever.
   [[nodiscard]] instant overdue_at(const slave_session& slave) const;
   void forget_delivered_commits();
   void remember_trouble(const std::string& name, instant now);
   /// Called when the slave has exceeded its time limit. May remove the slave.
   void handle_overdue(slave_session& slave, instant now);
   void answer_open(slave_session& slave);
-  /// Ends the session: tells the slave the reason, and removes it.
+  /// Ends the session: sends the reason to the slave, and removes the slave.
   void dismiss(slave_session& slave, refusal reason, const std::string& sentence, instant now);
-  /// Removes the slave. Without a `reason` its connection broke.
+  /// Removes the slave. An empty `reason` means that its connection broke.
   void forget(slave_session& slave, std::optional<refusal> reason, const std::string& sentence, instant now);
 
   struct committed {
@@ -104,7 +104,7 @@ class shipping {
   /// Slaves, by name, that recently could not store or apply changes. Until the given time callers do not wait for them
   /// while they join.
   std::map<std::string, instant> troubled_;
-  /// The last reported refusal for each name. A refused slave tries again and again, and each refusal is reported once.
+  /// The last reported refusal for each name. A refused slave keeps retrying, but each refusal is reported only once.
   std::map<std::string, std::string> reported_refusals_;
 };
 

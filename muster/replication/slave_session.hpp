@@ -15,7 +15,7 @@
 
 namespace muster::replication {
 
-/// The progress of a slave's session, in this order. A snapshot is skipped if the log reaches back far enough.
+/// The progress of a slave's session, in this order. `copying` is skipped if the log reaches back far enough.
 enum class session_stage : std::uint8_t {
   waiting,  ///< opened; the master sends nothing before the slave's first acknowledgement
   copying,  ///< the slave receives a snapshot
@@ -69,7 +69,7 @@ struct slave_session {
     return instant_never;
   }
 
-  /// When the next heartbeat is due, or the next repetition of an unanswered message.
+  /// When to send the next heartbeat, or to repeat an unanswered message.
   [[nodiscard]] instant next_send(const options& options) const noexcept {
     if (stage == session_stage::copying) return snapshot->resend_due();
     if (!reads_log()) return instant_never;

@@ -30,8 +30,8 @@ result<std::vector<row_write>> snapshot_receiver::rows_of(const snapshot_chunk& 
 result<void> snapshot_receiver::finish(const snapshot_chunk& last) {
   const history& whole = last.history;
   if (!whole.has_copy() || whole.last.value() - whole.acknowledged.value() != last.recent.size()) {
-    return fail(errc::corrupt, "the snapshot at {} brings {} changes after {}", whole.last, last.recent.size(),
-                whole.acknowledged);
+    return fail(errc::corrupt, "the snapshot at {} is inconsistent: it includes {} changes after {}", whole.last,
+                last.recent.size(), whole.acknowledged);
   }
   return sink_->finish();
 }

@@ -18,7 +18,8 @@ class snapshot_receiver {
  public:
   explicit snapshot_receiver(std::unique_ptr<snapshot_sink> sink) : sink_{std::move(sink)} {}
 
-  /// Keeps a chunk until its turn. False for a chunk that is already stored, which must be acknowledged again.
+  /// Keeps a chunk until all earlier ones are stored. Returns false for a chunk that is already stored, which the
+  /// caller must acknowledge again.
   bool offer(snapshot_chunk&& chunk);
   /// The next chunk in order, if it has arrived.
   [[nodiscard]] std::optional<snapshot_chunk> take_next();

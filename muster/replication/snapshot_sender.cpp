@@ -9,8 +9,8 @@ snapshot_sender::snapshot_sender(std::unique_ptr<snapshot_source> source, histor
     : source_{std::move(source)}, position_{std::move(position)}, recent_{std::move(recent)}, options_{options} {}
 
 void snapshot_sender::handle_received(std::uint64_t next_index, instant now) {
-  while (!on_their_way_.empty() && on_their_way_.front().index < next_index) {
-    on_their_way_.pop_front();
+  while (!in_flight_.empty() && in_flight_.front().index < next_index) {
+    in_flight_.pop_front();
     last_progress_ = now;
   }
   if (finished()) source_.reset();
@@ -18,10 +18,10 @@ void snapshot_sender::handle_received(std::uint64_t next_index, instant now) {
 
 void snapshot_sender::poll_chunks(session_id session, instant now, std::vector<message>& out) {
   if (now >= resend_due()) {
-    out.emplace_back(on_their_way_.front());
+    out.emplace_back(in_flight_.front());
     last_sent_ = now;
   }
-  while (!all_cut_ && on_their_way_.size() < options_.snapshot_window_chunks) {
+  while (!has_last_chunk_ && in_flight_.size() < options_.snapshot_window_chunks) {
     snapshot_chunk chunk;
     chunk.session = session;
     chunk.index = next_index_++;
@@ -31,16 +31,16 @@ void snapshot_sender::poll_chunks(session_id session, instant now, std::vector<m
     } else {
       chunk.is_last = true;
       chunk.recent = std::move(recent_);
-      all_cut_ = true;
+      has_last_chunk_ = true;
     }
-    on_their_way_.push_back(chunk);
+    in_flight_.push_back(chunk);
     out.emplace_back(std::move(chunk));
     last_sent_ = now;
   }
 }
 
 instant snapshot_sender::resend_due() const noexcept {
-  return on_their_way_.empty() ? instant_never : last_sent_ + options_.resend_interval;
+  return in_flight_.empty() ? instant_never : last_sent_ + options_.resend_interval;
 }
 
 }  // namespace muster::replication

@@ -25,7 +25,7 @@ class snapshot_sender {
   /// The serial of the snapshot.
   [[nodiscard]] serial at() const noexcept { return position_.last; }
   /// The receiver has acknowledged all chunks.
-  [[nodiscard]] bool finished() const noexcept { return all_cut_ && on_their_way_.empty(); }
+  [[nodiscard]] bool finished() const noexcept { return has_last_chunk_ && in_flight_.empty(); }
   /// The time of the last acknowledgement, or of `start`.
   [[nodiscard]] instant last_progress() const noexcept { return last_progress_; }
 
@@ -42,9 +42,9 @@ class snapshot_sender {
   history position_;
   std::vector<log_entry> recent_;
   const options& options_;
-  std::deque<snapshot_chunk> on_their_way_;
+  std::deque<snapshot_chunk> in_flight_;
   std::uint64_t next_index_{0};
-  bool all_cut_{false};
+  bool has_last_chunk_{false};
   instant last_progress_{};
   instant last_sent_{};
 };

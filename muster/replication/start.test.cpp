@@ -30,7 +30,7 @@ class start : public ::testing::Test {
   term term_of(const std::string& name) { return g_.at(name).replica->history().terms.current(); }
 
   /// A master M and a slave A with some acknowledged changes.
-  void grow_up() {
+  void start_master_and_slave() {
     begin("M", role::master);
     ASSERT_TRUE(serves("M"));
     join("A");
@@ -44,12 +44,12 @@ class start : public ::testing::Test {
     ASSERT_TRUE(active(slave));
   }
   /// Starts a replica as master for a moment, and stops it.
-  void reign_briefly(const std::string& name) {
+  void serve_briefly(const std::string& name) {
     begin(name, role::master);
     ASSERT_TRUE(serves(name));
     g_.crash(name);
   }
-  /// The master of `grow_up` commits a change while it has no slave, and dies.
+  /// The master M commits a change while it has no slave, and dies.
   void leave_a_tail_behind() {
     g_.run(seconds{5});
     g_.propose("M", "alone=1");
@@ -69,7 +69,7 @@ TEST_F(start, of_a_fresh_master_begins_a_database_and_term_1) {
 }
 
 TEST_F(start, again_as_master_keeps_the_term) {
-  grow_up();
+  start_master_and_slave();
   const term before = term_of("M");
   g_.crash("M");
   begin("M", role::master);
@@ -81,7 +81,7 @@ TEST_F(start, again_as_master_keeps_the_term) {
 }
 
 TEST_F(start, of_a_slaves_database_as_master_begins_the_next_term_before_it_serves) {
-  grow_up();
+  start_master_and_slave();
   const term before = term_of("M");
   g_.crash("M");
   g_.crash("A");
@@ -97,8 +97,8 @@ TEST_F(start, of_a_slaves_database_as_master_begins_the_next_term_before_it_serv
   EXPECT_EQ(g_.at("A").replica->history().terms, again);
 }
 
-TEST_F(start, of_a_slaves_database_as_read_only_master_leaves_it_a_slaves) {
-  grow_up();
+TEST_F(start, of_a_slaves_database_as_read_only_master_keeps_its_stored_role) {
+  start_master_and_slave();
   g_.crash("M");
   g_.crash("A");
   const auto before = g_.at("A").disk.present.meta;
@@ -121,7 +121,7 @@ TEST_F(start, of_a_slaves_database_as_read_only_master_leaves_it_a_slaves) {
 }
 
 TEST_F(start, as_read_only_master_acknowledges_no_tail) {
-  grow_up();
+  start_master_and_slave();
   g_.crash("M");
   g_.crash("A");
   auto alone = *decode_meta(*g_.at("A").disk.present.meta);
@@ -136,8 +136,8 @@ TEST_F(start, as_read_only_master_acknowledges_no_tail) {
   EXPECT_EQ(decode_meta(*g_.at("A").disk.present.meta)->history.acknowledged, serial{1});
 }
 
-TEST_F(start, as_read_only_master_that_its_master_meets_later_takes_nothing_from_that_one) {
-  grow_up();
+TEST_F(start, as_read_only_master_does_not_disturb_the_real_master_when_they_meet) {
+  start_master_and_slave();
   join("B");
   g_.crash("A");
   g_.cut("A", "M");
@@ -156,7 +156,7 @@ TEST_F(start, as_read_only_master_that_its_master_meets_later_takes_nothing_from
   ASSERT_TRUE(g_.run_until([&] { return g_.answer("M", ticket) != nullptr; }, seconds{5}));
   EXPECT_TRUE(g_.answer("M", ticket)->has_value());
 
-  // It does not come between that master and its slaves either.
+  // The read-only master does not disturb the real master's slaves either.
   g_.crash("B");
   join("B");
   EXPECT_EQ(g_.at("B").replica->current_master()->name, "M");
@@ -164,7 +164,7 @@ TEST_F(start, as_read_only_master_that_its_master_meets_later_takes_nothing_from
 }
 
 TEST_F(start, beside_a_read_only_master_is_allowed) {
-  grow_up();
+  start_master_and_slave();
   g_.crash("M");
   g_.crash("A");
   auto options = cluster::defaults("A", role::master);
@@ -176,7 +176,7 @@ TEST_F(start, beside_a_read_only_master_is_allowed) {
 }
 
 TEST_F(start, of_a_slave_asks_no_other_replica_and_serves_its_copy_without_the_master) {
-  grow_up();
+  start_master_and_slave();
   g_.crash("M");
   g_.crash("A");
   begin("A", role::slave);
@@ -186,8 +186,8 @@ TEST_F(start, of_a_slave_asks_no_other_replica_and_serves_its_copy_without_the_m
   EXPECT_TRUE(g_.is("A", phase::searching));
 }
 
-TEST_F(start, is_logged_and_goes_on_when_known_replicas_are_silent) {
-  grow_up();
+TEST_F(start, is_logged_and_continues_when_known_replicas_are_silent) {
+  start_master_and_slave();
   g_.crash("A");
   g_.crash("M");
   begin("M", role::master);
@@ -196,7 +196,7 @@ TEST_F(start, is_logged_and_goes_on_when_known_replicas_are_silent) {
 }
 
 TEST_F(start, waits_for_answers_no_longer_than_its_bound) {
-  grow_up();
+  start_master_and_slave();
   g_.crash("M");
   g_.pause("A");
   const instant before = g_.now();
@@ -206,7 +206,7 @@ TEST_F(start, waits_for_answers_no_longer_than_its_bound) {
 }
 
 TEST_F(start, of_the_old_master_is_refused_once_a_higher_term_exists) {
-  grow_up();
+  start_master_and_slave();
   g_.crash("M");
   g_.crash("A");
   begin("A", role::master);
@@ -222,7 +222,7 @@ TEST_F(start, of_the_old_master_is_refused_once_a_higher_term_exists) {
 }
 
 TEST_F(start, of_a_replica_with_less_acknowledged_history_is_refused) {
-  grow_up();
+  start_master_and_slave();
   join("B");
   g_.crash("B");
   g_.propose("M", "c=1");
@@ -243,12 +243,12 @@ TEST_F(start, of_a_replica_with_less_acknowledged_history_is_refused) {
 }
 
 TEST_F(start, as_master_by_mistake_does_not_depose_the_master_later) {
-  grow_up();
+  start_master_and_slave();
   join("B");
   for (const char* each : {"M", "A", "B"}) {
     g_.crash(each);
   }
-  reign_briefly("A");
+  serve_briefly("A");
   begin("M", role::master);
   ASSERT_TRUE(serves("M"));
   join("B");
@@ -275,7 +275,7 @@ TEST_F(start, as_master_by_mistake_in_a_grid_without_changes_does_not_depose_the
   join("A");
   g_.crash("M");
   g_.crash("A");
-  reign_briefly("A");
+  serve_briefly("A");
   begin("M", role::master);
   ASSERT_TRUE(serves("M"));
   begin("A", role::slave);
@@ -284,7 +284,7 @@ TEST_F(start, as_master_by_mistake_in_a_grid_without_changes_does_not_depose_the
 }
 
 TEST_F(start, as_master_by_mistake_forgets_no_term_that_was_known_before) {
-  grow_up();
+  start_master_and_slave();
   join("B");
   g_.crash("M");
   begin("A", role::master);
@@ -293,16 +293,16 @@ TEST_F(start, as_master_by_mistake_forgets_no_term_that_was_known_before) {
   const term known = term_of("B");
   g_.crash("B");
   g_.crash("A");
-  reign_briefly("B");
+  serve_briefly("B");
   begin("B", role::slave);
   g_.run(seconds{1});
   EXPECT_EQ(term_of("B"), known);
   begin("M", role::master);
-  EXPECT_TRUE(refused("M")) << "B tells of the master that took over";
+  EXPECT_TRUE(refused("M")) << "B still knows the term of the master that took over";
 }
 
 TEST_F(start, as_master_that_a_slave_has_followed_is_not_taken_back) {
-  grow_up();
+  start_master_and_slave();
   for (const char* each : {"B", "C"}) {
     join(each);
   }
@@ -323,8 +323,8 @@ TEST_F(start, as_master_that_a_slave_has_followed_is_not_taken_back) {
   EXPECT_TRUE(active("B"));
 }
 
-TEST_F(start, of_a_slave_of_the_promoted_master_does_not_give_way_to_what_the_first_one_had_committed_alone) {
-  grow_up();
+TEST_F(start, of_a_slave_of_the_promoted_master_ignores_changes_that_the_first_master_committed_alone) {
+  start_master_and_slave();
   join("B");
   g_.crash("A");
   g_.crash("B");
@@ -340,11 +340,11 @@ TEST_F(start, of_a_slave_of_the_promoted_master_does_not_give_way_to_what_the_fi
   EXPECT_EQ(g_.at("M").tails.size(), 1U);
 }
 
-TEST_F(start, that_is_refused_or_only_looks_deposes_no_master) {
+TEST_F(start, that_is_refused_or_read_only_deposes_no_master) {
   for (const bool has_written : {false, true}) {
     SCOPED_TRACE(has_written);
     g_ = cluster{};
-    grow_up();
+    start_master_and_slave();
     join("B");
     g_.crash("A");
     g_.cut("A", "M");
@@ -359,7 +359,8 @@ TEST_F(start, that_is_refused_or_only_looks_deposes_no_master) {
     g_.run(seconds{1});
     begin("A", role::master);
     ASSERT_TRUE(refused("A"));
-    EXPECT_NE(g_.last_report("A", event_kind::start_refused).find("'M'"), std::string::npos) << "not of the slave";
+    EXPECT_NE(g_.last_report("A", event_kind::start_refused).find("'M'"), std::string::npos)
+        << "it names M, not its slave";
     auto options = cluster::defaults("A", role::master);
     options.read_only = options.force = true;
     g_.start(options);
@@ -369,8 +370,8 @@ TEST_F(start, that_is_refused_or_only_looks_deposes_no_master) {
   }
 }
 
-TEST_F(start, again_after_force_is_refused_when_the_others_have_gone_on) {
-  grow_up();
+TEST_F(start, again_after_force_is_refused_when_the_others_have_newer_changes) {
+  start_master_and_slave();
   join("B");
   g_.crash("B");
   g_.cut("B", "M");
@@ -389,7 +390,7 @@ TEST_F(start, again_after_force_is_refused_when_the_others_have_gone_on) {
 }
 
 TEST_F(start, again_after_force_needs_no_force) {
-  grow_up();
+  start_master_and_slave();
   join("B");
   g_.crash("B");
   g_.propose("M", "c=1");
@@ -406,8 +407,8 @@ TEST_F(start, again_after_force_needs_no_force) {
   EXPECT_EQ(term_of("B"), decided);
 }
 
-TEST_F(start, again_of_a_promoted_master_does_not_give_way_to_what_the_old_one_had_committed_alone) {
-  grow_up();
+TEST_F(start, again_of_a_promoted_master_ignores_changes_that_the_old_master_committed_alone) {
+  start_master_and_slave();
   g_.crash("A");
   leave_a_tail_behind();
   begin("A", role::master);
@@ -422,8 +423,8 @@ TEST_F(start, again_of_a_promoted_master_does_not_give_way_to_what_the_old_one_h
   EXPECT_EQ(g_.at("M").tails.size(), 1U);
 }
 
-TEST_F(start, by_force_only_to_look_shows_an_old_copy_beside_the_running_master) {
-  grow_up();
+TEST_F(start, by_force_in_read_only_mode_shows_an_old_copy_beside_the_running_master) {
+  start_master_and_slave();
   g_.nodes()["copy"].disk = g_.at("A").disk;
   g_.propose("M", "c=1");
   g_.run(seconds{2});
@@ -441,7 +442,7 @@ TEST_F(start, by_force_only_to_look_shows_an_old_copy_beside_the_running_master)
 }
 
 TEST_F(start, is_refused_while_the_master_of_the_term_is_running) {
-  grow_up();
+  start_master_and_slave();
   g_.crash("A");
   begin("A", role::master);
   ASSERT_TRUE(refused("A"));
@@ -449,7 +450,7 @@ TEST_F(start, is_refused_while_the_master_of_the_term_is_running) {
   EXPECT_TRUE(g_.is("M", phase::serving));
 }
 
-TEST_F(start, is_refused_while_its_name_is_alive_even_with_force) {
+TEST_F(start, is_refused_while_a_replica_with_its_name_runs_even_with_force) {
   auto options = cluster::defaults("A", role::master);
   options.force = true;
   prng random{7};
@@ -466,8 +467,8 @@ TEST_F(start, is_refused_while_its_name_is_alive_even_with_force) {
   EXPECT_EQ((*made)->current_phase(), phase::start_refused);
 }
 
-TEST_F(start, of_a_promoted_slave_under_its_masters_name_tells_that_the_old_master_does_not_answer) {
-  grow_up();
+TEST_F(start, of_a_promoted_slave_under_its_masters_name_reports_that_the_old_master_does_not_answer) {
+  start_master_and_slave();
   g_.crash("M");
   g_.crash("A");
   g_.nodes()["M"].disk = g_.at("A").disk;
@@ -477,7 +478,7 @@ TEST_F(start, of_a_promoted_slave_under_its_masters_name_tells_that_the_old_mast
 }
 
 TEST_F(start, of_a_fresh_master_beside_replicas_with_data_is_refused) {
-  grow_up();
+  start_master_and_slave();
   g_.crash("M");
   g_.at("M").disk.present = {};  // its disk was lost
   begin("M", role::master);
@@ -486,7 +487,7 @@ TEST_F(start, of_a_fresh_master_beside_replicas_with_data_is_refused) {
 }
 
 TEST_F(start, by_force_begins_a_term_above_all_others_and_the_running_master_steps_down) {
-  grow_up();
+  start_master_and_slave();
   g_.crash("M");
   g_.crash("A");
   begin("A", role::master);
@@ -502,7 +503,7 @@ TEST_F(start, by_force_begins_a_term_above_all_others_and_the_running_master_ste
 }
 
 TEST_F(start, of_a_restored_database_begins_a_new_term) {
-  grow_up();
+  start_master_and_slave();
   g_.crash("M");
   g_.crash("A");
   auto& meta = *g_.at("M").disk.present.meta;
@@ -513,7 +514,7 @@ TEST_F(start, of_a_restored_database_begins_a_new_term) {
 }
 
 TEST_F(start, of_a_former_master_as_slave_counts_as_a_slaves_database) {
-  grow_up();
+  start_master_and_slave();
   g_.crash("A");
   g_.crash("M");
   begin("M", role::slave);
@@ -524,7 +525,7 @@ TEST_F(start, of_a_former_master_as_slave_counts_as_a_slaves_database) {
   EXPECT_EQ(term_of("M").number, 2U);
 }
 
-TEST_F(start, with_a_storage_that_refuses_is_refused) {
+TEST_F(start, is_refused_when_the_storage_is_full) {
   g_.start(cluster::defaults("M", role::slave));
   g_.crash("M");
   g_.at("M").disk.refuses = error{errc::storage_full, "the disk is full"};
@@ -533,8 +534,8 @@ TEST_F(start, with_a_storage_that_refuses_is_refused) {
   EXPECT_NE(g_.last_report("M", event_kind::start_refused).find("the disk is full"), std::string::npos);
 }
 
-TEST_F(start, of_a_former_master_as_slave_goes_on_when_the_storage_refuses) {
-  grow_up();
+TEST_F(start, of_a_former_master_as_slave_continues_when_the_storage_is_full) {
+  start_master_and_slave();
   g_.crash("M");
   g_.at("M").disk.refuses = error{errc::storage_full, "the disk is full"};
   begin("M", role::slave);

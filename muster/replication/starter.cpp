@@ -72,7 +72,7 @@ void starter::decide() {
     refuse(
         *verdict.refused + shared_.place_of(*verdict.objector) +
         (shared_.options.read_only
-             ? ". To look at this replica's data anyway, start it with --readonly and --force, which gives nothing up"
+             ? ". To look at this replica's data anyway, start it with --readonly and --force, which discards no data"
              : ""));
     return;
   }
@@ -100,7 +100,7 @@ void starter::decide() {
                         : verdict.kind == start_kind::restart ? "the start was forced"
                         : after_.last_role                    ? "a slave's database has started as master"
                                                               : "a restored database has started as master";
-    told_when_durable_ = fmt::format("term {} begins after change {}: {}", begun, after_.history.last, cause);
+    term_begun_sentence_ = fmt::format("term {} begins after change {}: {}", begun, after_.history.last, cause);
   }
   after_.last_role = role::master;
   shared_.phase = phase::beginning;
@@ -116,10 +116,11 @@ void starter::begin_steps() {
 
 void starter::handle_committed(const result<void>& outcome) {
   if (!outcome && shared_.options.role == role::slave && outcome.error().code != errc::io_error) {
-    // The slave can still serve its data. The follower stores the role, with the master's term, before it follows one.
+    // The slave can still serve its data. Before it follows a master, `follower` stores the role with that master's
+    // term.
     shared_.report(
         event_kind::storage_refused, shared_.options.name,
-        fmt::format("the role of slave cannot be stored, but the start continues: {}", outcome.error().message));
+        fmt::format("the slave role cannot be stored, but the start continues: {}", outcome.error().message));
     step_ = step::done;
     return;
   }
@@ -128,7 +129,7 @@ void starter::handle_committed(const result<void>& outcome) {
     return;
   }
   step_ = step::done;
-  if (!told_when_durable_.empty()) shared_.report(event_kind::term_begun, shared_.options.name, told_when_durable_);
+  if (!term_begun_sentence_.empty()) shared_.report(event_kind::term_begun, shared_.options.name, term_begun_sentence_);
 }
 
 void starter::refuse(const std::string& sentence) {

@@ -8,8 +8,8 @@
 
 namespace muster::replication {
 
-/// Starts a replica. A master first asks the replicas that it knows whether it may serve. Then either role persists its
-/// decision before it does anything else.
+/// Starts a replica. A master first asks the known replicas whether it may serve. Both master and slave then persist
+/// their role before they do anything else.
 class starter {
  public:
   explicit starter(shared_state& shared) noexcept : shared_{shared} {}
@@ -37,7 +37,7 @@ class starter {
   step step_{step::idle};
   discovery round_;
   durable_meta after_;
-  std::string told_when_durable_;
+  std::string term_begun_sentence_;
 };
 
 }  // namespace muster::replication

@@ -46,7 +46,7 @@ class state_machine {
   /// before the call. Any input is safe. The function is deterministic: the same change at the same serial turns the
   /// same state into the same state and rows on every replica.
   [[nodiscard]] virtual result<void> stage(serial number, byte_view change, std::vector<row_write>& rows) = 0;
-  /// Like `stage`, for a change that a caller proposes to the master. It may judge more strictly, and may replace
+  /// Like `stage`, for a change that a caller proposes to the master. It may validate more strictly, and may replace
   /// `change` with the form for the log. `stage` must give the same state and rows for that form.
   [[nodiscard]] virtual result<void> stage_proposal(serial number, bytes& change, std::vector<row_write>& rows) {
     return stage(number, change, rows);

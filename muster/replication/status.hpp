@@ -28,7 +28,7 @@ struct status {
   std::size_t log_bytes{0};
   std::size_t waiting_proposals{0};
   std::vector<slave_status> slaves;  ///< on a master, by name
-  std::string master_name;           ///< of the slave's session; on a master its own; may be empty
+  std::string master_name;           ///< a slave's current master, or a master's own name; may be empty
   /// The reason for the phases `refused`, `stepped_down`, `start_refused` and `failed`, or why the store refuses
   /// changes. Empty while all is well.
   std::string trouble;

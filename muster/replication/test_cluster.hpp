@@ -32,7 +32,7 @@ class cluster {
   struct node {
     std::string name;
     memory_store disk;
-    // Of the running process:
+    // The state of the running process:
     std::optional<peer_id> process;
     std::unique_ptr<prng> random;
     std::unique_ptr<word_machine> machine;
@@ -42,7 +42,7 @@ class cluster {
     std::optional<commit> storing;
     instant stored_at{};
     roster replicas;
-    // Of all processes so far:
+    // Collected from all processes so far:
     std::vector<event> events;
     std::map<std::uint64_t, result<serial>> answers;
     std::vector<save_tail> tails;
@@ -105,7 +105,7 @@ class cluster {
     return true;
   }
 
-  /// kill -9. A step to the store that was in progress may or may not have reached the disk.
+  /// Like kill -9. A store step that was in progress may or may not have reached the disk.
   void crash(const std::string& name, bool connections_break = true) {
     node& target = nodes_.at(name);
     if (!target.replica) return;
@@ -118,7 +118,7 @@ class cluster {
     target.missed.clear();
     if (connections_break) {
       for (auto& [other, peer] : nodes_) {
-        tell(peer, [this, gone, &peer = peer] { peer.replica->handle_peer_gone(gone, now_); });
+        deliver(peer, [this, gone, &peer = peer] { peer.replica->handle_peer_gone(gone, now_); });
       }
     }
   }
@@ -130,7 +130,7 @@ class cluster {
     crash(name);
   }
 
-  /// SIGSTOP and SIGCONT.
+  /// Like SIGSTOP and SIGCONT.
   void pause(const std::string& name) { nodes_.at(name).paused = true; }
   void resume(const std::string& name) {
     node& target = nodes_.at(name);
@@ -149,8 +149,8 @@ class cluster {
   std::uint64_t propose(const std::string& name, const std::string& change) {
     const std::uint64_t number = ++last_ticket_;
     node& target = nodes_.at(name);
-    tell(target,
-         [this, &target, number, change] { target.replica->handle_proposal(ticket{number}, text(change), now_); });
+    deliver(target,
+            [this, &target, number, change] { target.replica->handle_proposal(ticket{number}, text(change), now_); });
     return number;
   }
   /// Several proposals in one turn of the strand.
@@ -167,7 +167,7 @@ class cluster {
   std::uint64_t barrier(const std::string& name) {
     const std::uint64_t number = ++last_ticket_;
     node& target = nodes_.at(name);
-    tell(target, [this, &target, number] { target.replica->handle_barrier(ticket{number}, now_); });
+    deliver(target, [this, &target, number] { target.replica->handle_barrier(ticket{number}, now_); });
     return number;
   }
   [[nodiscard]] const result<serial>* answer(const std::string& name, std::uint64_t number) {
@@ -179,7 +179,7 @@ class cluster {
   /// Passes a message to a replica as if it came from `from`.
   void inject(const std::string& to, peer_id from, const replication::message& message) {
     node& target = nodes_.at(to);
-    tell(target, [this, &target, from, message] { target.replica->handle_message(from, message, now_); });
+    deliver(target, [this, &target, from, message] { target.replica->handle_message(from, message, now_); });
   }
   /// The messages to peers that are not nodes.
   std::vector<outgoing> sent_elsewhere;
@@ -232,7 +232,7 @@ class cluster {
     bytes frame;
   };
 
-  void tell(node& target, std::function<void()> input) {
+  void deliver(node& target, std::function<void()> input) {
     if (!target.replica) return;
     if (target.paused) {
       target.missed.push_back(std::move(input));
@@ -288,7 +288,7 @@ class cluster {
       // A driver knows when all replicas have answered. All answers arrive within twice the maximum delay.
       later_.emplace_back(
           now_ + 2 * faults.delay_max + std::chrono::microseconds{1}, [this, &target, round = ask.question.round] {
-            tell(target, [this, &target, round] { target.replica->handle_discovery_complete(round, now_); });
+            deliver(target, [this, &target, round] { target.replica->handle_discovery_complete(round, now_); });
           });
     }
   }
@@ -329,7 +329,7 @@ class cluster {
     return out;
   }
 
-  /// Handles everything that is due now, in a fixed order.
+  /// Handles all messages, calls and timers whose time has come, in a fixed order.
   void turn() {
     std::vector<flight> due;
     std::ranges::copy_if(in_flight_, std::back_inserter(due), [&](const flight& f) { return f.due <= now_; });
@@ -368,7 +368,7 @@ class cluster {
     if (!whole || !*whole) return;
     auto decoded = decode(**whole);
     if (!decoded) return;
-    tell(target, [this, &target, from = arriving.from, message = *std::move(decoded)] {
+    deliver(target, [this, &target, from = arriving.from, message = *std::move(decoded)] {
       target.replica->handle_message(from, message, now_);
     });
   }

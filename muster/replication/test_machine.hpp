@@ -121,7 +121,7 @@ class word_machine final : public state_machine {
   };
 };
 
-/// A disk on which each step is durable at once. It can be set to refuse steps.
+/// A disk on which each step is durable immediately. It can be set to refuse steps.
 class memory_store final : public store {
  public:
   struct copy {

@@ -16,7 +16,7 @@ namespace {
 
 bytes some_bytes() { return *rc::gen::arbitrary<bytes>(); }
 
-self_description some_one() {
+self_description some_description() {
   prng source{*rc::gen::arbitrary<std::uint64_t>()};
   self_description out;
   out.name = *rc::gen::arbitrary<std::string>();
@@ -55,13 +55,13 @@ message some_message() {
   const auto number = [] { return *rc::gen::arbitrary<std::uint64_t>(); };
   const session_id session{number()};
   switch (*rc::gen::inRange(0, 10)) {
-    case 0: return describe{number(), some_one()};
-    case 1: return description{number(), some_one()};
+    case 0: return describe{number(), some_description()};
+    case 1: return description{number(), some_description()};
     case 2:
       return open{number(), *rc::gen::element(open_purpose::follow, open_purpose::copy), *rc::gen::arbitrary<bool>(),
-                  some_one()};
-    case 3: return refused{number(), refusal::split_brain, *rc::gen::arbitrary<std::string>(), some_one()};
-    case 4: return opened{number(), session, 1, catch_up_plan::snapshot, some_one(), some_roster()};
+                  some_description()};
+    case 3: return refused{number(), refusal::split_brain, *rc::gen::arbitrary<std::string>(), some_description()};
+    case 4: return opened{number(), session, 1, catch_up_plan::snapshot, some_description(), some_roster()};
     case 5: {
       append out;
       out.session = session;
@@ -85,7 +85,7 @@ message some_message() {
       out.index = number();
       out.is_last = *rc::gen::arbitrary<bool>();
       out.content = shared_bytes{some_bytes()};
-      out.history = some_one().history;
+      out.history = some_description().history;
       out.recent = some_entries(out.history.acknowledged);
       return out;
     }
@@ -142,14 +142,14 @@ TEST(replication_golden_file, holds_every_kind_of_message) {
       version_1, [](const bytes& content) { return decode(content); });
 }
 
-TEST(replication_golden_file, holds_what_is_persisted_with_each_commit) {
+TEST(replication_golden_file, holds_the_durable_meta) {
   tests::expect_golden<durable_meta>(
       "durable-meta-1",
       {{"new", durable_meta{}}, {"master", durable_meta{a_slave().history, role::master, {{"slave1", {0xe1}}}}}},
       [](const durable_meta& meta) { return encode(meta); }, [](const bytes& content) { return decode_meta(content); });
 }
 
-RC_GTEST_PROP(message_codec, reads_what_it_wrote, ()) {
+RC_GTEST_PROP(message_codec, round_trips_every_message, ()) {
   const message sent = some_message();
   const auto read = decode(encode(sent, 1));
   RC_ASSERT(read.has_value());
@@ -190,14 +190,14 @@ TEST(message_codec, refuses_more_replicas_than_a_master_can_have) {
   EXPECT_FALSE(decode(encode(some, 1)));
 }
 
-TEST(version, agreed_on_is_the_highest_in_common) {
+TEST(version, is_the_highest_that_both_replicas_support) {
   EXPECT_EQ(common_version({1, 3}, {2, 5}), 3);
   EXPECT_EQ(common_version({1, 1}, {1, 1}), 1);
   EXPECT_EQ(common_version({1, 1}, {2, 3}), std::nullopt);
   EXPECT_EQ(common_version({4, 6}, {1, 3}), std::nullopt);
 }
 
-RC_GTEST_PROP(framing, brings_messages_whole_in_whatever_order_their_frames_come, ()) {
+RC_GTEST_PROP(framing, reassembles_messages_from_frames_in_any_order, ()) {
   std::vector<bytes> sent;
   std::vector<bytes> frames;
   for (std::uint64_t number = 0; number < 3; ++number) {
@@ -229,7 +229,7 @@ TEST(framing, sends_a_chunk_of_the_usual_size_as_one_frame) {
   EXPECT_EQ(to_frames(encode(chunk, 1), 1).size(), 1U);
 }
 
-TEST(framing, bounds_what_incomplete_messages_hold) {
+TEST(framing, limits_the_memory_of_incomplete_messages) {
   frame_assembly assembly{1000};
   const auto frames = to_frames(bytes(3000, 1), 1, 400);
   bool refused = false;
@@ -241,7 +241,7 @@ TEST(framing, bounds_what_incomplete_messages_hold) {
   EXPECT_TRUE(refused);
 }
 
-TEST(framing, gives_up_the_oldest_of_many_incomplete_messages) {
+TEST(framing, drops_the_oldest_of_many_incomplete_messages) {
   frame_assembly assembly;
   std::vector<std::vector<bytes>> all;
   for (std::uint64_t number = 1; number <= 20; ++number) {
@@ -249,11 +249,11 @@ TEST(framing, gives_up_the_oldest_of_many_incomplete_messages) {
     ASSERT_EQ(all.back().size(), 2U);
     EXPECT_FALSE(*assembly.add(all.back()[0]));
   }
-  EXPECT_FALSE(*assembly.add(all.front()[1])) << "its first part was given up";
+  EXPECT_FALSE(*assembly.add(all.front()[1])) << "its first part was dropped";
   EXPECT_TRUE(*assembly.add(all.back()[1]));
 }
 
-TEST(durable_meta, survives_its_encoding_and_knows_a_later_format) {
+TEST(durable_meta, round_trips_and_rejects_a_later_format) {
   durable_meta meta;
   meta.last_role = role::slave;
   meta.known_replicas = {{"Master", {1, 2}}, {"odd / name ☃", {}}};
