@@ -22,8 +22,8 @@ class typed_cell;
 }
 
 /// The base class of an actor that handles messages of type M, one at a time. Its state needs no lock: its functions
-/// never run concurrently, though they may run on different threads. An actor that blocks should say so in
-/// `spawn_options::threads`.
+/// never run concurrently, though they may run on different threads. If the actor blocks, choose other threads for it
+/// in `spawn_options::threads`.
 ///
 /// If M is a `std::variant`, the actor accepts each alternative, and its ref converts to a ref for each. An exception
 /// from the constructor or from any of these functions is handled according to the actor's `supervision`.
@@ -38,25 +38,26 @@ class actor {
   actor& operator=(const actor&) = delete;
   virtual ~actor() = default;
 
-  /// Before the first message of each instance.
+  /// Called before the first message, and again after each restart.
   virtual void on_start(context&) {}
   virtual void receive(context& self, M message) = 0;
   /// Called when a watched actor has stopped. The default passes `terminated` to `receive` if M can hold it, and makes
   /// it a dead letter otherwise.
   virtual void on_terminated(context& self, const terminated& notice);
-  /// After `actor_context::call_when_drained`.
+  /// Called once after the actor has requested it with `actor_context::call_when_drained`.
   virtual void on_drained(context&) {}
   /// Called once, after the last message and after all children have stopped. A restart does not call it, so release
   /// resources in the destructor.
   virtual void on_stop(context&) {}
 };
 
-/// The operations available to an actor during its turn. Do not keep the context beyond the actor's life or use it from
-/// another thread. Timers, watches, asks and children end when the actor stops or restarts.
+/// The operations available to an actor during its *turn*, which is one run of the actor on a thread. Do not keep the
+/// context beyond the actor's life or use it from another thread. Timers, watches, asks and children end when the actor
+/// stops or restarts.
 template <typename M>
 class actor_context : public actor_kernel::spawning<actor_context<M>> {
  public:
-  explicit actor_context(actor_kernel::typed_cell<M>& of) noexcept : cell_{of} {}
+  explicit actor_context(actor_kernel::typed_cell<M>& own_cell) noexcept : cell_{own_cell} {}
   actor_context(const actor_context&) = delete;
   actor_context& operator=(const actor_context&) = delete;
 
@@ -77,11 +78,12 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// Asks another actor to stop, for example a child.
   void stop(const any_ref& target, stop_when when = stop_when::drained) const;
 
-  /// Delivers exactly one `terminated` when `target` stops, after all messages that it sent to this actor. If it has
-  /// already stopped or is null, the notice comes at once. A second watch of the same actor adds nothing.
+  /// Delivers exactly one `terminated` when `target` stops, after all messages that `target` sent to this actor. If
+  /// `target` has already stopped or is null, the notice comes immediately. A second watch of the same actor causes no
+  /// second notice.
   void watch(const any_ref& target);
-  /// The same, but delivers `news` instead of `terminated`.
-  void watch(const any_ref& target, M news);
+  /// The same, but delivers `notification` instead of `terminated`.
+  void watch(const any_ref& target, M notification);
   /// Ends a watch. A notice that is already queued is dropped.
   void unwatch(const any_ref& target);
 
@@ -90,16 +92,17 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// Delivers a copy of the message to this actor after each `period`, which must be above zero. Missed ticks are
   /// skipped.
   timer_id every(duration period, M message) requires std::copy_constructible<M>;
-  /// Cancels a timer, even one that is due but not yet delivered. Returns false if the timer was not pending.
-  bool cancel(timer_id which);
+  /// Cancels a timer, even if it has expired and its message is already queued. Returns false if the timer was not
+  /// pending.
+  bool cancel(timer_id id);
 
   /// Sends `make_request(reply_to)` to `target`. Calls `on_reply(result<Reply>)` exactly once, on a turn of this actor,
   /// unless the actor stops or restarts first. The result is the first answer or an error:
   /// - `timed_out`: no answer came in time.
   /// - `unavailable`: `target` stopped without answering, or its node is unreachable.
-  /// - `limit_exceeded`: its mailbox is full.
+  /// - `limit_exceeded`: the mailbox of `target` is full.
   ///
-  /// After an error the request may have been handled, or may still be.
+  /// After an error, `target` may have handled the request, or may still handle it later.
   template <typename Reply, typename Request, typename MakeRequest, typename OnReply>
   void ask(const actor_ref<Request>& target, MakeRequest&& make_request, duration timeout, OnReply&& on_reply);
 
@@ -107,6 +110,7 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   template <typename T>
   void unhandled() const;
 
+  /// Internal: the position at which `spawn` creates this actor's children.
   [[nodiscard]] actor_kernel::place here() const;
 
  private:

@@ -31,7 +31,7 @@ struct named {
   static constexpr std::string_view message_name = "shop.named";
 };
 
-/// An account: state that needs no lock.
+/// A bank account. Its balance needs no lock, because an actor handles one message at a time.
 class account : public actor<account_message> {
  public:
   explicit account(int opening) : balance_{opening} {}
@@ -59,18 +59,18 @@ TEST(actor, handles_messages_in_the_order_sent) {
   EXPECT_TRUE(std::is_sorted(p.messages().begin(), p.messages().end()));
 }
 
-TEST(actor, of_a_variant_takes_each_alternative_by_its_own_ref) {
+TEST(actor, ref_of_a_variant_converts_to_a_ref_for_each_alternative) {
   test_system t;
-  const auto all = t.system.spawn<account>("savings", 100);
-  const actor_ref<credit> payments = all;
-  const actor_ref<query> questions = all;
+  const auto account_ref = t.system.spawn<account>("savings", 100);
+  const actor_ref<credit> payments = account_ref;
+  const actor_ref<query> questions = account_ref;
   probe<int> answers{t.system};
   payments.tell(credit{5});
-  all.tell(credit{2});
+  account_ref.tell(credit{2});
   questions.tell(query{answers.ref()});
   t.run();
   EXPECT_EQ(answers.messages(), std::vector{107});
-  EXPECT_EQ(payments, all) << "it is the same actor";
+  EXPECT_EQ(payments, account_ref) << "it is the same actor";
   EXPECT_EQ(payments.path(), "/user/savings");
 }
 
@@ -79,11 +79,11 @@ TEST(actor, ref_of_a_wide_variant_converts_to_a_narrower_one) {
   using wide = std::variant<int, std::string, credit>;
   using narrow = std::variant<credit, int>;
   probe<wide> p{t.system};
-  const actor_ref<narrow> some = p.ref();
-  const actor_ref<int> one = some;
-  some.tell(narrow{credit{7}});
-  some.tell(3);
-  one.tell(4);
+  const actor_ref<narrow> narrow_ref = p.ref();
+  const actor_ref<int> int_ref = narrow_ref;
+  narrow_ref.tell(narrow{credit{7}});
+  narrow_ref.tell(3);
+  int_ref.tell(4);
   t.run();
   ASSERT_EQ(p.messages().size(), 3U);
   EXPECT_EQ(std::get<credit>(p.messages()[0]).amount, 7);
@@ -91,7 +91,7 @@ TEST(actor, ref_of_a_wide_variant_converts_to_a_narrower_one) {
   EXPECT_EQ(std::get<int>(p.messages()[2]), 4);
 }
 
-TEST(actor, says_at_run_time_whether_it_takes_another_type) {
+TEST(actor, ref_checks_at_run_time_whether_another_type_is_accepted) {
   test_system t;
   const actor_ref<credit> payments = t.system.spawn<account>("savings", 0);
   EXPECT_TRUE(payments.as<query>());
@@ -171,35 +171,36 @@ TEST(actor, takes_messages_that_can_only_be_moved) {
   EXPECT_EQ(seen, 8);
 }
 
-TEST(actor, with_much_to_do_leaves_a_turn_to_others_after_each_batch) {
+TEST(actor, with_a_backlog_yields_to_others_after_each_batch) {
   test_system t;
   std::vector<char> order;
-  const spawn_options two_at_once{.name = "greedy", .batch_max = 2};
-  const auto greedy = t.system.spawn<int>(two_at_once, [&order](int) { order.push_back('g'); });
+  const spawn_options batches_of_two{.name = "greedy", .batch_max = 2};
+  const auto greedy = t.system.spawn<int>(batches_of_two, [&order](int) { order.push_back('g'); });
   const auto modest = t.system.spawn<int>("modest", [&order](int) { order.push_back('m'); });
   for (int i = 0; i < 5; ++i) {
     greedy.tell(i);
   }
   modest.tell(1);
   t.run();
-  EXPECT_EQ(std::string(order.begin(), order.end()).find('m'), 1U) << "its first turn also made the instance";
+  EXPECT_EQ(std::string(order.begin(), order.end()).find('m'), 1U)
+      << "creating the instance used up one step of greedy's first batch";
   EXPECT_EQ(order.size(), 6U);
 }
 
 TEST(actor, has_children_below_its_path_that_stop_before_it) {
   test_system t;
   std::vector<std::string> stopped;
-  struct noting : actor<int> {
-    noting(std::vector<std::string>& stopped, int depth) : stopped_{stopped}, depth_{depth} {}
+  struct stop_recorder : actor<int> {
+    stop_recorder(std::vector<std::string>& stopped, int depth) : stopped_{stopped}, depth_{depth} {}
     void on_start(context& self) override {
-      if (depth_ > 0) self.spawn<noting>("child", std::ref(stopped_), depth_ - 1);
+      if (depth_ > 0) self.spawn<stop_recorder>("child", std::ref(stopped_), depth_ - 1);
     }
     void receive(context&, int) override {}
     void on_stop(context& self) override { stopped_.push_back(self.path()); }
     std::vector<std::string>& stopped_;
     const int depth_;
   };
-  const auto top = t.system.spawn<noting>("top", std::ref(stopped), 2);
+  const auto top = t.system.spawn<stop_recorder>("top", std::ref(stopped), 2);
   t.run();
   EXPECT_TRUE(t.system.find("/user/top/child/child"));
   t.system.stop(top);
@@ -208,7 +209,7 @@ TEST(actor, has_children_below_its_path_that_stop_before_it) {
   EXPECT_EQ(t.system.actor_count(), 0U);
 }
 
-TEST(actor, asked_to_stop_handles_first_what_it_was_told_before) {
+TEST(actor, handles_queued_messages_before_it_stops) {
   test_system t;
   probe<int> p{t.system};
   p.ref().tell(1);
@@ -220,7 +221,7 @@ TEST(actor, asked_to_stop_handles_first_what_it_was_told_before) {
   EXPECT_EQ(t.system.dead_letters().count(), 1U);
 }
 
-TEST(actor, asked_to_stop_now_leaves_what_waits_to_the_dead_letters) {
+TEST(actor, immediate_stop_turns_queued_messages_into_dead_letters) {
   test_system t;
   probe<int> p{t.system};
   t.run();
@@ -236,7 +237,7 @@ struct note {
   static constexpr bool dies_with_actor = true;
 };
 
-// Otherwise every shutdown would log warnings about them.
+// Otherwise every shutdown would log warnings about internal messages.
 TEST(actor, makes_no_dead_letters_of_messages_marked_dies_with_actor) {
   test_system t;
   probe<std::variant<int, note>> p{t.system};
@@ -246,7 +247,7 @@ TEST(actor, makes_no_dead_letters_of_messages_marked_dies_with_actor) {
   t.system.stop(p.ref(), stop_when::now);
   t.run();
   p.ref().tell(note{});
-  EXPECT_EQ(t.system.dead_letters().count(), 1U) << "the number alone";
+  EXPECT_EQ(t.system.dead_letters().count(), 1U) << "only the int becomes a dead letter";
 }
 
 TEST(actor, passes_an_immediate_stop_on_to_draining_children) {
@@ -285,13 +286,13 @@ TEST(spawn, refuses_the_name_of_a_living_sibling) {
   const auto second = t.system.try_spawn<int>("api", [](int) {});
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().code, errc::already_exists);
-  EXPECT_EQ(second.error().message, "an actor lives at /user/api already");
+  EXPECT_EQ(second.error().message, "an actor already exists at /user/api");
   EXPECT_THROW((void)t.system.spawn<int>("api", [](int) {}), refused);
   t.system.spawn_system<int>("api", [](int) {});
-  EXPECT_TRUE(t.system.find("/system/api")) << "another level, another name";
+  EXPECT_TRUE(t.system.find("/system/api")) << "the same name is allowed under /system";
 }
 
-TEST(spawn, makes_another_actor_under_a_name_that_is_free_again) {
+TEST(spawn, creates_a_different_actor_when_a_name_is_reused) {
   test_system t;
   probe<int> first{t.system, {.name = "api"}};
   t.system.stop(first.ref());
@@ -305,7 +306,7 @@ TEST(spawn, makes_another_actor_under_a_name_that_is_free_again) {
   EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
-TEST(spawn, refuses_names_that_would_make_strange_paths) {
+TEST(spawn, refuses_invalid_names) {
   test_system t;
   for (const auto& name : std::vector<std::string>{"a/b", "$1", "a b", std::string(256, 'x')}) {
     const auto made = t.system.try_spawn<int>(name, [](int) {});
@@ -318,7 +319,7 @@ TEST(spawn, refuses_names_that_would_make_strange_paths) {
             "the name of an actor 'a/b' must be 1 to 255 letters, digits or any of _-.:@");
 }
 
-TEST(spawn, makes_up_a_name_where_none_is_given) {
+TEST(spawn, generates_a_name_if_none_is_given) {
   test_system t;
   const auto a = t.system.spawn<int>("", [](int) {});
   const auto b = t.system.spawn<int>("", [](int) {});
@@ -326,7 +327,7 @@ TEST(spawn, makes_up_a_name_where_none_is_given) {
   EXPECT_TRUE(a.path().starts_with("/user/$"));
 }
 
-TEST(spawn, says_that_an_actor_cannot_restart_whose_arguments_cannot_be_copied) {
+TEST(spawn, refuses_the_restart_policy_if_the_arguments_cannot_be_copied) {
   test_system t;
   struct owner : actor<int> {
     explicit owner(std::unique_ptr<int> owned) : owned_{std::move(owned)} {}
@@ -363,19 +364,19 @@ TEST(mailbox_bound, drops_excess_messages_and_fails_try_tell) {
   EXPECT_EQ(p.take().back(), 5) << "there is room again";
 }
 
-TEST(mailbox_bound, refuses_with_an_error_where_that_is_the_policy) {
+TEST(mailbox_bound, with_the_refuse_policy_fails_try_tell_and_still_accepts_a_stop) {
   test_system t;
   probe<int> p{t.system, {.name = "small", .mailbox = {.capacity = 1, .when_full = mailbox_options::overflow::refuse}}};
   ASSERT_TRUE(p.ref().try_tell(1));
   const auto outcome = p.ref().try_tell(2);
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().code, errc::limit_exceeded);
-  EXPECT_EQ(t.system.dead_letters().count(), 0U) << "the teller knows";
+  EXPECT_EQ(t.system.dead_letters().count(), 0U) << "try_tell reports the error to the sender instead";
   p.ref().tell(3);
-  EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U) << "a tell cannot say so";
+  EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U) << "tell cannot return an error";
   t.system.stop(p.ref());
   t.run();
-  EXPECT_TRUE(p.ref().is_stopped()) << "no signal is refused";
+  EXPECT_TRUE(p.ref().is_stopped()) << "a full mailbox accepts a stop request";
 }
 
 TEST(conflated_ref, replaces_a_queued_message_in_place) {
@@ -393,42 +394,42 @@ TEST(conflated_ref, replaces_a_queued_message_in_place) {
   ASSERT_EQ(p.messages().size(), 3U);
   EXPECT_EQ(std::get<int>(p.messages()[0]), 3);
   EXPECT_EQ(std::get<std::string>(p.messages()[1]), "between");
-  EXPECT_EQ(std::get<int>(p.messages()[2]), 10) << "another slot is another matter";
+  EXPECT_EQ(std::get<int>(p.messages()[2]), 10) << "each conflated_ref has its own slot";
   a.tell(4);
   t.run();
   EXPECT_EQ(std::get<int>(p.messages().back()), 4);
-  EXPECT_EQ(t.system.dead_letters().count(), 0U) << "replaced is not lost";
+  EXPECT_EQ(t.system.dead_letters().count(), 0U) << "a replaced message is not a dead letter";
 }
 
 TEST(conflated_ref, takes_one_place_of_a_bounded_mailbox_and_recovers_from_a_full_one) {
   test_system t;
   probe<int> p{t.system, {.name = "small", .mailbox = {.capacity = 1}}};
-  const conflated_ref<int> news{p.ref()};
+  const conflated_ref<int> latest{p.ref()};
   for (int i = 0; i < 100; ++i) {
-    news.tell(i);
+    latest.tell(i);
   }
   t.run();
   EXPECT_EQ(p.take(), std::vector{99});
   p.ref().tell(-1);
-  news.tell(100);
+  latest.tell(100);
   t.run();
   EXPECT_EQ(p.take(), std::vector{-1});
   EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U);
-  news.tell(101);
+  latest.tell(101);
   t.run();
-  EXPECT_EQ(p.take(), std::vector{101}) << "the one that found no room does not block its successors";
+  EXPECT_EQ(p.take(), std::vector{101}) << "a refused message does not block later messages";
 }
 
-TEST(conflated_ref, to_an_actor_that_stops_counts_what_waited_as_a_dead_letter) {
+TEST(conflated_ref, counts_messages_to_a_stopped_actor_as_dead_letters) {
   test_system t;
   probe<int> p{t.system};
-  const conflated_ref<int> news{p.ref()};
+  const conflated_ref<int> latest{p.ref()};
   t.run();
-  news.tell(1);
+  latest.tell(1);
   t.system.stop(p.ref(), stop_when::now);
   t.run();
-  news.tell(2);
-  news.tell(3);
+  latest.tell(2);
+  latest.tell(3);
   EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 3U);
   conflated_ref<int>{}.tell(1);
 }
@@ -473,7 +474,7 @@ TEST(actor_ref, outlives_its_system) {
   EXPECT_EQ(kept.try_tell(2).error().code, errc::unavailable);
 }
 
-TEST(message_name, is_given_with_the_type_or_beside_it_and_never_made_up) {
+TEST(message_name, comes_from_a_declaration_and_is_never_generated) {
   EXPECT_EQ(message_name<named>, "shop.named");
   EXPECT_TRUE(named_message<named>);
   EXPECT_FALSE(named_message<credit>);
@@ -481,10 +482,10 @@ TEST(message_name, is_given_with_the_type_or_beside_it_and_never_made_up) {
   EXPECT_NE(actor_kernel::type_of<credit>.in_log.find("credit"), std::string_view::npos) << "for the log only";
 }
 
-RC_GTEST_PROP(actor, keeps_the_order_of_each_sender_whatever_turn_comes_first, (std::uint64_t seed)) {
+RC_GTEST_PROP(actor, keeps_the_order_of_each_sender_in_any_order_of_turns, (std::uint64_t seed)) {
   test_system t{"t", seed};
-  using from = std::pair<int, int>;
-  probe<from> p{t.system};
+  using sent_number = std::pair<int, int>;
+  probe<sent_number> p{t.system};
   std::vector<actor_ref<int>> senders;
   for (int sender = 0; sender < 4; ++sender) {
     senders.push_back(t.system.spawn<int>({.batch_max = 3}, [to = p.ref(), sender](int number) {

@@ -15,7 +15,8 @@ namespace muster {
 
 using node_incarnation = strong<struct node_incarnation_tag, std::uint64_t>;
 using actor_incarnation = strong<struct actor_incarnation_tag, std::uint64_t>;
-/// In an address, stands for the actor that lives at the path when a message or a watch arrives. No actor has it.
+/// A wildcard. An address with this incarnation refers to the actor that is at the path when a message or a watch
+/// arrives. No actor has this incarnation itself.
 inline constexpr actor_incarnation any_incarnation{0};
 
 /// A process in a cluster. A process that restarts under the same name has a new incarnation and is a different node.
@@ -27,8 +28,8 @@ struct actor_node {
   friend auto operator<=>(const actor_node&, const actor_node&) = default;
 };
 
-/// Identifies an actor for all time. A later actor at the same path has a different incarnation; a node never reuses
-/// one. Addresses have a stable order: by node, then by path.
+/// Identifies an actor for all time. A later actor at the same path has a different incarnation; a node never reuses an
+/// incarnation. Addresses have a stable order: by node, then by path.
 struct actor_address {
   actor_node node;
   std::string path;  ///< "/user/api", "/system/cluster/receptionist"
@@ -39,7 +40,7 @@ struct actor_address {
 };
 
 /// For display: "shop/user/api#17".
-[[nodiscard]] std::string to_string(const actor_address& of);
+[[nodiscard]] std::string to_string(const actor_address& address);
 
 namespace actor_kernel {
 
@@ -52,16 +53,17 @@ namespace actor_kernel {
 
 template <>
 struct std::hash<muster::actor_address> {
-  std::size_t operator()(const muster::actor_address& of) const noexcept {
+  std::size_t operator()(const muster::actor_address& address) const noexcept {
     // The two incarnations are almost unique in a cluster, so the path need not be hashed.
-    return std::hash<std::uint64_t>{}(of.incarnation.value() * 0x9e3779b97f4a7c15U ^ of.node.incarnation.value());
+    return std::hash<std::uint64_t>{}(address.incarnation.value() * 0x9e3779b97f4a7c15U ^
+                                      address.node.incarnation.value());
   }
 };
 
 template <>
 struct fmt::formatter<muster::actor_address> : fmt::formatter<std::string> {
   template <typename Context>
-  auto format(const muster::actor_address& of, Context& context) const {
-    return fmt::formatter<std::string>::format(muster::to_string(of), context);
+  auto format(const muster::actor_address& address, Context& context) const {
+    return fmt::formatter<std::string>::format(muster::to_string(address), context);
   }
 };

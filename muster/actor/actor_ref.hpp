@@ -23,7 +23,8 @@ struct refs;
 /// refs are equal to each other and sort first.
 ///
 /// A copy costs one atomic increment. A ref may outlive its actor and the system. Two refs are equal if their addresses
-/// are, incarnations included, so a ref to a stopped actor never reaches a later actor at the same path.
+/// are equal. The address includes the incarnation, so a ref to a stopped actor never reaches a later actor at the same
+/// path.
 class any_ref {
  public:
   any_ref() noexcept = default;
@@ -35,7 +36,8 @@ class any_ref {
   [[nodiscard]] actor_address address() const { return target_ ? target_->address() : actor_address{}; }
   /// True if the actor is on another node.
   [[nodiscard]] bool is_remote() const noexcept { return target_ && target_->is_remote(); }
-  /// True for a stopped local actor and for a null ref. Always false for a remote actor: watch it to learn of its end.
+  /// True for a stopped local actor and for a null ref. Always false for a remote actor: watch it to find out when it
+  /// stops.
   [[nodiscard]] bool is_stopped() const noexcept { return !target_ || target_->is_stopped(); }
 
   friend bool operator==(const any_ref& a, const any_ref& b) {
@@ -47,7 +49,7 @@ class any_ref {
   }
   [[nodiscard]] std::size_t hash() const noexcept { return target_ ? target_->hash() : 0; }
   /// For Boost's containers.
-  friend std::size_t hash_value(const any_ref& of) noexcept { return of.hash(); }
+  friend std::size_t hash_value(const any_ref& ref) noexcept { return ref.hash(); }
 
  protected:
   friend struct actor_kernel::refs;
@@ -56,7 +58,7 @@ class any_ref {
 
   actor_kernel::endpoint_ptr target_;
   /// The function through which a typed ref sends. It is not part of the ref's identity. It is stored here so that
-  /// copying an `actor_ref` to an `any_ref` slices nothing off.
+  /// copying an `actor_ref` to an `any_ref` loses no member (no object slicing).
   actor_kernel::erased_acceptor acceptor_{nullptr};
 };
 
@@ -68,15 +70,15 @@ namespace actor_kernel {
 template <typename M>
 tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal otherwise);
 
-/// Finds the acceptor for messages of type M, or null. A variant of some of the actor's alternatives is unpacked and
-/// sent as the alternative that it holds.
+/// Returns the acceptor for messages of type M, or null. M may also be a variant of several types that the actor
+/// accepts. Such a message is unpacked and sent as the alternative that it holds.
 template <typename M>
-[[nodiscard]] acceptor<M> acceptor_of(const endpoint& of) noexcept {
-  if (const erased_acceptor found = of.find_acceptor(type_of<M>)) return reinterpret_cast<acceptor<M>>(found);
+[[nodiscard]] acceptor<M> acceptor_of(const endpoint& target) noexcept {
+  if (const erased_acceptor found = target.find_acceptor(type_of<M>)) return reinterpret_cast<acceptor<M>>(found);
   if constexpr (is_variant<M>) {
     const bool takes_all = []<typename... As>(const endpoint& to, const std::variant<As...>*) {
       return ((to.find_acceptor(type_of<As>) != nullptr) && ...);
-    }(of, static_cast<const M*>(nullptr));
+    }(target, static_cast<const M*>(nullptr));
     if (takes_all) return &accept_by_alternative<M>;
   }
   return nullptr;
@@ -93,7 +95,7 @@ tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal otherwi
 
 /// Gives the kernel access to the internals of refs.
 struct refs {
-  [[nodiscard]] static const endpoint_ptr& target(const any_ref& of) noexcept { return of.target_; }
+  [[nodiscard]] static const endpoint_ptr& target(const any_ref& ref) noexcept { return ref.target_; }
   [[nodiscard]] static any_ref any(endpoint_ptr target) noexcept { return any_ref{std::move(target)}; }
   template <typename M>
   [[nodiscard]] static actor_ref<M> typed(endpoint_ptr target, acceptor<M> accept_message) noexcept {
@@ -103,8 +105,8 @@ struct refs {
 
 }  // namespace actor_kernel
 
-/// A ref of an actor that takes messages of type M: the actor's own message type, one of its alternatives where that is
-/// a `std::variant`, or a variant of some of them.
+/// A ref to an actor that accepts messages of type M. If the actor's own message type is a `std::variant`, M may also
+/// be one of its alternatives, or a variant of some of them.
 ///
 /// Messages from one sender to one actor arrive in order, and at most once. Sending never blocks.
 template <typename M>
@@ -154,15 +156,15 @@ class actor_ref : public any_ref {
 
  private:
   friend struct actor_kernel::refs;
-  actor_ref(actor_kernel::endpoint_ptr target, actor_kernel::acceptor<M> takes) noexcept
-      : any_ref{std::move(target), reinterpret_cast<actor_kernel::erased_acceptor>(takes)} {}
+  actor_ref(actor_kernel::endpoint_ptr target, actor_kernel::acceptor<M> accept_function) noexcept
+      : any_ref{std::move(target), reinterpret_cast<actor_kernel::erased_acceptor>(accept_function)} {}
 
   [[nodiscard]] actor_kernel::acceptor<M> accept_message() const noexcept {
     return reinterpret_cast<actor_kernel::acceptor<M>>(acceptor_);
   }
 };
 
-/// Tells a watcher that an actor has stopped. It arrives exactly once for each watched actor.
+/// Notifies a watcher that an actor has stopped. It arrives exactly once for each watched actor.
 struct terminated {
   any_ref ref;
 };
@@ -171,7 +173,7 @@ struct terminated {
 
 template <>
 struct std::hash<muster::any_ref> {
-  std::size_t operator()(const muster::any_ref& of) const noexcept { return of.hash(); }
+  std::size_t operator()(const muster::any_ref& ref) const noexcept { return ref.hash(); }
 };
 template <typename M>
 struct std::hash<muster::actor_ref<M>> : std::hash<muster::any_ref> {};
@@ -179,8 +181,8 @@ struct std::hash<muster::actor_ref<M>> : std::hash<muster::any_ref> {};
 template <>
 struct fmt::formatter<muster::any_ref> : fmt::formatter<std::string> {
   template <typename Context>
-  auto format(const muster::any_ref& of, Context& context) const {
-    return fmt::formatter<std::string>::format(of.path(), context);
+  auto format(const muster::any_ref& ref, Context& context) const {
+    return fmt::formatter<std::string>::format(ref.path(), context);
   }
 };
 template <typename M>

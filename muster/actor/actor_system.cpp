@@ -8,7 +8,7 @@
 namespace muster {
 namespace {
 
-std::shared_ptr<actor_kernel::kernel_state> make_core(std::string name, const actor_system_options& options) {
+std::shared_ptr<actor_kernel::kernel_state> make_kernel(std::string name, const actor_system_options& options) {
   if (auto checked = actor_kernel::check_name("the name of an actor system", name); !checked) {
     throw refused{std::move(checked).error()};
   }
@@ -17,19 +17,19 @@ std::shared_ptr<actor_kernel::kernel_state> make_core(std::string name, const ac
   }
   if (options.batch_max == 0 || options.dead_letter_window <= duration{0} || options.shutdown_timeout < duration{0}) {
     throw refused{{errc::invalid_argument,
-                   fmt::format("the actor system '{}' needs a batch of at least 1, a window for dead letters above 0 "
-                               "and a shutdown timeout of 0 or more",
+                   fmt::format("the actor system '{}' needs a batch_max of at least 1, a dead_letter_window above 0 "
+                               "and a shutdown_timeout of 0 or more",
                                name)}};
   }
-  actor_kernel::kernel_state::options inner;
-  inner.node = options.node;
-  if (inner.node.name.empty()) inner.node.name = name;
-  inner.name = std::move(name);
-  inner.log = options.log;
-  inner.batch_max = options.batch_max;
-  inner.dead_letter_lines_max = options.dead_letter_lines_max;
-  inner.dead_letter_window = options.dead_letter_window;
-  return std::make_shared<actor_kernel::kernel_state>(std::move(inner), *options.runs_on);
+  actor_kernel::kernel_state::options kernel_options;
+  kernel_options.node = options.node;
+  if (kernel_options.node.name.empty()) kernel_options.node.name = name;
+  kernel_options.name = std::move(name);
+  kernel_options.log = options.log;
+  kernel_options.batch_max = options.batch_max;
+  kernel_options.dead_letter_lines_max = options.dead_letter_lines_max;
+  kernel_options.dead_letter_window = options.dead_letter_window;
+  return std::make_shared<actor_kernel::kernel_state>(std::move(kernel_options), *options.runs_on);
 }
 
 }  // namespace
@@ -37,7 +37,7 @@ std::shared_ptr<actor_kernel::kernel_state> make_core(std::string name, const ac
 actor_system::actor_system(std::string name, const actor_system_options& options)
     : runs_on_{options.runs_on},
       shutdown_timeout_{options.shutdown_timeout},
-      kernel_{make_core(std::move(name), options)} {}
+      kernel_{make_kernel(std::move(name), options)} {}
 
 actor_system::~actor_system() {
   // The result can be ignored: actors that did not stop in time have been logged.

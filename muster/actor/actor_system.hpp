@@ -52,7 +52,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   actor_system(const actor_system&) = delete;
   actor_system& operator=(const actor_system&) = delete;
 
-  /// Starts an actor at `/system/NAME`, where `spawn` uses `/user/NAME`. System actors stop after all others, newest
+  /// Starts an actor at `/system/NAME`, whereas `spawn` uses `/user/NAME`. System actors stop after all others, newest
   /// first.
   template <typename T, typename... Args>
   auto spawn_system(const spawn_options& options, Args&&... args) {
@@ -83,7 +83,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
     auto answer = promise.get_future();
     actor_kernel::ask<Reply>(
         kernel_, target, std::forward<MakeRequest>(make_request), timeout,
-        [promise = std::move(promise)](result<Reply> got) mutable { promise.set_value(std::move(got)); });
+        [promise = std::move(promise)](result<Reply> reply) mutable { promise.set_value(std::move(reply)); });
     return answer;
   }
 
@@ -94,11 +94,11 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   void write(const event& entry);
   [[nodiscard]] std::size_t actor_count() const;
 
-  /// The actor that lives at this path now, or a null ref.
+  /// Returns the actor that is currently at this path, or a null ref.
   [[nodiscard]] any_ref find(std::string_view path) const;
   /// True if the actor belongs to this system, even if it has stopped.
-  [[nodiscard]] bool owns(const any_ref& which) const noexcept {
-    const auto& target = actor_kernel::refs::target(which);
+  [[nodiscard]] bool owns(const any_ref& ref) const noexcept {
+    const auto& target = actor_kernel::refs::target(ref);
     return target && !target->is_remote() && &target->kernel() == kernel_.get();
   }
 
@@ -121,15 +121,16 @@ class actor_system : public actor_kernel::spawning<actor_system> {
 
   // --- shutdown ---
 
-  /// Starts the shutdown and returns at once. The steps are:
+  /// Starts the shutdown and returns immediately. The steps are:
   /// 1. In a cluster, withdraw registrations and wait for other nodes to stop sending (`drain_timeout` at most).
-  /// 2. Stop the actors below /user, each after its queued messages and its children. Now only children can be spawned.
+  /// 2. Stop the actors below /user, each after its queued messages and its children. From this step on, only children
+  /// can be spawned.
   /// 3. Stop the actors below /system, one at a time.
   void begin_shutdown();
   [[nodiscard]] bool has_stopped() const noexcept;
-  /// Starts the shutdown and waits up to `bound`. Mailboxes may drain for most of that time; then actors only finish
-  /// their current message. Fails with `timed_out` and the names of the actors that are still busy. These get no more
-  /// messages, but their threads cannot be interrupted. Must not run on an actor's turn.
+  /// Starts the shutdown and waits up to `bound`. For most of that time, actors may handle their queued messages; after
+  /// that they only finish their current message. Fails with `timed_out` and the names of the actors that are still
+  /// busy. Those actors get no more messages, but their threads cannot be interrupted. Must not run on an actor's turn.
   [[nodiscard]] result<void> shutdown(duration bound);
 
   [[nodiscard]] actor_kernel::place here() const { return {.kernel = kernel_}; }
@@ -155,7 +156,8 @@ result<actor_ref<M>> actor_system::resolve(const actor_address& address) const {
   }
   const auto accept_message = actor_kernel::acceptor_of<M>(**found);
   if (accept_message == nullptr) {
-    return fail(errc::incompatible, "{} takes no messages of type '{}'", address, actor_kernel::type_of<M>.in_log);
+    return fail(errc::incompatible, "{} does not accept messages of type '{}'", address,
+                actor_kernel::type_of<M>.in_log);
   }
   return refs::typed<M>(*std::move(found), accept_message);
 }

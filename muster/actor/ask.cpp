@@ -4,7 +4,7 @@
 
 namespace muster::actor_kernel {
 
-std::uint64_t next_number(kernel_state& of) { return of.next_number(); }
+std::uint64_t next_number(kernel_state& kernel) { return kernel.next_number(); }
 
 question::question(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout)
     : endpoint{fmt::format("/system/ask/{}", number), actor_incarnation{number}, local_hash(actor_incarnation{number})},
@@ -41,14 +41,14 @@ bool question::end() {
   return true;
 }
 
-void question::end_with(error why) {
+void question::end_with(error cause) {
   const endpoint_ptr keep{this};
-  if (end()) complete(std::move(why));
+  if (end()) complete(std::move(cause));
 }
 
 void question::handle_terminated(const endpoint_ptr&) {
-  // This function and `release_holder` each write their own variable before reading the other, so at least one of them
-  // sees both writes.
+  // This function writes `target_stopped_` and then reads `holders_`. `release_holder` does the reverse. So at least
+  // one of them sees both writes.
   target_stopped_.store(true);
   if (holders_.load() <= 0) end_without_answer();
 }

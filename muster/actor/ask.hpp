@@ -31,18 +31,18 @@ class question : public endpoint {
   void handle_terminated(const endpoint_ptr& stopped) final;
   void handle_alarm(std::uint64_t number) final;
 
-  /// Begins to wait. The question may have ended when this returns.
+  /// Starts the timer and watches the target. The question may already have ended when this returns.
   void begin();
-  /// Ends it without an answer, if it has not ended.
-  void end_with(error why);
+  /// Fails the question with this error, unless it has already ended.
+  void end_with(error cause);
   void handle_system_stopped();
   /// True if the target is a remote actor on that node.
-  [[nodiscard]] bool is_for(const actor_node& which) const {
-    return target_ && target_->is_remote() && target_->node() == which;
+  [[nodiscard]] bool is_for(const actor_node& target_node) const {
+    return target_ && target_->is_remote() && target_->node() == target_node;
   }
 
-  // Count the holders of `reply_to`, which may still answer: the local `reply_endpoint`, and each node that it was sent
-  // to.
+  // These functions count the holders of `reply_to`, because any holder may still answer. The holders are the local
+  // `reply_endpoint` and each node to which `reply_to` was sent.
   void add_holder() noexcept { holders_.fetch_add(1); }
   void release_holder();
   void handle_unanswered() final { release_holder(); }
@@ -50,13 +50,13 @@ class question : public endpoint {
  protected:
   question(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout);
 
-  /// Returns true only for the first caller.
+  /// Marks the question as ended. Returns true only for the first caller.
   [[nodiscard]] bool end();
   tell_outcome refuse(const message_type& type, on_refusal otherwise);
 
  private:
   /// Called by the thread that ended the question.
-  virtual void complete(error why) = 0;
+  virtual void complete(error cause) = 0;
   void unregister();
   void end_without_answer();
 
@@ -90,7 +90,7 @@ class typed_question final : public question {
   }
 
  private:
-  void complete(error why) override { complete_(result<Reply>{fail(std::move(why))}); }
+  void complete(error cause) override { complete_(result<Reply>{fail(std::move(cause))}); }
 
   Complete complete_;
 };
@@ -120,8 +120,8 @@ class reply_endpoint final : public endpoint {
   void add_watcher(const endpoint_ptr& watcher) override { to_->add_watcher(watcher); }
   void remove_watcher(const endpoint_ptr& watcher) override { to_->remove_watcher(watcher); }
   void handle_sent_away() override { to_->add_holder(); }
-  bool handle_refusal(const error& why) override {
-    to_->end_with(why);
+  bool handle_refusal(const error& cause) override {
+    to_->end_with(cause);
     return true;
   }
 
@@ -129,22 +129,23 @@ class reply_endpoint final : public endpoint {
   const boost::intrusive_ptr<Asked> to_;
 };
 
-[[nodiscard]] std::uint64_t next_number(kernel_state& of);
+[[nodiscard]] std::uint64_t next_number(kernel_state& kernel);
 
 /// Asks `target`, and calls `complete(result<Reply>)` exactly once. That call can come from any thread, and before
 /// this function returns.
 template <typename Reply, typename Request, typename MakeRequest, typename Complete>
 void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& target, MakeRequest&& make_request,
          duration timeout, Complete&& complete) {
-  using asked = typed_question<Reply, std::decay_t<Complete>>;
-  const boost::intrusive_ptr<asked> made{
-      new asked{kernel, next_number(*kernel), refs::target(target), timeout, std::forward<Complete>(complete)}};
-  made->begin();
-  if (made->is_stopped()) return;
-  using way = reply_endpoint<Reply, asked>;
-  const auto reply_to = refs::typed<Reply>(endpoint_ptr{new way{made}}, &way::template accept<Reply>);
-  if (auto taken = target.try_tell(Request(std::forward<MakeRequest>(make_request)(reply_to))); !taken) {
-    made->end_with(std::move(taken).error());
+  using question_type = typed_question<Reply, std::decay_t<Complete>>;
+  const boost::intrusive_ptr<question_type> pending{
+      new question_type{kernel, next_number(*kernel), refs::target(target), timeout, std::forward<Complete>(complete)}};
+  pending->begin();
+  if (pending->is_stopped()) return;
+  using reply_target = reply_endpoint<Reply, question_type>;
+  const auto reply_to =
+      refs::typed<Reply>(endpoint_ptr{new reply_target{pending}}, &reply_target::template accept<Reply>);
+  if (auto sent = target.try_tell(Request(std::forward<MakeRequest>(make_request)(reply_to))); !sent) {
+    pending->end_with(std::move(sent).error());
   }
 }
 

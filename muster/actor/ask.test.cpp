@@ -22,11 +22,11 @@ class ask : public ::testing::Test {
   static auto about(int number) {
     return [number](actor_ref<int> reply_to) { return question{number, std::move(reply_to)}; };
   }
-  static std::optional<result<int>> now_in(std::future<result<int>>& answer) {
+  static std::optional<result<int>> result_if_ready(std::future<result<int>>& answer) {
     if (answer.wait_for(0s) != std::future_status::ready) return std::nullopt;
     return answer.get();
   }
-  static int value_in(std::future<result<int>>& answer) { return now_in(answer).value().value(); }
+  static int value_in(std::future<result<int>>& answer) { return result_if_ready(answer).value().value(); }
 
   test_system t_;
   actor_ref<question> doubler_{
@@ -36,12 +36,12 @@ class ask : public ::testing::Test {
 
 TEST_F(ask, from_outside_gives_a_future_of_the_answer) {
   auto answer = t_.system.ask<int>(doubler_, about(21), 1s);
-  EXPECT_FALSE(now_in(answer));
+  EXPECT_FALSE(result_if_ready(answer));
   t_.run();
   EXPECT_EQ(value_in(answer), 42);
 }
 
-TEST_F(ask, takes_the_first_answer_and_leaves_later_ones_to_the_dead_letters) {
+TEST_F(ask, takes_the_first_answer_and_makes_later_ones_dead_letters) {
   auto answer = t_.system.ask<int>(silent_.ref(), about(1), 1s);
   t_.run();
   const auto reply_to = silent_.messages().at(0).reply_to;
@@ -56,36 +56,36 @@ TEST_F(ask, takes_the_first_answer_and_leaves_later_ones_to_the_dead_letters) {
 TEST_F(ask, ends_with_timed_out_when_no_answer_comes) {
   auto answer = t_.system.ask<int>(silent_.ref(), about(1), 1s);
   t_.advance(999ms);
-  EXPECT_FALSE(now_in(answer));
+  EXPECT_FALSE(result_if_ready(answer));
   t_.advance(1ms);
-  const auto ended = now_in(answer);
+  const auto ended = result_if_ready(answer);
   ASSERT_TRUE(ended && !*ended);
   EXPECT_EQ(ended->error().code, errc::timed_out);
   EXPECT_TRUE(ended->error().message.starts_with("no answer from test/user/silent#")) << ended->error().message;
   EXPECT_TRUE(ended->error().message.ends_with("within 1000 ms"));
 }
 
-TEST_F(ask, ends_at_once_when_the_target_has_stopped_or_stops) {
+TEST_F(ask, fails_when_the_target_has_stopped_and_reply_to_is_dropped) {
   auto waiting = t_.system.ask<int>(silent_.ref(), about(1), 1h);
   t_.run();
   t_.system.stop(silent_.ref());
   t_.run();
-  EXPECT_FALSE(now_in(waiting)) << "another actor holds reply_to and may answer";
+  EXPECT_FALSE(result_if_ready(waiting)) << "another actor holds reply_to and may answer";
   (void)silent_.take();
-  const auto stopped_meanwhile = now_in(waiting);
+  const auto stopped_meanwhile = result_if_ready(waiting);
   ASSERT_TRUE(stopped_meanwhile && !*stopped_meanwhile);
   EXPECT_EQ(stopped_meanwhile->error().code, errc::unavailable);
 
   auto late = t_.system.ask<int>(silent_.ref(), about(1), 1h);
-  const auto stopped_before = now_in(late);
+  const auto stopped_before = result_if_ready(late);
   ASSERT_TRUE(stopped_before && !*stopped_before);
   EXPECT_EQ(stopped_before->error().code, errc::unavailable);
-  EXPECT_EQ(t_.system.dead_letters().count(), 0U) << "the one who asked knows";
+  EXPECT_EQ(t_.system.dead_letters().count(), 0U) << "the caller gets an error instead";
 }
 
-TEST_F(ask, of_a_null_ref_or_a_full_mailbox_ends_at_once) {
+TEST_F(ask, fails_immediately_for_a_null_ref_or_a_full_mailbox) {
   auto null = t_.system.ask<int>(actor_ref<question>{}, about(1), 1h);
-  const auto from_null = now_in(null);
+  const auto from_null = result_if_ready(null);
   ASSERT_TRUE(from_null && !*from_null);
   EXPECT_EQ(from_null->error().code, errc::invalid_argument);
 
@@ -93,13 +93,13 @@ TEST_F(ask, of_a_null_ref_or_a_full_mailbox_ends_at_once) {
                         {.name = "small", .mailbox = {.capacity = 1, .when_full = mailbox_options::overflow::refuse}}};
   auto first = t_.system.ask<int>(small.ref(), about(1), 1h);
   auto second = t_.system.ask<int>(small.ref(), about(2), 1h);
-  EXPECT_FALSE(now_in(first));
-  const auto full = now_in(second);
+  EXPECT_FALSE(result_if_ready(first));
+  const auto full = result_if_ready(second);
   ASSERT_TRUE(full && !*full);
   EXPECT_EQ(full->error().code, errc::limit_exceeded);
 }
 
-TEST_F(ask, is_answered_when_the_asked_actor_hands_reply_to_on_and_stops) {
+TEST_F(ask, is_answered_when_the_target_forwards_reply_to_and_stops) {
   const auto front = t_.system.spawn<question>("front", [this](actor_context<question>& self, const question& asked) {
     silent_.ref().tell(asked);
     self.stop();
@@ -107,21 +107,21 @@ TEST_F(ask, is_answered_when_the_asked_actor_hands_reply_to_on_and_stops) {
   auto answer = t_.system.ask<int>(front, about(21), 1h);
   t_.run();
   ASSERT_TRUE(front.is_stopped());
-  EXPECT_FALSE(now_in(answer));
+  EXPECT_FALSE(result_if_ready(answer));
   silent_.take().at(0).reply_to.tell(42);
   EXPECT_EQ(value_in(answer), 42);
 }
 
-TEST_F(ask, ends_when_the_asked_actor_fails_over_the_question) {
+TEST_F(ask, fails_when_the_target_throws_while_handling_the_request) {
   const auto breaks = t_.system.spawn<question>("breaks", [](const question&) { throw 1; });
   auto answer = t_.system.ask<int>(breaks, about(1), 1h);
   t_.run();
-  const auto ended = now_in(answer);
+  const auto ended = result_if_ready(answer);
   ASSERT_TRUE(ended && !*ended);
   EXPECT_EQ(ended->error().code, errc::unavailable);
 }
 
-TEST_F(ask, within_an_actor_brings_the_answer_on_its_turn) {
+TEST_F(ask, from_an_actor_delivers_the_answer_on_the_turn_of_that_actor) {
   struct asker : actor<int> {
     asker(actor_ref<question> target, std::vector<std::string>& seen) : target_{std::move(target)}, seen_{seen} {}
     void receive(context& self, int number) override {
@@ -137,20 +137,20 @@ TEST_F(ask, within_an_actor_brings_the_answer_on_its_turn) {
     int turns_{0};
   };
   std::vector<std::string> seen;
-  const auto one = t_.system.spawn<asker>("one", doubler_, std::ref(seen));
-  one.tell(1);
-  one.tell(2);
+  const auto first_asker = t_.system.spawn<asker>("one", doubler_, std::ref(seen));
+  first_asker.tell(1);
+  first_asker.tell(2);
   t_.run();
   EXPECT_EQ(seen, (std::vector<std::string>{"1: 2 after 2", "2: 4 after 2"}));
 
   seen.clear();
-  const auto other = t_.system.spawn<asker>("other", silent_.ref(), std::ref(seen));
-  other.tell(3);
+  const auto second_asker = t_.system.spawn<asker>("other", silent_.ref(), std::ref(seen));
+  second_asker.tell(3);
   t_.advance(1s);
   EXPECT_EQ(seen, std::vector<std::string>{"3: timed_out after 1"});
 }
 
-TEST_F(ask, of_an_actor_that_stops_calls_nothing_afterwards) {
+TEST_F(ask, does_not_call_the_callback_after_the_asking_actor_has_stopped) {
   int called = 0;
   const auto asker = t_.system.spawn<int>("asker", [&](actor_context<int>& self, int) {
     self.ask<int>(doubler_, about(1), 1s, [&called](const result<int>&) { ++called; });
@@ -161,7 +161,7 @@ TEST_F(ask, of_an_actor_that_stops_calls_nothing_afterwards) {
   EXPECT_EQ(called, 0);
 }
 
-TEST_F(ask, may_have_one_of_several_answers) {
+TEST_F(ask, accepts_an_alternative_of_a_variant_as_the_answer) {
   using reply = std::variant<int, std::string>;
   struct open_question {
     actor_ref<reply> reply_to;
@@ -177,15 +177,15 @@ TEST_F(ask, may_have_one_of_several_answers) {
   EXPECT_EQ(answer.get(), (result<reply>{reply{std::string{"closed today"}}}));
 }
 
-TEST_F(ask, that_waits_when_the_system_ends_is_ended_too) {
+TEST_F(ask, fails_when_the_system_shuts_down) {
   auto waiting = t_.system.ask<int>(silent_.ref(), about(1), 1h);
   // The actor keeps `reply_to`, so only the shutdown can end the ask.
   ASSERT_TRUE(t_.system.shutdown(1min));
-  const auto ended = now_in(waiting);
+  const auto ended = result_if_ready(waiting);
   ASSERT_TRUE(ended && !*ended);
   EXPECT_EQ(ended->error().code, errc::unavailable);
   auto late = t_.system.ask<int>(doubler_, about(1), 1h);
-  EXPECT_TRUE(now_in(late));
+  EXPECT_TRUE(result_if_ready(late));
 }
 
 }  // namespace

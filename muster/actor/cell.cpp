@@ -103,7 +103,7 @@ tell_outcome cell::offer(envelope& item) {
 
 void cell::handle_stop(stop_when when) {
   if (when == stop_when::now) stop_now_.store(true, std::memory_order_relaxed);
-  // `now` needs the signal too, to wake an idle actor.
+  // `stop_when::now` needs the signal too, because the signal wakes an idle actor.
   signal(std::make_unique<stop_signal>());
 }
 
@@ -164,7 +164,7 @@ void cell::run() noexcept {
   while (true) {
     // A sender's thread never starts or stops an actor, even if a stop is requested meanwhile.
     if (at_teller) {
-      if (!is_for_tellers()) return executor_.execute(*this);
+      if (!may_run_on_sender()) return executor_.execute(*this);
     } else {
       if (has_lost_lease()) stop_asked_ = true;
       if ((stop_asked_ || stop_now_.load(std::memory_order_relaxed)) && life_ != life::stopping) begin_stop();
@@ -191,7 +191,7 @@ void cell::run() noexcept {
       }
     }
     // To keep the mailbox's order, leave this message and all later ones to the executor.
-    if (at_teller && !is_for_tellers()) return executor_.execute(*this);
+    if (at_teller && !may_run_on_sender()) return executor_.execute(*this);
     if (budget == 0) return executor_.execute(*this);
     --budget;
     if (is_brief()) executor_.hand_over();
@@ -214,7 +214,7 @@ void cell::handle(std::unique_ptr<envelope> item) noexcept {
   const bool is_message = item->type() != nullptr;
   if (is_message) {
     if (life_ == life::stopping) return discard(std::move(item));
-    if (life_ == life::due) return stash_.push_back(std::move(item));
+    if (life_ == life::starting) return stash_.push_back(std::move(item));
     if (capacity_ != 0) waiting_.fetch_sub(1, std::memory_order_relaxed);
   }
   guard(is_message ? item->type()->in_log : "a signal", [&] { item->deliver(*this); });
@@ -261,7 +261,7 @@ void cell::fail(std::string_view doing, std::string_view cause) {
   drop_instance();
   ++generation_;
   drain_budget_ = 0;
-  life_ = life::due;
+  life_ = life::starting;
   if (supervision_.backoff > duration{0}) {
     backoff_ = {due_after(executor_.now(), supervision_.backoff), kernel_->next_number()};
     kernel_->timers().add(backoff_, this);
@@ -277,11 +277,11 @@ bool cell::may_restart() {
 }
 
 void cell::cancel_activities() noexcept {
-  for (auto& [number, set] : timers_) {
-    kernel_->timers().cancel(set.key);
+  for (auto& [number, entry] : timers_) {
+    kernel_->timers().cancel(entry.key);
   }
   timers_.clear();
-  for (const auto& [target, news] : watched_) {
+  for (const auto& [target, notification] : watched_) {
     if (target) refs::target(target)->remove_watcher(this);
   }
   watched_.clear();
@@ -300,7 +300,7 @@ void cell::begin_stop() noexcept {
 }
 
 void cell::end() noexcept {
-  // The directory drops its reference below.
+  // Keep the cell alive: `forget` below drops the directory's reference to it.
   const endpoint_ptr keep{this};
   if (has_instance() && !has_lost_lease()) guard("its stop", [&] { call_on_stop(); });
   // `on_stop` may have added timers or watches.
@@ -318,8 +318,8 @@ void cell::end() noexcept {
 
 // --- watches, timers and signals ---
 
-void cell::watch(const any_ref& target, std::unique_ptr<envelope> news) {
-  const auto [place, is_new] = watched_.insert_or_assign(target, std::move(news));
+void cell::watch(const any_ref& target, std::unique_ptr<envelope> notification) {
+  const auto [place, is_new] = watched_.insert_or_assign(target, std::move(notification));
   if (!is_new) return;
   if (target) {
     refs::target(target)->add_watcher(this);
@@ -350,8 +350,8 @@ timer_id cell::set_timer(duration delay, duration period, std::unique_ptr<envelo
   return timer_id{key.number};
 }
 
-bool cell::cancel_timer(timer_id which) {
-  const auto found = timers_.find(which.value());
+bool cell::cancel_timer(timer_id id) {
+  const auto found = timers_.find(id.value());
   if (found == timers_.end()) return false;
   kernel_->timers().cancel(found->second.key);
   timers_.erase(found);
@@ -365,7 +365,7 @@ void cell::deliver_alarm(std::uint64_t number) {
   }
   const auto found = timers_.find(number);
   if (found == timers_.end()) return;
-  // The actor may cancel the timer while it handles the message.
+  // Hold a reference to the message, because the actor may cancel the timer while handling it.
   const std::shared_ptr<envelope> item = found->second.content;
   if (found->second.period == duration{0}) {
     timers_.erase(found);
@@ -381,15 +381,15 @@ void cell::deliver_alarm(std::uint64_t number) {
 
 void cell::deliver_stop() {
   stop_asked_ = true;
-  // A stop with `now` that arrives while the children drain applies to them too.
+  // If `stop_when::now` arrives while the children still handle their queued messages, pass it on to them.
   if (life_ != life::stopping || !stop_now_.load(std::memory_order_relaxed)) return;
   for (const auto& child : children_) {
     child->handle_stop(stop_when::now);
   }
 }
 
-void cell::deliver_child_stopped(const endpoint_ptr& which) {
-  std::erase_if(children_, [&](const auto& child) { return child == which; });
+void cell::deliver_child_stopped(const endpoint_ptr& stopped) {
+  std::erase_if(children_, [&](const auto& child) { return child == stopped; });
 }
 
 }  // namespace muster::actor_kernel

@@ -37,12 +37,12 @@ template <typename Envelope, typename... Args>
   return make_as<envelope, Envelope>(std::forward<Args>(args)...);
 }
 
-/// The run-time state of one actor: its mailbox, timers, watches and children, and its instance, which a restart
-/// replaces. `typed_cell` adds the parts that depend on the message type.
+/// The run-time state of one actor: its mailbox, timers, watches, children and instance. The *instance* is the object
+/// of the user's actor class; a restart replaces it. `typed_cell` adds the parts that depend on the message type.
 ///
-/// Any thread may use the atomic and locked members. Only the actor's turn uses the others, and `mailbox` ensures one
-/// turn at a time. The system's directory keeps the cell alive until the actor has stopped, so a scheduled turn needs
-/// no reference of its own.
+/// Any thread may use the atomic and locked members. Only the actor's turn uses the other members, and `mailbox`
+/// ensures that one turn runs at a time. The system's directory keeps the cell alive until the actor has stopped, so a
+/// scheduled turn needs no reference of its own.
 ///
 /// Stopping has this order: destroy the instance, turn queued messages into dead letters, free the name, notify the
 /// watchers, notify the parent.
@@ -51,23 +51,23 @@ class cell : public endpoint, public runnable {
   enum class level : std::uint8_t {
     user,    ///< /user/...
     system,  ///< /system/...
-    child,   ///< of another actor
+    child,   ///< a child of another actor
   };
   /// The constructor's arguments.
   struct init_args {
     std::shared_ptr<kernel_state> kernel;
-    boost::intrusive_ptr<cell> parent;  ///< of a child only
+    boost::intrusive_ptr<cell> parent;  ///< null unless this actor is a child
     level at{level::user};
     std::string path;
     actor_incarnation incarnation;
     spawn_options options;
     std::string_view actor_type;                ///< for the log
-    std::shared_ptr<const lease> runs_under{};  ///< a child has its parent's
+    std::shared_ptr<const lease> runs_under{};  ///< may be null; a child uses its parent's lease instead
   };
 
   ~cell() override;
 
-  // The `endpoint` interface. Any thread.
+  // The `endpoint` interface. Any thread may call these functions.
   [[nodiscard]] actor_node node() const final;
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept final { return mailbox_.closed(); }
@@ -79,11 +79,13 @@ class cell : public endpoint, public runnable {
 
   /// Schedules the first turn, which creates the instance. Call it once.
   void begin() { executor_.execute(*this); }
-  /// Queues a kernel signal, ignoring the mailbox's capacity. A closed mailbox drops it. Any thread.
+  /// Queues a kernel signal, ignoring the mailbox's capacity. A closed mailbox drops it. Any thread may call it.
   void signal(std::unique_ptr<envelope> item);
-  /// Queues a message that has its envelope already, and owns it if the outcome is `accepted`. Any thread.
+  /// Queues a message that is already in an envelope. The cell takes ownership only if the outcome is `accepted`. Any
+  /// thread may call it.
   [[nodiscard]] tell_outcome offer(envelope& item);
-  /// Closes the mailbox because the shutdown has timed out. The actor stops as soon as it can run. Any thread.
+  /// Closes the mailbox because the shutdown has timed out. The actor stops as soon as it can run. Any thread may call
+  /// it.
   void give_up();
   void run() noexcept final;
   /// True if the current turn runs on the sender's thread, inside `tell`.
@@ -94,25 +96,25 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] instant now() const { return executor_.now(); }
   void write(const event& entry) const;
 
-  // For the actor's context, on its turn.
+  // `actor_context` calls these functions during the actor's turn.
   void stop_self() noexcept { stop_asked_ = true; }
   void call_when_drained() noexcept {
     if (drain_budget_ == 0) drain_budget_ = drain_messages_max;
   }
   [[nodiscard]] bool takes_children() const noexcept { return life_ == life::running && !stop_asked_; }
   void add_child(boost::intrusive_ptr<cell> child) { children_.push_back(std::move(child)); }
-  /// If `news` is not null, it is delivered instead of `terminated`.
-  void watch(const any_ref& target, std::unique_ptr<envelope> news);
+  /// If `notification` is not null, it is delivered instead of `terminated`.
+  void watch(const any_ref& target, std::unique_ptr<envelope> notification);
   void unwatch(const any_ref& target);
   /// A timer with a zero `period` fires once.
   timer_id set_timer(duration delay, duration period, std::unique_ptr<envelope> item);
-  bool cancel_timer(timer_id which);
+  bool cancel_timer(timer_id id);
   /// Increases with each restart, so that answers meant for an earlier instance can be dropped.
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
 
-  // For envelopes, on the actor's turn.
+  // Envelopes call these functions during the actor's turn.
   void deliver_stop();
-  void deliver_child_stopped(const endpoint_ptr& which);
+  void deliver_child_stopped(const endpoint_ptr& stopped);
   void deliver_watched(const endpoint_ptr& stopped);
   void deliver_alarm(std::uint64_t number);
   [[nodiscard]] bool is_running() const noexcept { return life_ == life::running; }
@@ -120,25 +122,25 @@ class cell : public endpoint, public runnable {
  protected:
   explicit cell(init_args args);
 
-  /// Puts a message into the mailbox. Any thread.
+  /// Puts a message into the mailbox. Any thread may call it.
   template <typename Envelope, typename... Args>
   [[nodiscard]] tell_outcome post(const message_type& type, on_refusal otherwise, Args&&... args) {
     if (capacity_ != 0 && waiting_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
       return refuse_full(type, otherwise);
     }
-    auto made = make_envelope<Envelope>(std::forward<Args>(args)...);
+    auto item = make_envelope<Envelope>(std::forward<Args>(args)...);
     // Read this before the push: afterwards another thread may own the envelope.
-    const bool may_be_here = suits_tellers() && made->type()->teller_may_handle;
-    switch (mailbox_.push(*made)) {
-      case mailbox::pushed::queued: (void)made.release(); return tell_outcome::accepted;
+    const bool may_run_inline = suits_tellers() && item->type()->teller_may_handle;
+    switch (mailbox_.push(*item)) {
+      case mailbox::pushed::queued: (void)item.release(); return tell_outcome::accepted;
       case mailbox::pushed::wake:
-        (void)made.release();
-        may_be_here ? executor_.execute_here(*this) : executor_.execute(*this);
+        (void)item.release();
+        may_run_inline ? executor_.execute_here(*this) : executor_.execute(*this);
         return tell_outcome::accepted;
       case mailbox::pushed::closed: break;
     }
     // For a variant, log the alternative that it holds.
-    const message_type* const held = made->type();
+    const message_type* const held = item->type();
     return refuse_stopped(held != nullptr ? *held : type, otherwise);
   }
 
@@ -148,7 +150,7 @@ class cell : public endpoint, public runnable {
   static constexpr std::size_t drain_messages_max = 1000;
 
   enum class life : std::uint8_t {
-    due,       ///< needs an instance; after a failure, waits for the old children and the backoff
+    starting,  ///< needs an instance; after a failure, waits for the old children and the backoff
     running,   ///< an instance handles messages
     stopping,  ///< waits for its children
   };
@@ -164,13 +166,15 @@ class cell : public endpoint, public runnable {
   virtual void call_on_drained() = 0;
   virtual void call_on_terminated(terminated notice) = 0;
   virtual void drop_instance() noexcept = 0;
-  /// Drops the constructor arguments. They may hold a ref to this actor, which would form a cycle.
+  /// Drops the stored arguments for the instance's constructor. They may hold a ref to this actor, which would form a
+  /// cycle.
   virtual void drop_source() noexcept = 0;
   [[nodiscard]] virtual bool has_instance() const noexcept = 0;
 
   tell_outcome refuse_full(const message_type& type, on_refusal otherwise);
   tell_outcome refuse_stopped(const message_type& type, on_refusal otherwise);
 
+  /// Calls `function`. If it throws, calls `fail`, which logs the failure and applies the supervision.
   template <typename Function>
   void guard(std::string_view doing, Function&& function) noexcept;
   void fail(std::string_view doing, std::string_view cause);
@@ -179,12 +183,12 @@ class cell : public endpoint, public runnable {
   /// Calls `on_drained` if the actor requested it, and returns whether it did.
   bool end_drain() noexcept;
   /// True if the next step may run on a sender's thread.
-  [[nodiscard]] bool is_for_tellers() const noexcept {
+  [[nodiscard]] bool may_run_on_sender() const noexcept {
     return life_ == life::running && !stop_asked_ && !stop_now_.load(std::memory_order_relaxed) &&
            (inbox_ == nullptr || (inbox_->type() != nullptr && inbox_->type()->teller_may_handle));
   }
   [[nodiscard]] bool may_start() const noexcept {
-    return life_ == life::due && children_.empty() && backoff_ == timer_key{};
+    return life_ == life::starting && children_.empty() && backoff_ == timer_key{};
   }
   [[nodiscard]] bool has_lost_lease() const { return lease_ && lease_->has_expired(executor_); }
   void start() noexcept;
@@ -213,8 +217,8 @@ class cell : public endpoint, public runnable {
   watcher_set watchers_;
 
   // Used only on the turn.
-  envelope* inbox_{nullptr};  // taken from the mailbox, the oldest first
-  life life_{life::due};
+  envelope* inbox_{nullptr};  // envelopes already taken from the mailbox, oldest first
+  life life_{life::starting};
   bool stop_asked_{false};
   std::uint64_t generation_{0};
   std::vector<std::unique_ptr<envelope>> stash_;  // messages that wait for the next instance

@@ -44,12 +44,12 @@ using message = std::variant<work, fail_now, stop_now, have_child, watch_one, un
 class worker;
 
 /// The test's record of the actors' actions.
-struct ledger {
+struct action_record {
   std::uint64_t told{0};
   std::uint64_t handled{0};
   std::set<worker*> instances;
   std::vector<actor_ref<message>> actors;
-  std::vector<std::string> broken;
+  std::vector<std::string> violations;
 
   void tell(const actor_ref<message>& target, message command) {
     ++told;
@@ -71,31 +71,34 @@ spawn_options random_options(prng& random) {
 
 class worker : public actor<message> {
  public:
-  worker(ledger& in, prng& random, int depth) : in_{in}, random_{random}, depth_{depth} { in_.instances.insert(this); }
-  ~worker() override { in_.instances.erase(this); }
+  worker(action_record& record, prng& random, int depth) : record_{record}, random_{random}, depth_{depth} {
+    record_.instances.insert(this);
+  }
+  ~worker() override { record_.instances.erase(this); }
 
   void receive(context& self, message command) override {
     const bool is_told = !std::holds_alternative<tick>(command) && !std::holds_alternative<terminated>(command);
-    if (is_told) ++in_.handled;
-    std::visit([&]<typename A>(A& one) { handle(self, one); }, command);
+    if (is_told) ++record_.handled;
+    std::visit([&]<typename A>(A& held) { handle(self, held); }, command);
   }
 
   /// Call this when no message is in flight.
   void check_at_rest() const {
     for (const auto& target : watched_) {
-      if (target.is_stopped()) in_.broken.push_back("no terminated came for " + target.path());
+      if (target.is_stopped()) record_.violations.push_back("no terminated came for " + target.path());
     }
-    if (answers_ != asked_) in_.broken.emplace_back("a question has no outcome, or two");
+    if (answers_ != asked_) record_.violations.emplace_back("a question has no outcome, or two");
   }
 
  private:
   void handle(context&, const work&) {}
-  void handle(context&, const fail_now&) { throw std::runtime_error{"as told"}; }
+  void handle(context&, const fail_now&) { throw std::runtime_error{"failure requested by the test"}; }
   void handle(context& self, const stop_now&) { self.stop(); }
   void handle(context& self, const have_child&) {
     if (depth_ == 0) return;
-    if (auto child = self.try_spawn<worker>(random_options(random_), std::ref(in_), std::ref(random_), depth_ - 1)) {
-      in_.actors.push_back(*child);
+    if (auto child =
+            self.try_spawn<worker>(random_options(random_), std::ref(record_), std::ref(random_), depth_ - 1)) {
+      record_.actors.push_back(*child);
     }
   }
   void handle(context& self, const watch_one& command) {
@@ -128,11 +131,13 @@ class worker : public actor<message> {
         20ms, [this](const result<int>&) { ++answers_; });
   }
   void handle(context&, const terminated& gone) {
-    if (watched_.erase(gone.ref) == 0) in_.broken.push_back("terminated for an unwatched actor: " + gone.ref.path());
-    if (!gone.ref.is_stopped()) in_.broken.push_back("news of one that lives: " + gone.ref.path());
+    if (watched_.erase(gone.ref) == 0) {
+      record_.violations.push_back("terminated for an unwatched actor: " + gone.ref.path());
+    }
+    if (!gone.ref.is_stopped()) record_.violations.push_back("terminated for a running actor: " + gone.ref.path());
   }
 
-  ledger& in_;
+  action_record& record_;
   prng& random_;
   const int depth_;
   std::unordered_set<any_ref> watched_;
@@ -141,51 +146,51 @@ class worker : public actor<message> {
   int answers_{0};
 };
 
-void do_something(ledger& in, test_system& t, prng& random, std::vector<std::future<result<int>>>& futures) {
-  const auto any = [&] { return in.actors[random.below(in.actors.size())]; };
+void do_something(action_record& record, test_system& t, prng& random, std::vector<std::future<result<int>>>& futures) {
+  const auto any = [&] { return record.actors[random.below(record.actors.size())]; };
   const auto target = any();
   switch (random.below(12)) {
     case 0:
-      in.actors.push_back(t.system.spawn<worker>(random_options(random), std::ref(in), std::ref(random), 2));
+      record.actors.push_back(t.system.spawn<worker>(random_options(random), std::ref(record), std::ref(random), 2));
       break;
-    case 1: in.tell(target, fail_now{}); break;
-    case 2: in.tell(target, stop_now{}); break;
+    case 1: record.tell(target, fail_now{}); break;
+    case 2: record.tell(target, stop_now{}); break;
     case 3: t.system.stop(target, random.chance(1, 2) ? stop_when::now : stop_when::drained); break;
-    case 4: in.tell(target, have_child{}); break;
-    case 5: in.tell(target, watch_one{any()}); break;
-    case 6: in.tell(target, unwatch_one{any()}); break;
-    case 7: in.tell(target, set_timer{}); break;
+    case 4: record.tell(target, have_child{}); break;
+    case 5: record.tell(target, watch_one{any()}); break;
+    case 6: record.tell(target, unwatch_one{any()}); break;
+    case 7: record.tell(target, set_timer{}); break;
     case 8:
       futures.push_back(t.system.ask<int>(
           actor_ref<question>{target}, [](actor_ref<int> reply_to) { return question{std::move(reply_to)}; }, 20ms));
       break;
-    case 9: in.tell(target, ask_one{any()}); break;
+    case 9: record.tell(target, ask_one{any()}); break;
     case 10:
-      // A few turns, not all.
+      // Run only a few turns, so that some messages stay queued.
       for (auto turns = random.below(10); turns > 0; --turns) {
         (void)t.executor->step();
       }
       break;
-    default: in.tell(target, work{}); break;
+    default: record.tell(target, work{}); break;
   }
   if (random.chance(1, 20)) t.advance(std::chrono::milliseconds{random.below(15)});
 }
 
-RC_GTEST_PROP(chaos, leaves_no_watch_no_question_and_no_actor_behind, (std::uint64_t seed)) {
+RC_GTEST_PROP(chaos, completes_every_watch_and_ask_and_leaks_no_actor, (std::uint64_t seed)) {
   prng random{seed};
-  ledger in;
+  action_record record;
   std::vector<std::future<result<int>>> futures;
   {
     test_system t{"chaos", seed};
-    in.actors.push_back(t.system.spawn<worker>("first", std::ref(in), std::ref(random), 2));
+    record.actors.push_back(t.system.spawn<worker>("first", std::ref(record), std::ref(random), 2));
     for (int i = 0; i < 300; ++i) {
-      do_something(in, t, random, futures);
+      do_something(record, t, random, futures);
     }
     // Advance past every backoff and timeout. Periodic ticks continue, so the actors are idle only between them.
     t.advance(100ms);
     t.run();
-    for (const auto* one : in.instances) {
-      one->check_at_rest();
+    for (const auto* instance : record.instances) {
+      instance->check_at_rest();
     }
     for (auto& answer : futures) {
       RC_ASSERT(answer.wait_for(0s) == std::future_status::ready);
@@ -194,30 +199,30 @@ RC_GTEST_PROP(chaos, leaves_no_watch_no_question_and_no_actor_behind, (std::uint
     RC_ASSERT(t.system.actor_count() == 0U);
     RC_ASSERT(t.executor->run() == 0U);
   }
-  RC_ASSERT(in.instances.empty());
-  RC_ASSERT(in.broken == std::vector<std::string>{});
+  RC_ASSERT(record.instances.empty());
+  RC_ASSERT(record.violations == std::vector<std::string>{});
 }
 
 RC_GTEST_PROP(chaos, every_message_is_handled_or_becomes_a_dead_letter, (std::uint64_t seed)) {
   prng random{seed};
-  ledger in;
+  action_record record;
   test_system t{"chaos", seed};
-  in.actors.push_back(t.system.spawn<worker>("first", std::ref(in), std::ref(random), 2));
+  record.actors.push_back(t.system.spawn<worker>("first", std::ref(record), std::ref(random), 2));
   for (int i = 0; i < 300; ++i) {
-    const auto target = in.actors[random.below(in.actors.size())];
+    const auto target = record.actors[random.below(record.actors.size())];
     switch (random.below(8)) {
       case 0:
-        in.actors.push_back(t.system.spawn<worker>(random_options(random), std::ref(in), std::ref(random), 2));
+        record.actors.push_back(t.system.spawn<worker>(random_options(random), std::ref(record), std::ref(random), 2));
         break;
-      case 1: in.tell(target, fail_now{}); break;
-      case 2: in.tell(target, have_child{}); break;
+      case 1: record.tell(target, fail_now{}); break;
+      case 2: record.tell(target, have_child{}); break;
       case 3: t.system.stop(target, random.chance(1, 2) ? stop_when::now : stop_when::drained); break;
       case 4: (void)t.executor->step(); break;
-      default: in.tell(target, work{}); break;
+      default: record.tell(target, work{}); break;
     }
   }
   RC_ASSERT(t.system.shutdown(10s).has_value());
-  RC_ASSERT(in.told == in.handled + t.system.dead_letters().count());
+  RC_ASSERT(record.told == record.handled + t.system.dead_letters().count());
 }
 
 }  // namespace

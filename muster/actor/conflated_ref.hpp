@@ -12,7 +12,7 @@ namespace muster {
 namespace actor_kernel {
 
 /// Holds the newest undelivered message of a `conflated_ref`. A `put` into an empty slot leads to one envelope in the
-/// mailbox. That envelope delivers the message that is in the slot when its turn comes.
+/// mailbox. That envelope delivers the message that is in the slot at the time of delivery.
 template <typename M>
 class slot {
  public:
@@ -34,9 +34,9 @@ class slot {
   std::atomic<M*> waiting_{nullptr};
 };
 
-/// A token that tells an actor to take the message from a slot. Every local actor that accepts M accepts it. Exactly
-/// one token exists while the slot is full. An unused token empties the slot when it is destroyed, so that the next
-/// message gets a new token.
+/// A token that makes an actor take the message from a slot. Every local actor that accepts M also accepts this token.
+/// Exactly one token exists while the slot is full. An unused token empties the slot when it is destroyed, so that the
+/// next message gets a new token.
 template <typename M>
 class fetch {
  public:
@@ -56,8 +56,9 @@ class fetch {
 }  // namespace actor_kernel
 
 /// A ref that delivers only the newest message. A message sent through this object or its copies replaces the previous
-/// one if that is still queued, and takes its place in the queue. So a slow receiver holds at most one. Use it for
-/// state updates such as listings, with one ref for each subscriber and key. A remote actor gets every message.
+/// message if that is still queued, and keeps its position in the queue. So at most one such message waits for a slow
+/// receiver. Use it for state updates such as listings, with one ref for each subscriber and key. A remote actor gets
+/// every message.
 template <typename M>
 class conflated_ref {
  public:

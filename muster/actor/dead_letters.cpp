@@ -28,8 +28,9 @@ dead_letter_reason actor_kernel::reason_of(tell_outcome outcome) noexcept {
 }
 
 std::uint64_t dead_letters::count() const noexcept {
-  return std::accumulate(counts_.begin(), counts_.end(), std::uint64_t{0},
-                         [](std::uint64_t sum, const auto& one) { return sum + one.load(std::memory_order_relaxed); });
+  return std::accumulate(counts_.begin(), counts_.end(), std::uint64_t{0}, [](std::uint64_t sum, const auto& counter) {
+    return sum + counter.load(std::memory_order_relaxed);
+  });
 }
 
 void dead_letters::log(const dead_letter& letter, std::uint64_t left_out) const {
@@ -45,27 +46,27 @@ void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& 
   const dead_letter letter{to, type.in_log, why};
 
   std::vector<actor_ref<dead_letter>> subscribers;
-  outlets_.with([&](outlets& out) {
-    if (out.closed) return;
-    subscribers = out.subscribers;
+  outlets_.with([&](outlets& locked) {
+    if (locked.closed) return;
+    subscribers = locked.subscribers;
     if (options_.log == nullptr) return;
-    // Read the clock only while open: the executor may be gone after shutdown.
+    // Read the clock only before `close`, because the executor may be destroyed after shutdown.
     const instant now = options_.now();
-    if (now >= out.window_end) {
-      out.window_end = now + options_.log_window;
-      out.lines = 0;
+    if (now >= locked.window_end) {
+      locked.window_end = now + options_.log_window;
+      locked.lines = 0;
     }
-    if (out.lines >= options_.log_lines_max) {
-      ++out.left_out;
+    if (locked.lines >= options_.log_lines_max) {
+      ++locked.left_out;
       return;
     }
-    ++out.lines;
+    ++locked.lines;
     // Log under the lock, so that the log is unused once `close` returns.
-    log(letter, std::exchange(out.left_out, 0));
+    log(letter, std::exchange(locked.left_out, 0));
   });
 
   for (const auto& subscriber : subscribers) {
-    // Publishing an undelivered `dead_letter` would loop.
+    // Do not report an undelivered `dead_letter` message to subscribers: that could loop forever.
     if (type.name == dead_letter::message_name) return;
     const auto outcome = subscriber.try_tell(letter);
     if (outcome) continue;
@@ -75,23 +76,23 @@ void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& 
 }
 
 void dead_letters::subscribe(actor_ref<dead_letter> subscriber) {
-  outlets_.with([&](outlets& out) {
-    if (subscriber && !out.closed &&
-        std::find(out.subscribers.begin(), out.subscribers.end(), subscriber) == out.subscribers.end()) {
-      out.subscribers.push_back(std::move(subscriber));
+  outlets_.with([&](outlets& locked) {
+    if (subscriber && !locked.closed &&
+        std::find(locked.subscribers.begin(), locked.subscribers.end(), subscriber) == locked.subscribers.end()) {
+      locked.subscribers.push_back(std::move(subscriber));
     }
   });
 }
 
 void dead_letters::unsubscribe(const actor_ref<dead_letter>& subscriber) {
-  outlets_.with([&](outlets& out) { std::erase(out.subscribers, subscriber); });
+  outlets_.with([&](outlets& locked) { std::erase(locked.subscribers, subscriber); });
 }
 
 void dead_letters::close() {
-  std::vector<actor_ref<dead_letter>> gone;
-  outlets_.with([&](outlets& out) {
-    out.closed = true;
-    gone.swap(out.subscribers);
+  std::vector<actor_ref<dead_letter>> removed;
+  outlets_.with([&](outlets& locked) {
+    locked.closed = true;
+    removed.swap(locked.subscribers);
   });
 }
 

@@ -29,7 +29,7 @@ inline constexpr std::size_t dead_letter_reasons = 5;
 [[nodiscard]] std::string_view to_string(dead_letter_reason why) noexcept;
 
 namespace actor_kernel {
-/// The reason for a send that was not accepted.
+/// Converts the outcome of a failed send to the reason for its dead letter.
 [[nodiscard]] dead_letter_reason reason_of(tell_outcome outcome) noexcept;
 }  // namespace actor_kernel
 
@@ -42,8 +42,8 @@ struct dead_letter {
   dead_letter_reason reason{};
 };
 
-/// Counts undelivered messages, reports them to subscribers, and logs them at a limited rate. Any thread. It lives as
-/// long as any ref into its system; after shutdown it only counts.
+/// Counts undelivered messages, reports them to subscribers, and logs them at a limited rate. Any thread may use it. It
+/// lives as long as any ref to an actor of its system. After shutdown it only counts.
 class dead_letters {
  public:
   struct options {

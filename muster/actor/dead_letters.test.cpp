@@ -33,7 +33,7 @@ TEST_F(dead_letter_reporting, reports_recipient_type_and_reason_to_subscribers) 
   t_.system.dead_letters().subscribe(reader.ref());
   gone_.ref().tell({1});
   t_.run();
-  ASSERT_EQ(reader.messages().size(), 1U) << "twice subscribed is once subscribed";
+  ASSERT_EQ(reader.messages().size(), 1U) << "a second subscription has no effect";
   EXPECT_EQ(reader.messages()[0].to, gone_.ref());
   EXPECT_EQ(reader.messages()[0].type, "shop.order");
   EXPECT_EQ(reader.messages()[0].reason, dead_letter_reason::stopped);
@@ -74,7 +74,7 @@ TEST_F(dead_letter_reporting, drops_a_stopped_subscriber_without_looping) {
   EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U);
 }
 
-TEST_F(dead_letter_reporting, logs_some_lines_of_a_storm_and_says_how_many_it_left_out) {
+TEST_F(dead_letter_reporting, limits_the_log_rate_and_reports_how_many_lines_it_left_out) {
   for (int i = 0; i < 1000; ++i) {
     gone_.ref().tell({i});
   }

@@ -6,11 +6,14 @@
 
 namespace muster::actor_kernel {
 
-/// Stands in for a stopped local actor, for example when another node sends back a ref to it.
+/// A placeholder for a local actor that has stopped. It is needed, for example, when another node sends back a ref to
+/// that actor.
 class departed_target : public endpoint {
  public:
-  departed_target(std::shared_ptr<kernel_state> kernel, const actor_address& of)
-      : endpoint{of.path, of.incarnation, local_hash(of.incarnation)}, kernel_{std::move(kernel)}, node_{of.node} {}
+  departed_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
+      : endpoint{target_address.path, target_address.incarnation, local_hash(target_address.incarnation)},
+        kernel_{std::move(kernel)},
+        node_{target_address.node} {}
 
   [[nodiscard]] actor_node node() const final { return node_; }
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }

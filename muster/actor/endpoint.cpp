@@ -28,7 +28,7 @@ result<void> explain(tell_outcome outcome, const endpoint& to) {
     case tell_outcome::unsendable:
       return fail(errc::unsupported,
                   "this message cannot be sent to {} on another node: its type needs "
-                  "a message_name and members that can be written",
+                  "a message_name and serialisable members",
                   to.address());
     case tell_outcome::too_large:
       return fail(errc::limit_exceeded,
@@ -36,7 +36,7 @@ result<void> explain(tell_outcome outcome, const endpoint& to) {
     case tell_outcome::unreachable:
       return fail(errc::unavailable, "the node of {} cannot be reached now", to.address());
   }
-  MUSTER_INVARIANT(false, "every outcome has been named");
+  MUSTER_INVARIANT(false, "the switch handles every outcome");
 }
 
 }  // namespace muster::actor_kernel

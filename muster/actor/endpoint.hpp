@@ -34,8 +34,8 @@ enum class tell_outcome : std::uint8_t {
   full,         ///< the mailbox, or the send queue to the node, is full
   stopped,      ///< the actor has stopped
   unreachable,  ///< the actor's node cannot be reached
-  unsendable,   ///< messages of this type stay within their process
-  too_large,    ///< for a message between nodes
+  unsendable,   ///< messages of this type cannot leave the process
+  too_large,    ///< the message is too large to send to another node
 };
 /// Whether a refused message becomes a dead letter or is only reported to the sender.
 enum class on_refusal : std::uint8_t { dead_letter, report };
@@ -61,17 +61,17 @@ class endpoint {
   [[nodiscard]] actor_address address() const { return {node(), path_, incarnation_}; }
   [[nodiscard]] std::size_t hash() const noexcept { return hash_; }
   /// The hash of a local endpoint, whose incarnation is unique in its system.
-  [[nodiscard]] static std::size_t local_hash(actor_incarnation of) noexcept {
-    return static_cast<std::size_t>(of.value() * 0x9e3779b97f4a7c15U);
+  [[nodiscard]] static std::size_t local_hash(actor_incarnation number) noexcept {
+    return static_cast<std::size_t>(number.value() * 0x9e3779b97f4a7c15U);
   }
 
-  /// The `acceptor` of messages of that type, or null if it takes none.
+  /// Returns the `acceptor` for the wanted type, or null if this endpoint does not accept that type.
   [[nodiscard]] virtual erased_acceptor find_acceptor(const message_type& wanted) const noexcept = 0;
 
-  /// True if it is known to have stopped.
+  /// True if the endpoint is known to have stopped.
   [[nodiscard]] virtual bool is_stopped() const noexcept = 0;
-  /// Calls `watcher->handle_terminated(this)` when this endpoint stops, or at once if it has stopped. Adding a watcher
-  /// twice has no effect.
+  /// Calls `watcher->handle_terminated(this)` when this endpoint stops, or immediately if it has already stopped.
+  /// Adding a watcher twice has no effect.
   virtual void add_watcher(const endpoint_ptr& watcher) = 0;
   virtual void remove_watcher(const endpoint_ptr& watcher) = 0;
   /// Asks the endpoint to stop. Only actors react.
@@ -79,12 +79,12 @@ class endpoint {
 
   /// A watched endpoint has stopped. This may be called more than once, and after the watch was removed.
   virtual void handle_terminated(const endpoint_ptr&) {}
-  /// The timer with this number is due.
+  /// The timer with this number has expired.
   virtual void handle_alarm(std::uint64_t) {}
 
   /// A ref to this endpoint is being sent to another node.
   virtual void handle_sent_away() {}
-  /// Another node has dropped such a ref without sending to it.
+  /// Another node has dropped a ref to this endpoint without sending a message to it.
   virtual void handle_unanswered() {}
   /// Fails a pending ask with an error that its reply type cannot express. Returns false if this endpoint is not the
   /// `reply_to` of an ask.
@@ -98,11 +98,11 @@ class endpoint {
       : path_{std::move(path)}, incarnation_{incarnation}, hash_{hash} {}
 
  private:
-  friend void intrusive_ptr_add_ref(const endpoint* of) noexcept {
-    of->references_.fetch_add(1, std::memory_order_relaxed);
+  friend void intrusive_ptr_add_ref(const endpoint* target) noexcept {
+    target->references_.fetch_add(1, std::memory_order_relaxed);
   }
-  friend void intrusive_ptr_release(const endpoint* of) noexcept {
-    if (of->references_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete of;
+  friend void intrusive_ptr_release(const endpoint* target) noexcept {
+    if (target->references_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete target;
   }
 
   const std::string path_;
@@ -133,8 +133,8 @@ template <typename M, typename Endpoint>
 
 [[nodiscard]] std::strong_ordering order(const endpoint& a, const endpoint& b);
 
-/// `tell_outcome` as a result: `limit_exceeded` when full or too large, `unsupported` when unsendable, `unavailable`
-/// otherwise.
+/// Converts a `tell_outcome` to a result. The error is `limit_exceeded` for `full` and `too_large`, `unsupported` for
+/// `unsendable`, and `unavailable` for the other failures.
 [[nodiscard]] result<void> explain(tell_outcome outcome, const endpoint& to);
 
 }  // namespace actor_kernel

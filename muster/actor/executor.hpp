@@ -9,7 +9,7 @@
 
 namespace muster {
 
-/// The kind of a turn. The executor chooses thread and priority by it.
+/// The kind of a turn. The executor uses it to choose the thread and the priority.
 enum class turn_kind : std::uint8_t {
   system,      ///< short, never blocks and calls no user code; has priority over user turns
   brief,       ///< user code that promises to be short and not to block
@@ -29,7 +29,8 @@ class runnable {
   virtual void run() noexcept = 0;
 
   [[nodiscard]] turn_kind turns() const noexcept { return turns_; }
-  /// True if its turns are short and never block. The first turn that it schedules may then follow on the same thread.
+  /// True if its turns are short and never block. If such a turn schedules other turns, the first of them may run next
+  /// on the same thread.
   [[nodiscard]] bool is_brief() const noexcept { return turns_ == turn_kind::system || turns_ == turn_kind::brief; }
   /// True if its turns may run on a sender's thread: see `actor_executor::execute_here`.
   [[nodiscard]] bool suits_tellers() const noexcept { return turns_ == turn_kind::system; }
@@ -41,9 +42,9 @@ class runnable {
   const turn_kind turns_;
 };
 
-/// Port: runs the turns of an actor system. It may use any number of threads, because the system never schedules two
-/// turns of one actor at once. All functions are thread-safe and may be called during a turn. Only `execute_here` runs
-/// a turn inside the call.
+/// The interface of the executor that runs the turns of an actor system. It may use any number of threads, because the
+/// system never schedules two turns of one actor at the same time. All functions are thread-safe and may be called
+/// during a turn. Only `execute_here` runs a turn inside the call.
 class actor_executor {
  public:
   actor_executor() = default;
@@ -63,13 +64,15 @@ class actor_executor {
   /// Schedules one turn, in a fair order. The caller keeps `work` alive until it has run, and does not schedule it
   /// again before this turn begins.
   virtual void execute(runnable& work) = 0;
-  /// Like `execute`, but may run the turn inside this call, to avoid waking a thread. Requires `suits_tellers`. The
-  /// first turn that it schedules may run here too, if that also suits tellers. A turn that sees `is_at_teller` handles
-  /// only a few messages, calls no user code, and passes the rest to `execute`.
+  /// Like `execute`, but may run the turn inside this call, to avoid waking a thread. `work.suits_tellers()` must be
+  /// true. If that turn schedules other turns, the first of them may run inside this call too, under the same
+  /// condition. While `is_at_teller` is true, a turn handles only a few messages, calls no user code, and passes the
+  /// rest to `execute`.
   virtual void execute_here(runnable& work) { execute(work); }
   /// True if the current turn runs inside `execute_here`.
   [[nodiscard]] virtual bool is_at_teller() const noexcept { return false; }
-  /// A brief turn calls this when it has more work, so that the turn it scheduled moves to another thread.
+  /// A brief turn calls this before it does more work. Any turn that waits to follow it on the same thread then moves
+  /// to another thread.
   virtual void hand_over() {}
 
   [[nodiscard]] virtual instant now() const = 0;

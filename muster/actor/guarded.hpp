@@ -6,8 +6,8 @@
 
 namespace muster::actor_kernel {
 
-/// A value with its mutex. Code under the lock must be short and must not call user code. It takes no other kernel
-/// lock, except to set a timer's alarm. Destroy removed elements after the lock is released.
+/// A value with its mutex. Code under the lock must be short and must not call user code. That code must not take
+/// another kernel lock, except to set a timer's alarm. Destroy removed elements after the lock is released.
 template <typename T>
 class guarded {
  public:

@@ -5,15 +5,15 @@
 
 namespace muster::actor_kernel {
 
-kernel_state::kernel_state(options settings, actor_executor& on)
+kernel_state::kernel_state(options settings, actor_executor& runs_on)
     : options_{std::move(settings)},
-      executor_{on},
-      log_{std::make_shared<log_relay>(options_.log, on)},
+      executor_{runs_on},
+      log_{std::make_shared<log_relay>(options_.log, runs_on)},
       letters_{{.log = options_.log != nullptr ? log_.get() : nullptr,
-                .now = [&on] { return on.now(); },
+                .now = [&runs_on] { return runs_on.now(); },
                 .log_lines_max = options_.dead_letter_lines_max,
                 .log_window = options_.dead_letter_window}},
-      timers_{std::make_shared<timer_queue>(on)} {
+      timers_{std::make_shared<timer_queue>(runs_on)} {
   set_node(options_.node);
 }
 
@@ -36,168 +36,173 @@ void kernel_state::set_route(std::shared_ptr<remote_route> route) {
 
 // --- the directory ---
 
-result<void> kernel_state::add(const boost::intrusive_ptr<cell>& which) {
+result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
   std::vector<std::function<void()>> observers;
-  auto added = directory_.with([&](directory& all) -> result<void> {
-    const bool takes_all = all.now == phase::running || all.now == phase::leaving;
-    if (all.now == phase::stopped || (!takes_all && which->at() != cell::level::child)) {
+  auto added = directory_.with([&](directory& locked) -> result<void> {
+    const bool accepts_top_level = locked.current_phase == phase::running || locked.current_phase == phase::leaving;
+    if (locked.current_phase == phase::stopped || (!accepts_top_level && added_cell->at() != cell::level::child)) {
       return fail(errc::unavailable, "the actor system '{}' is stopping and takes no more actors", options_.name);
     }
-    if (!all.by_path.emplace(which->path(), which).second) {
-      return fail(errc::already_exists, "an actor lives at {} already", which->path());
+    if (!locked.by_path.emplace(added_cell->path(), added_cell).second) {
+      return fail(errc::already_exists, "an actor already exists at {}", added_cell->path());
     }
-    const auto number = which->incarnation().value();
-    if (which->at() == cell::level::user) all.user.emplace(number, which.get());
-    if (which->at() == cell::level::system) all.system.emplace(number, which.get());
-    observers = observers_of(all, which->path());
+    const auto number = added_cell->incarnation().value();
+    if (added_cell->at() == cell::level::user) locked.user.emplace(number, added_cell.get());
+    if (added_cell->at() == cell::level::system) locked.system.emplace(number, added_cell.get());
+    observers = observers_of(locked, added_cell->path());
     return {};
   });
   for (const auto& on_change : observers) on_change();
   return added;
 }
 
-void kernel_state::forget(const cell& which) {
-  const auto observers = directory_.with([&](directory& all) {
-    all.by_path.erase(which.path());
-    return observers_of(all, which.path());
+void kernel_state::forget(const cell& stopped) {
+  const auto observers = directory_.with([&](directory& locked) {
+    locked.by_path.erase(stopped.path());
+    return observers_of(locked, stopped.path());
   });
   for (const auto& on_change : observers) on_change();
 }
 
 void kernel_state::add_observer(observer_key key, std::function<void()> on_change) {
-  directory_.with([&](directory& all) { all.observers.emplace(key, std::move(on_change)); });
+  directory_.with([&](directory& locked) { locked.observers.emplace(key, std::move(on_change)); });
 }
 
 void kernel_state::remove_observer(observer_key key) {
   // The function is destroyed outside the lock.
-  (void)directory_.with([&](directory& all) { return all.observers.extract(key); });
+  (void)directory_.with([&](directory& locked) { return locked.observers.extract(key); });
 }
 
-std::vector<std::function<void()>> kernel_state::observers_of(const directory& all, std::string_view path) {
+std::vector<std::function<void()>> kernel_state::observers_of(const directory& locked, std::string_view path) {
   std::vector<std::function<void()>> found;
-  for (auto at = all.observers.lower_bound({path, 0}); at != all.observers.end() && at->first.first == path; ++at) {
+  for (auto at = locked.observers.lower_bound({path, 0}); at != locked.observers.end() && at->first.first == path;
+       ++at) {
     found.push_back(at->second);
   }
   return found;
 }
 
-void kernel_state::handle_ended(const cell& which) {
-  if (which.at() == cell::level::child) return;
-  take(directory_.with([&](directory& all) {
-    const auto number = which.incarnation().value();
-    all.user.erase(number);
-    all.system.erase(number);
-    return advance(all);
+void kernel_state::handle_ended(const cell& stopped) {
+  if (stopped.at() == cell::level::child) return;
+  run_step(directory_.with([&](directory& locked) {
+    const auto number = stopped.incarnation().value();
+    locked.user.erase(number);
+    locked.system.erase(number);
+    return advance(locked);
   }));
 }
 
-bool kernel_state::add_question(boost::intrusive_ptr<question> which) {
-  return directory_.with([&](directory& all) {
-    if (all.now == phase::stopped) return false;
-    const auto number = which->incarnation().value();
-    all.questions.emplace(number, std::move(which));
+bool kernel_state::add_question(boost::intrusive_ptr<question> pending) {
+  return directory_.with([&](directory& locked) {
+    if (locked.current_phase == phase::stopped) return false;
+    const auto number = pending->incarnation().value();
+    locked.questions.emplace(number, std::move(pending));
     return true;
   });
 }
 
-void kernel_state::forget_question(const endpoint& which) {
+void kernel_state::forget_question(const endpoint& pending) {
   boost::intrusive_ptr<question> forgotten;
-  directory_.with([&](directory& all) {
-    const auto found = all.questions.find(which.incarnation().value());
-    if (found == all.questions.end()) return;
+  directory_.with([&](directory& locked) {
+    const auto found = locked.questions.find(pending.incarnation().value());
+    if (found == locked.questions.end()) return;
     forgotten = std::move(found->second);
-    all.questions.erase(found);
+    locked.questions.erase(found);
   });
 }
 
-void kernel_state::handle_unreachable(const actor_node& which) {
+void kernel_state::handle_unreachable(const actor_node& unreachable_node) {
   std::vector<boost::intrusive_ptr<question>> unanswered;
-  directory_.with([&](const directory& all) {
-    for (const auto& [number, one] : all.questions) {
-      if (one->is_for(which)) unanswered.push_back(one);
+  directory_.with([&](const directory& locked) {
+    for (const auto& [number, pending] : locked.questions) {
+      if (pending->is_for(unreachable_node)) unanswered.push_back(pending);
     }
   });
-  for (const auto& one : unanswered) {
-    one->end_with({errc::unavailable, fmt::format("the node '{}' cannot be reached now", which.name)});
+  for (const auto& pending : unanswered) {
+    pending->end_with({errc::unavailable, fmt::format("the node '{}' cannot be reached now", unreachable_node.name)});
   }
 }
 
-void kernel_state::add_mount(std::string prefix, std::weak_ptr<mount> which) {
-  directory_.with([&](directory& all) { all.mounts.emplace_back(std::move(prefix), std::move(which)); });
+void kernel_state::add_mount(std::string prefix, std::weak_ptr<mount> handler) {
+  directory_.with([&](directory& locked) { locked.mounts.emplace_back(std::move(prefix), std::move(handler)); });
 }
 
 endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarnation) const {
   std::shared_ptr<mount> mounted;
-  endpoint_ptr listed = directory_.with([&](const directory& all) -> endpoint_ptr {
-    for (const auto& [prefix, which] : all.mounts) {
+  endpoint_ptr listed = directory_.with([&](const directory& locked) -> endpoint_ptr {
+    for (const auto& [prefix, handler] : locked.mounts) {
       if (incarnation != any_incarnation || !path.starts_with(prefix)) continue;
-      mounted = which.lock();
+      mounted = handler.lock();
       path.remove_prefix(prefix.size());
       return nullptr;
     }
-    if (const auto found = all.by_path.find(path); found != all.by_path.end()) {
+    if (const auto found = locked.by_path.find(path); found != locked.by_path.end()) {
       return incarnation == any_incarnation || found->second->incarnation() == incarnation ? found->second : nullptr;
     }
-    const auto asked = all.questions.find(incarnation.value());
-    return asked != all.questions.end() && asked->second->path() == path ? asked->second : nullptr;
+    const auto asked = locked.questions.find(incarnation.value());
+    return asked != locked.questions.end() && asked->second->path() == path ? asked->second : nullptr;
   });
   if (mounted) return mounted->find(path);
   return listed;
 }
 
 endpoint_ptr kernel_state::find(std::string_view path) const {
-  return directory_.with([&](const directory& all) -> endpoint_ptr {
-    const auto found = all.by_path.find(path);
-    return found != all.by_path.end() ? found->second : nullptr;
+  return directory_.with([&](const directory& locked) -> endpoint_ptr {
+    const auto found = locked.by_path.find(path);
+    return found != locked.by_path.end() ? found->second : nullptr;
   });
 }
 
 std::size_t kernel_state::actor_count() const {
-  return directory_.with([](const directory& all) { return all.by_path.size(); });
+  return directory_.with([](const directory& locked) { return locked.by_path.size(); });
 }
 
 // --- shutdown ---
 
-kernel_state::step kernel_state::advance(directory& all) {
-  if (all.now == phase::stopping_user && all.user.empty()) all.now = phase::stopping_system;
-  if (all.now != phase::stopping_system) return {};
-  if (all.system.empty()) {
-    if (!all.user.empty()) return {};  // some user actors are still busy
-    all.now = phase::stopped;
-    return {.stop = {}, .over = true};
+kernel_state::step kernel_state::advance(directory& locked) {
+  if (locked.current_phase == phase::stopping_user && locked.user.empty()) {
+    locked.current_phase = phase::stopping_system;
+  }
+  if (locked.current_phase != phase::stopping_system) return {};
+  if (locked.system.empty()) {
+    if (!locked.user.empty()) return {};  // some user actors are still busy
+    locked.current_phase = phase::stopped;
+    return {.stop = {}, .is_finished = true};
   }
   // Newest first, because it may depend on older system actors.
-  const auto& [number, newest] = *all.system.rbegin();
-  if (std::exchange(all.awaited, number) == number) return {};
-  return {.stop = {endpoint_ptr{newest}}, .when = all.manner};
+  const auto& [number, newest] = *locked.system.rbegin();
+  if (std::exchange(locked.awaited, number) == number) return {};
+  return {.stop = {endpoint_ptr{newest}}, .when = locked.stop_mode};
 }
 
-void kernel_state::take(const step& next) {
+void kernel_state::run_step(const step& next) {
   for (const auto& target : next.stop) {
     target->handle_stop(next.when);
   }
-  if (next.over) finish();
+  if (next.is_finished) finish();
 }
 
 void kernel_state::begin_shutdown() {
-  const bool is_first = directory_.with([](directory& all) {
-    if (all.now != phase::running) return false;
-    all.now = phase::leaving;
+  const bool is_first = directory_.with([](directory& locked) {
+    if (locked.current_phase != phase::running) return false;
+    locked.current_phase = phase::leaving;
     return true;
   });
   if (!is_first) return;
-  if (const auto others = route()) return others->begin_leave([self = shared_from_this()] { self->stop_users(); });
+  if (const auto cluster_route = route()) {
+    return cluster_route->begin_leave([self = shared_from_this()] { self->stop_users(); });
+  }
   stop_users();
 }
 
 void kernel_state::stop_users() {
-  take(directory_.with([](directory& all) {
-    if (all.now != phase::leaving) return step{};
-    all.now = phase::stopping_user;
-    if (all.user.empty()) return advance(all);
+  run_step(directory_.with([](directory& locked) {
+    if (locked.current_phase != phase::leaving) return step{};
+    locked.current_phase = phase::stopping_user;
+    if (locked.user.empty()) return advance(locked);
     step next;
-    for (const auto& [number, one] : all.user) {
-      next.stop.emplace_back(one);
+    for (const auto& [number, target] : locked.user) {
+      next.stop.emplace_back(target);
     }
     return next;
   }));
@@ -207,7 +212,7 @@ result<void> kernel_state::shutdown(duration bound) {
   const instant begin = executor_.now();
   begin_shutdown();
   if (executor_.wait(stopped_, due_after(begin, bound / 10 * 9))) return {};
-  hurry();
+  stop_draining();
   if (executor_.wait(stopped_, due_after(begin, bound / 20 * 19))) return {};
   skip_busy_users();
   if (executor_.wait(stopped_, due_after(begin, bound))) return {};
@@ -215,20 +220,20 @@ result<void> kernel_state::shutdown(duration bound) {
 }
 
 void kernel_state::skip_busy_users() {
-  take(directory_.with([](directory& all) {
-    if (all.now == phase::stopping_user) all.now = phase::stopping_system;
-    return advance(all);
+  run_step(directory_.with([](directory& locked) {
+    if (locked.current_phase == phase::stopping_user) locked.current_phase = phase::stopping_system;
+    return advance(locked);
   }));
 }
 
-void kernel_state::hurry() {
-  take(directory_.with([](directory& all) {
-    all.manner = stop_when::now;
-    if (all.now == phase::leaving) all.now = phase::stopping_user;
-    const std::string_view under = all.now == phase::stopping_user ? "/user/" : "/";
+void kernel_state::stop_draining() {
+  run_step(directory_.with([](directory& locked) {
+    locked.stop_mode = stop_when::now;
+    if (locked.current_phase == phase::leaving) locked.current_phase = phase::stopping_user;
+    const std::string_view path_prefix = locked.current_phase == phase::stopping_user ? "/user/" : "/";
     step next{.stop = {}, .when = stop_when::now};
-    for (const auto& [path, one] : all.by_path) {
-      if (path.starts_with(under)) next.stop.emplace_back(one);
+    for (const auto& [path, target] : locked.by_path) {
+      if (path.starts_with(path_prefix)) next.stop.emplace_back(target);
     }
     return next;
   }));
@@ -237,10 +242,10 @@ void kernel_state::hurry() {
 result<void> kernel_state::give_up(duration bound) {
   bool finished_meanwhile = false;
   std::vector<boost::intrusive_ptr<cell>> busy;
-  directory_.with([&](directory& all) {
-    finished_meanwhile = std::exchange(all.now, phase::stopped) == phase::stopped;
-    for (const auto& [path, one] : all.by_path) {
-      busy.push_back(one);
+  directory_.with([&](directory& locked) {
+    finished_meanwhile = std::exchange(locked.current_phase, phase::stopped) == phase::stopped;
+    for (const auto& [path, target] : locked.by_path) {
+      busy.push_back(target);
     }
   });
   if (finished_meanwhile) return {};
@@ -251,25 +256,26 @@ result<void> kernel_state::give_up(duration bound) {
     names += (i == 0 ? "" : ", ") + busy[i]->path();
   }
   if (busy.size() > named_max) names += ", ...";
-  error late{errc::timed_out,
-             fmt::format("in the actor system '{}', {} of the actors did not stop within {} ms: {}", options_.name,
-                         busy.size(), std::chrono::duration_cast<std::chrono::milliseconds>(bound).count(), names)};
+  error timeout_error{
+      errc::timed_out,
+      fmt::format("in the actor system '{}', {} of the actors did not stop within {} ms: {}", options_.name,
+                  busy.size(), std::chrono::duration_cast<std::chrono::milliseconds>(bound).count(), names)};
   write(event{severity::error, "actors_given_up"}.with("system", options_.name).with("actors", names));
-  for (const auto& one : busy) {
-    one->give_up();
+  for (const auto& target : busy) {
+    target->give_up();
   }
   finish();
   // Give the log a moment to flush. If it blocks, the system's destructor waits for it.
   (void)executor_.wait(stopped_, due_after(executor_.now(), std::chrono::seconds{1}));
-  return fail(std::move(late));
+  return fail(std::move(timeout_error));
 }
 
 void kernel_state::finish() {
   timers_->close();
   std::map<std::uint64_t, boost::intrusive_ptr<question>> unanswered;
-  directory_.with([&](directory& all) { unanswered.swap(all.questions); });
-  for (const auto& [number, one] : unanswered) {
-    one->handle_system_stopped();
+  directory_.with([&](directory& locked) { unanswered.swap(locked.questions); });
+  for (const auto& [number, pending] : unanswered) {
+    pending->handle_system_stopped();
   }
   set_route(nullptr);
   letters_.close();

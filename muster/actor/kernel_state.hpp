@@ -25,8 +25,8 @@
 
 namespace muster::actor_kernel {
 
-/// The state that the actors of a system share: directory, timers, dead letters and shutdown. Any thread. It lives as
-/// long as any ref to one of its actors, but uses the executor and the log only until shutdown.
+/// The state that the actors of a system share: directory, timers, dead letters and shutdown. Any thread may use it. It
+/// lives as long as any ref to one of its actors, but uses the executor and the log only until shutdown.
 class kernel_state : public std::enable_shared_from_this<kernel_state> {
  public:
   struct options {
@@ -37,7 +37,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     std::size_t dead_letter_lines_max{10};
     duration dead_letter_window{std::chrono::seconds{10}};
   };
-  kernel_state(options settings, actor_executor& on);
+  kernel_state(options settings, actor_executor& runs_on);
   kernel_state(const kernel_state&) = delete;
   kernel_state& operator=(const kernel_state&) = delete;
   ~kernel_state() = default;
@@ -52,28 +52,28 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void write(const event& entry) { log_->write(entry); }
 
   [[nodiscard]] actor_node node() const;
-  /// Existing local refs show the new node too.
+  /// Changes the identity of this process. The addresses of existing local refs change too.
   void set_node(actor_node node);
   [[nodiscard]] std::shared_ptr<remote_route> route() const;
   void set_route(std::shared_ptr<remote_route> route);
 
   /// Adds a cell under its path. Fails with `already_exists` if the path is taken, or `unavailable` during shutdown.
-  [[nodiscard]] result<void> add(const boost::intrusive_ptr<cell>& which);
+  [[nodiscard]] result<void> add(const boost::intrusive_ptr<cell>& added_cell);
   /// Frees the cell's path and drops the directory's reference to it.
-  void forget(const cell& which);
+  void forget(const cell& stopped);
   /// Called after the cell's watchers were notified. Advances a shutdown in progress.
-  void handle_ended(const cell& which);
-  /// Makes a question addressable, so that another node can answer it. Returns false after shutdown, when no timer
-  /// would end the question.
-  [[nodiscard]] bool add_question(boost::intrusive_ptr<question> which);
-  void forget_question(const endpoint& which);
+  void handle_ended(const cell& stopped);
+  /// Makes a question addressable, so that another node can answer it. Returns false after shutdown, because timers do
+  /// not run then and the question would never time out.
+  [[nodiscard]] bool add_question(boost::intrusive_ptr<question> pending);
+  void forget_question(const endpoint& pending);
   /// Fails all questions to actors on that node.
-  void handle_unreachable(const actor_node& which);
-  /// From now on, `which` answers for addresses with `any_incarnation` whose path begins with `prefix`.
-  void add_mount(std::string prefix, std::weak_ptr<mount> which);
+  void handle_unreachable(const actor_node& unreachable_node);
+  /// Lets `handler` resolve all addresses that have `any_incarnation` and a path that begins with `prefix`.
+  void add_mount(std::string prefix, std::weak_ptr<mount> handler);
   /// The live actor or question with this path and incarnation (or `any_incarnation`), or null.
   [[nodiscard]] endpoint_ptr find(std::string_view path, actor_incarnation incarnation) const;
-  /// The actor that lives at that path now, or null.
+  /// The actor that is currently at that path, or null.
   [[nodiscard]] endpoint_ptr find(std::string_view path) const;
   [[nodiscard]] std::size_t actor_count() const;
 
@@ -88,7 +88,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
 
  private:
   friend class path_observation;
-  using observer_key = std::pair<std::string_view, std::uint64_t>;  // the observation's own path and number
+  using observer_key = std::pair<std::string_view, std::uint64_t>;  // path and number of a `path_observation`
 
   enum class phase : std::uint8_t {
     running,
@@ -98,32 +98,34 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     stopped,
   };
   struct directory {
-    std::unordered_map<std::string_view, boost::intrusive_ptr<cell>> by_path;  // the keys view the cells' paths
-    std::map<std::uint64_t, cell*> user;                                       // by incarnation: the order of spawning
+    // The keys point into the cells' paths.
+    std::unordered_map<std::string_view, boost::intrusive_ptr<cell>> by_path;
+    std::map<std::uint64_t, cell*> user;  // by incarnation: the order of spawning
     std::map<std::uint64_t, cell*> system;
     std::map<std::uint64_t, boost::intrusive_ptr<question>> questions;
     std::map<observer_key, std::function<void()>> observers;
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
-    phase now{phase::running};
+    phase current_phase{phase::running};
     std::uint64_t awaited{0};  // the system actor that was last asked to stop
-    stop_when manner{stop_when::drained};
+    stop_when stop_mode{stop_when::drained};
   };
   struct step {
     std::vector<endpoint_ptr> stop;
     stop_when when{stop_when::drained};
-    bool over{false};
+    bool is_finished{false};
   };
 
   void add_observer(observer_key key, std::function<void()> on_change);
   void remove_observer(observer_key key);
   /// Returns copies, to be called after the lock is released.
-  [[nodiscard]] static std::vector<std::function<void()>> observers_of(const directory& all, std::string_view path);
+  [[nodiscard]] static std::vector<std::function<void()>> observers_of(const directory& locked, std::string_view path);
 
-  /// Returns the next step of the shutdown. It is empty while an actor has yet to stop.
-  [[nodiscard]] static step advance(directory& all);
-  void take(const step& next);
+  /// Returns the next step of the shutdown. The step is empty while the shutdown waits for an actor to stop.
+  [[nodiscard]] static step advance(directory& locked);
+  void run_step(const step& next);
   void stop_users();
-  void hurry();
+  /// Makes actors stop after their current message, so that their queued messages become dead letters.
+  void stop_draining();
   /// Begins to stop the system actors without waiting for busy user actors.
   void skip_busy_users();
   [[nodiscard]] result<void> give_up(duration bound);

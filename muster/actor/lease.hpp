@@ -8,8 +8,8 @@
 namespace muster::actor_kernel {
 
 /// The right of some actors to run until a certain time. An actor checks it before each message, timer and answer, so a
-/// process that was paused cannot act on an old right. If it has expired, the actor and its children stop without
-/// `on_stop`. One thread sets the expiry; any thread may read it.
+/// process that was paused cannot continue under an expired lease. If the lease has expired, the actor and its children
+/// stop without `on_stop`. One thread sets the expiry; any thread may read it.
 class lease {
  public:
   void set_expiry(instant when) noexcept { expiry_.store(when, std::memory_order_release); }

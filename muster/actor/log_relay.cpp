@@ -13,61 +13,61 @@ constexpr int events_in_a_turn = 64;
 
 void log_relay::write(const event& entry) {
   if (to_ == nullptr) return;
-  const bool must_run = state_.with([&](state& now) {
-    if (now.is_closed) return false;
-    if (now.waiting.size() >= waiting_max) {
-      ++now.lost;
+  const bool must_run = state_.with([&](state& locked) {
+    if (locked.is_closed) return false;
+    if (locked.waiting.size() >= waiting_max) {
+      ++locked.lost;
       return false;
     }
-    now.waiting.push_back(entry);
-    return !std::exchange(now.has_turn, true);
+    locked.waiting.push_back(entry);
+    return !std::exchange(locked.has_turn, true);
   });
   if (must_run) executor_.execute(*this);
 }
 
 void log_relay::close(std::function<void()> then) {
-  const bool is_done = state_.with([&](state& now) {
-    now.is_closed = true;
-    if (!now.has_turn) return true;
-    now.when_done = std::move(then);
+  const bool is_done = state_.with([&](state& locked) {
+    locked.is_closed = true;
+    if (!locked.has_turn) return true;
+    locked.when_done = std::move(then);
     return false;
   });
   if (is_done) then();
 }
 
 std::unique_ptr<event> log_relay::next() {
-  return state_.with([](state& now) -> std::unique_ptr<event> {
-    if (now.waiting.empty()) {
-      if (now.lost == 0) return nullptr;
+  return state_.with([](state& locked) -> std::unique_ptr<event> {
+    if (locked.waiting.empty()) {
+      if (locked.lost == 0) return nullptr;
       return std::make_unique<event>(
-          event{severity::warning, "log_events_lost"}.with("count", std::exchange(now.lost, 0)));
+          event{severity::warning, "log_events_lost"}.with("count", std::exchange(locked.lost, 0)));
     }
-    auto first = std::make_unique<event>(std::move(now.waiting.front()));
-    now.waiting.pop_front();
+    auto first = std::make_unique<event>(std::move(locked.waiting.front()));
+    locked.waiting.pop_front();
     return first;
   });
 }
 
-void log_relay::hand_over(const event& entry) const noexcept {
+void log_relay::write_to_log(const event& entry) const noexcept {
   try {
     if (to_->wants(entry.level)) to_->write(entry);
-  } catch (...) {  // NOLINT(bugprone-empty-catch): there is no log to tell it to
+  } catch (...) {  // NOLINT(bugprone-empty-catch): a failure of the log cannot be logged
   }
 }
 
 void log_relay::run() noexcept {
-  // The system may end with `when_done`.
+  // Keep this object alive, because the system may be destroyed as soon as `when_done` runs.
   const auto keep = shared_from_this();
   for (int i = 0; i < events_in_a_turn; ++i) {
-    if (const auto one = next()) {
-      hand_over(*one);
+    if (const auto entry = next()) {
+      write_to_log(*entry);
       continue;
     }
     std::function<void()> then;
-    const bool is_over = state_.with([&](state& now) {
-      if (!now.waiting.empty() || now.lost != 0) return false;
-      now.has_turn = false;
-      then = std::exchange(now.when_done, nullptr);
+    const bool is_over = state_.with([&](state& locked) {
+      if (!locked.waiting.empty() || locked.lost != 0) return false;
+      locked.has_turn = false;
+      then = std::exchange(locked.when_done, nullptr);
       return true;
     });
     if (!is_over) continue;

@@ -14,17 +14,17 @@ namespace muster::actor_kernel {
 
 /// A queue in front of the program's log. That log is user code, which may tell actors, block or throw, so the relay
 /// calls it on a separate turn, in order, with no lock held. If the log falls behind, the relay drops events and logs
-/// their count. Any thread.
+/// their count. Any thread may use it.
 class log_relay final : public event_log, public runnable, public std::enable_shared_from_this<log_relay> {
  public:
   /// `to` may be null: then nothing is logged.
-  log_relay(event_log* to, actor_executor& on) noexcept : to_{to}, executor_{on} {}
+  log_relay(event_log* to, actor_executor& runs_on) noexcept : to_{to}, executor_{runs_on} {}
 
   [[nodiscard]] bool wants(severity) const noexcept override { return to_ != nullptr; }
   void write(const event& entry) override;
 
-  /// Stops accepting events. Calls `then` after the last queued event is written, inside this call if none is queued.
-  /// Call it once.
+  /// Stops accepting events. Calls `then` after the last queued event is written. If no event is queued, that happens
+  /// inside this call. Call it once.
   void close(std::function<void()> then);
 
   void run() noexcept override;
@@ -40,7 +40,7 @@ class log_relay final : public event_log, public runnable, public std::enable_sh
 
   /// Returns null if nothing is left to write.
   [[nodiscard]] std::unique_ptr<event> next();
-  void hand_over(const event& entry) const noexcept;
+  void write_to_log(const event& entry) const noexcept;
 
   event_log* const to_;
   actor_executor& executor_;

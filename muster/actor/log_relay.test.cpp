@@ -14,10 +14,10 @@
 namespace muster::testing {
 namespace {
 
-/// A user's log.
-class given_log final : public event_log {
+/// A user's log that passes each event to a function.
+class callback_log final : public event_log {
  public:
-  explicit given_log(std::function<void(const event&)> on_write) : on_write_{std::move(on_write)} {}
+  explicit callback_log(std::function<void(const event&)> on_write) : on_write_{std::move(on_write)} {}
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
   void write(const event& entry) override { on_write_(entry); }
 
@@ -29,7 +29,7 @@ TEST(a_log, that_tells_an_actor_which_has_stopped_does_not_deadlock) {
   const auto executor = std::make_shared<manual_executor>();
   actor_ref<std::string> writer;
   std::vector<std::string> seen;
-  given_log log{[&](const event& entry) {
+  callback_log log{[&](const event& entry) {
     seen.emplace_back(entry.name);
     if (seen.size() < 10) writer.tell(std::string{entry.name});
   }};
@@ -46,7 +46,7 @@ TEST(a_log, that_tells_an_actor_which_has_stopped_does_not_deadlock) {
 TEST(a_log, that_throws_still_gets_later_events) {
   const auto executor = std::make_shared<manual_executor>();
   int written = 0;
-  given_log log{[&](const event&) {
+  callback_log log{[&](const event&) {
     ++written;
     throw std::runtime_error{"the disk is full"};
   }};
@@ -57,7 +57,7 @@ TEST(a_log, that_throws_still_gets_later_events) {
   EXPECT_EQ(written, 2);
 }
 
-TEST(a_log, that_is_slow_loses_events_and_is_told_how_many) {
+TEST(a_log, that_is_slow_loses_events_and_gets_their_count) {
   const auto executor = std::make_shared<manual_executor>();
   kept_log log;
   actor_system system{"shop", {.runs_on = executor, .log = &log}};

@@ -26,9 +26,9 @@ class envelope {
 };
 
 /// A lock-free queue with many writers and one reader, which also records whether the reader is idle. It is an
-/// intrusive stack that the reader takes whole and reverses (Treiber, "Systems Programming: Coping with Parallelism",
-/// 1986). Without single pops there is no ABA problem. `push` and `take` cost one compare-and-swap each. Each writer's
-/// envelopes stay in order.
+/// intrusive stack that the reader removes as a whole and then reverses (Treiber, "Systems Programming: Coping with
+/// Parallelism", 1986). Items are never popped one by one, so there is no ABA problem. `push` and `take` cost one
+/// compare-and-swap each. Each writer's envelopes stay in order.
 ///
 /// The reader is the one turn that is running or scheduled. A new mailbox assumes that a turn is scheduled.
 class mailbox {
@@ -43,7 +43,7 @@ class mailbox {
     wake,    ///< queued, and the reader was idle: the caller must schedule a turn
     closed,  ///< the caller keeps the envelope
   };
-  /// Any thread.
+  /// Adds an envelope. Any thread may call it.
   [[nodiscard]] pushed push(envelope& item) noexcept {
     envelope* top = top_.load(std::memory_order_relaxed);
     do {
@@ -55,8 +55,8 @@ class mailbox {
 
   /// Takes all envelopes, oldest first. Returns null if the mailbox is empty or closed. Reader only.
   [[nodiscard]] envelope* take() noexcept;
-  /// Marks the reader idle. Returns false if the mailbox is not empty or is closed; the reader then continues. After
-  /// true it must not touch the actor, because the next turn may have begun. Reader only.
+  /// Marks the reader idle. Returns false if the mailbox is not empty or is closed; the reader then continues. If it
+  /// returns true, the reader must not touch the actor, because the next turn may have begun. Reader only.
   [[nodiscard]] bool rest() noexcept {
     envelope* expected = nullptr;
     return top_.compare_exchange_strong(expected, idle_mark(), std::memory_order_acq_rel, std::memory_order_acquire);
@@ -65,7 +65,7 @@ class mailbox {
     envelope* waiting{nullptr};  ///< the oldest first
     bool reader_slept{false};
   };
-  /// Refuses all later pushes. The first caller gets the queued envelopes. Any thread.
+  /// Refuses all later pushes. The first caller gets the queued envelopes. Any thread may call it.
   [[nodiscard]] close_result close() noexcept;
   [[nodiscard]] bool closed() const noexcept { return top_.load(std::memory_order_acquire) == closed_mark(); }
 

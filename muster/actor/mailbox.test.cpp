@@ -15,7 +15,7 @@ namespace {
 
 class numbered final : public envelope {
  public:
-  numbered(int by, int which) : writer{by}, number{which} {}
+  numbered(int writer_index, int sequence_number) : writer{writer_index}, number{sequence_number} {}
   void deliver(cell&) override {}
   const int writer;
   const int number;
@@ -46,12 +46,12 @@ TEST(mailbox, wakes_only_an_idle_reader) {
   ASSERT_TRUE(box.rest());
   EXPECT_EQ(box.push(*new numbered{0, 1}), mailbox::pushed::wake);
   EXPECT_EQ(box.push(*new numbered{0, 2}), mailbox::pushed::queued);
-  EXPECT_FALSE(box.rest()) << "something waits";
+  EXPECT_FALSE(box.rest()) << "envelopes are queued";
   EXPECT_EQ(numbers_of(box.take()), (std::vector{1, 2}));
   EXPECT_TRUE(box.rest());
 }
 
-TEST(mailbox, that_is_closed_takes_nothing_and_gives_the_rest_once) {
+TEST(mailbox, close_returns_the_queued_envelopes_once_and_refuses_later_pushes) {
   mailbox box;
   ASSERT_EQ(box.push(*new numbered{0, 1}), mailbox::pushed::queued);
   const auto rest = box.close();
@@ -65,7 +65,7 @@ TEST(mailbox, that_is_closed_takes_nothing_and_gives_the_rest_once) {
   EXPECT_TRUE(box.closed());
 }
 
-TEST(mailbox, says_when_its_reader_slept_as_it_was_closed) {
+TEST(mailbox, close_reports_an_idle_reader) {
   mailbox box;
   ASSERT_TRUE(box.rest());
   EXPECT_TRUE(box.close().reader_slept);
@@ -74,7 +74,7 @@ TEST(mailbox, says_when_its_reader_slept_as_it_was_closed) {
 TEST(mailbox, deletes_unread_envelopes) {
   mailbox box;
   ASSERT_EQ(box.push(*new numbered{0, 1}), mailbox::pushed::queued);
-  // The leak sanitizer does the checking.
+  // The leak sanitizer reports the envelope if the mailbox does not delete it.
 }
 
 TEST(mailbox, keeps_each_writers_order_and_loses_nothing_under_contention) {
@@ -105,8 +105,8 @@ TEST(mailbox, keeps_each_writers_order_and_loses_nothing_under_contention) {
       }
       while (list != nullptr) {
         const std::unique_ptr<envelope> first{std::exchange(list, list->next)};
-        const auto& one = as_numbered(*first);
-        ASSERT_EQ(one.number, next[static_cast<std::size_t>(one.writer)]++);
+        const auto& item = as_numbered(*first);
+        ASSERT_EQ(item.number, next[static_cast<std::size_t>(item.writer)]++);
         ++taken;
       }
     }
@@ -114,28 +114,28 @@ TEST(mailbox, keeps_each_writers_order_and_loses_nothing_under_contention) {
   EXPECT_EQ(taken, writers * each);
 }
 
-RC_GTEST_PROP(mailbox, is_a_queue_whatever_the_order_of_pushes_takes_and_rests, (const std::vector<bool>& pushes)) {
+RC_GTEST_PROP(mailbox, is_a_fifo_queue_for_any_sequence_of_operations, (const std::vector<bool>& pushes)) {
   mailbox box;
   bool asleep = false;
   int pushed = 0;
-  std::vector<int> got;
+  std::vector<int> received;
   for (const bool push : pushes) {
     if (push) {
       const auto outcome = box.push(*new numbered{0, pushed++});
       RC_ASSERT(outcome == (asleep ? mailbox::pushed::wake : mailbox::pushed::queued));
       asleep = false;
     } else if (!asleep) {
-      const auto some = numbers_of(box.take());
-      got.insert(got.end(), some.begin(), some.end());
+      const auto batch = numbers_of(box.take());
+      received.insert(received.end(), batch.begin(), batch.end());
       asleep = box.rest();
       RC_ASSERT(asleep);
     }
   }
-  // A reader that sleeps has taken all.
+  // An idle reader has already taken all envelopes.
   const auto rest = asleep ? std::vector<int>{} : numbers_of(box.take());
-  got.insert(got.end(), rest.begin(), rest.end());
-  RC_ASSERT(got.size() == static_cast<std::size_t>(pushed));
-  RC_ASSERT(std::is_sorted(got.begin(), got.end()));
+  received.insert(received.end(), rest.begin(), rest.end());
+  RC_ASSERT(received.size() == static_cast<std::size_t>(pushed));
+  RC_ASSERT(std::is_sorted(received.begin(), received.end()));
 }
 
 }  // namespace

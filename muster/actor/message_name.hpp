@@ -31,12 +31,12 @@ consteval std::string_view given_name() {
 ///
 ///     template <> inline constexpr std::string_view muster::message_name<api_message> = "::Shop::ApiMessage";
 ///
-/// It is empty for a type without a name, and such a type cannot leave the process. It is never derived from the C++
-/// name or the members, so adding a field in a rolling upgrade does not create a different service.
+/// A type without a declared name has an empty one, and cannot leave the process. The name is never derived from the
+/// C++ name or the members, so adding a field in a rolling upgrade does not create a different service.
 template <typename T>
 inline constexpr std::string_view message_name = actor_kernel::given_name<T>();
 
-// A reply is often a single value, so basic types have names: those of Slice, plus "uint" and "ulong".
+// A reply is often a single value, so basic types have names: the names that Slice uses, plus "uint" and "ulong".
 template <>
 inline constexpr std::string_view message_name<bool> = "bool";
 template <>
@@ -67,15 +67,15 @@ namespace actor_kernel {
 /// The C++ name of T. It differs between compilers, so it is for logs only.
 template <typename T>
 consteval std::string_view compiler_name() {
-  constexpr std::string_view all = __PRETTY_FUNCTION__;
+  constexpr std::string_view signature = __PRETTY_FUNCTION__;
   constexpr std::string_view before = "T = ";
-  constexpr auto begin = all.find(before) + before.size();
-  constexpr auto end = all.find_first_of(";]", begin);
-  return all.substr(begin, end - begin);
+  constexpr auto begin = signature.find(before) + before.size();
+  constexpr auto end = signature.find_first_of(";]", begin);
+  return signature.substr(begin, end - begin);
 }
 
-/// True for an internal message that has no meaning once its actor has stopped, and so does not become a dead letter
-/// then. A type opts in with `static constexpr bool dies_with_actor = true;`.
+/// True for an internal message that has no meaning after its actor has stopped. Such a message does not become a dead
+/// letter when its actor stops. A type opts in with `static constexpr bool dies_with_actor = true;`.
 template <typename T>
 consteval bool dies_with_actor() {
   if constexpr (requires { T::dies_with_actor; }) {
@@ -114,7 +114,8 @@ inline constexpr bool is_variant = false;
 template <typename... Ts>
 inline constexpr bool is_variant<std::variant<Ts...>> = true;
 
-/// Whether an actor that takes M takes an A: M itself, one of its alternatives, or a variant of some of them.
+/// True if an actor with message type M accepts an A. A must be M, an alternative of M, or a variant of some of those
+/// alternatives.
 template <typename M, typename A>
 inline constexpr bool takes = std::is_same_v<M, A>;
 template <typename... Ms, typename A>

@@ -6,7 +6,7 @@
 
 namespace muster::actor_kernel {
 
-/// Makes endpoints on demand for all paths with a prefix: see `kernel_state::add_mount`. Any thread may call it.
+/// Creates endpoints on demand for all paths with a prefix: see `kernel_state::add_mount`. Any thread may call it.
 class mount {
  public:
   mount() = default;

@@ -9,8 +9,9 @@ namespace muster::actor_kernel {
 
 class kernel_state;
 
-/// While it exists, calls a function each time an actor starts or ends at a local path. The call comes on the thread
-/// that made the change, and may come shortly after the destructor. So the function should only tell an actor.
+/// While this object exists, it calls a function each time an actor starts or stops at a local path. The call runs on
+/// the thread that made the change, and may still happen shortly after the destructor. So the function should do
+/// nothing but send a message to an actor.
 class path_observation {
  public:
   path_observation(std::shared_ptr<kernel_state> kernel, std::string path, std::function<void()> on_change);

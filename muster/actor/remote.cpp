@@ -4,8 +4,10 @@
 
 namespace muster::actor_kernel {
 
-remote_target::remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& of)
-    : endpoint{of.path, of.incarnation, std::hash<actor_address>{}(of)}, kernel_{std::move(kernel)}, node_{of.node} {}
+remote_target::remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
+    : endpoint{target_address.path, target_address.incarnation, std::hash<actor_address>{}(target_address)},
+      kernel_{std::move(kernel)},
+      node_{target_address.node} {}
 
 namespace {
 

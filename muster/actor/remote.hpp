@@ -33,7 +33,7 @@ class death_watch {
       : target_{std::move(target)}, watcher_{std::move(watcher)} {}
 
   [[nodiscard]] actor_address target() const { return target_->address(); }
-  /// Tells the watcher that the actor or its node is gone. Any thread; repeated calls are harmless.
+  /// Notifies the watcher that the actor or its node is gone. Any thread; repeated calls are harmless.
   void terminated() const { watcher_->handle_terminated(target_); }
 
   friend bool operator==(const death_watch& a, const death_watch& b) {
@@ -45,7 +45,8 @@ class death_watch {
   actor_kernel::endpoint_ptr watcher_;
 };
 
-/// Port: reaches the actors of other nodes. The cluster layer implements it. All calls are thread-safe and none blocks.
+/// The interface through which a system reaches the actors of other nodes. The cluster layer implements it. All calls
+/// are thread-safe and none blocks.
 class remote_route {
  public:
   remote_route() = default;
@@ -58,13 +59,13 @@ class remote_route {
   /// `unavailable` if the node cannot be reached.
   [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& message) = 0;
 
-  /// From now until `unwatch`, `subscription.terminated()` is called when the actor stops, when its node crashes or is
-  /// removed, or at once when it is known to be gone.
+  /// Calls `subscription.terminated()` when the actor stops, or when its node crashes or is removed. If the actor is
+  /// already known to be gone, it calls it immediately. `unwatch` cancels this.
   virtual void watch(const death_watch& subscription) = 0;
   virtual void unwatch(const death_watch& subscription) = 0;
 
-  /// Asks the node to stop the actor as its system's `stop` does.
-  virtual void stop(const actor_address& which, stop_when when) = 0;
+  /// Asks the actor's node to stop it, like `actor_system::stop`.
+  virtual void stop(const actor_address& target, stop_when when) = 0;
 
   /// Tells other nodes to stop sending to this system, which is shutting down. Calls `then` once, on any thread, when
   /// they have stopped or a timeout expires. That may be inside this call.
@@ -78,7 +79,7 @@ inline constexpr std::string_view questions_path = "/system/ask/";
 /// The name of the empty message that reports a dropped `reply_to`: see `remote_target::expect_answer`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
 
-/// The local stand-in for a remote actor. `remote_endpoint` adds the parts that depend on the message type.
+/// The local endpoint that represents a remote actor. `remote_endpoint` adds the parts that depend on the message type.
 class remote_target : public endpoint {
  public:
   [[nodiscard]] actor_node node() const override { return node_; }
@@ -93,11 +94,11 @@ class remote_target : public endpoint {
 
   /// Called for a ref that arrived in a message. If it is the `reply_to` of a question and this process drops it
   /// unused, the asker is notified, so that it need not wait for its timeout. If the ref is forwarded to another node,
-  /// that node notifies instead.
+  /// that node sends the notice instead.
   void expect_answer();
 
  protected:
-  remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& of);
+  remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address);
   /// Refuses a message that cannot leave the process.
   [[nodiscard]] tell_outcome refuse(const message_type& type, on_refusal otherwise);
   [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal otherwise);

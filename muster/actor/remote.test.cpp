@@ -36,10 +36,10 @@ struct talk_codec {
 };
 
 /// Records sent messages and watches.
-class kept_route final : public remote_route {
+class recording_route final : public remote_route {
  public:
   result<void> tell(const actor_address& to, const outbound_message& outbound) override {
-    if (refusal) return fail(*refusal, "as the test wants it");
+    if (refusal) return fail(*refusal, "failure requested by the test");
     byte_writer into;
     outbound.write(into);
     sent.push_back(fmt::format("{} {} {} bytes", to, outbound.name(), std::move(into).take().size()));
@@ -47,7 +47,7 @@ class kept_route final : public remote_route {
   }
   void watch(const death_watch& entry) override { watches.push_back(entry); }
   void unwatch(const death_watch& entry) override { std::erase(watches, entry); }
-  void stop(const actor_address& which, stop_when) override { stops.push_back(to_string(which)); }
+  void stop(const actor_address& target, stop_when) override { stops.push_back(to_string(target)); }
 
   std::optional<errc> refusal;
   std::vector<std::string> sent;
@@ -61,19 +61,19 @@ class remote : public ::testing::Test {
     t_.system.set_node({"here", node_incarnation{1}});
     t_.system.set_route(route_);
   }
-  actor_ref<talk> far(std::uint64_t incarnation = 9) {
+  actor_ref<talk> remote_peer(std::uint64_t incarnation = 9) {
     return *remote_ref<talk, talk_codec>(
         t_.system, {{"there", node_incarnation{5}}, "/user/peer", actor_incarnation{incarnation}});
   }
 
-  std::shared_ptr<kept_route> route_{std::make_shared<kept_route>()};
+  std::shared_ptr<recording_route> route_{std::make_shared<recording_route>()};
   test_system t_;
 };
 
-TEST_F(remote, ref_sends_what_it_is_told_by_the_route) {
-  const actor_ref<greeting> greetings = far();
+TEST_F(remote, ref_sends_its_messages_through_the_route) {
+  const actor_ref<greeting> greetings = remote_peer();
   greetings.tell({"hello"});
-  far().tell(farewell{});
+  remote_peer().tell(farewell{});
   EXPECT_EQ(route_->sent, (std::vector<std::string>{"there/user/peer#9 test.greeting 6 bytes",
                                                     "there/user/peer#9 test.farewell 0 bytes"}));
   EXPECT_TRUE(greetings.is_remote());
@@ -81,42 +81,42 @@ TEST_F(remote, ref_sends_what_it_is_told_by_the_route) {
 }
 
 TEST_F(remote, refs_are_equal_by_node_path_and_incarnations) {
-  EXPECT_EQ(far(), far());
-  EXPECT_NE(far(9), far(10));
-  EXPECT_EQ((std::unordered_set<any_ref>{far(), far(), far(10)}.size()), 2U);
-  const auto other_life =
+  EXPECT_EQ(remote_peer(), remote_peer());
+  EXPECT_NE(remote_peer(9), remote_peer(10));
+  EXPECT_EQ((std::unordered_set<any_ref>{remote_peer(), remote_peer(), remote_peer(10)}.size()), 2U);
+  const auto restarted =
       remote_ref<talk, talk_codec>(t_.system, {{"there", node_incarnation{6}}, "/user/peer", actor_incarnation{9}});
-  EXPECT_NE(far(), *other_life) << "a node restarted under its name is a different node";
-  probe<talk> near{t_.system};
-  EXPECT_NE(near.ref(), far());
-  EXPECT_LT(near.ref(), far()) << "the order is that of the nodes first";
+  EXPECT_NE(remote_peer(), *restarted) << "a node restarted under its name is a different node";
+  probe<talk> local{t_.system};
+  EXPECT_NE(local.ref(), remote_peer());
+  EXPECT_LT(local.ref(), remote_peer()) << "refs are ordered by node first";
 }
 
-TEST_F(remote, ref_that_cannot_be_served_makes_a_dead_letter_or_an_error) {
+TEST_F(remote, failed_send_makes_a_dead_letter_or_returns_an_error) {
   route_->refusal = errc::limit_exceeded;
-  far().tell(farewell{});
+  remote_peer().tell(farewell{});
   EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::mailbox_full), 1U);
-  EXPECT_EQ(far().try_tell(farewell{}).error().code, errc::limit_exceeded);
+  EXPECT_EQ(remote_peer().try_tell(farewell{}).error().code, errc::limit_exceeded);
   route_->refusal = errc::invalid_argument;
-  far().tell(farewell{});
+  remote_peer().tell(farewell{});
   EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unsendable), 1U);
-  EXPECT_EQ(far().try_tell(farewell{}).error().message,
+  EXPECT_EQ(remote_peer().try_tell(farewell{}).error().message,
             "the message for there/user/peer#9 is too large to send; shorten it or raise cluster.frame-bytes-max");
   route_->refusal = errc::unavailable;
-  far().tell(farewell{});
-  EXPECT_EQ(far().try_tell(farewell{}).error().code, errc::unavailable);
+  remote_peer().tell(farewell{});
+  EXPECT_EQ(remote_peer().try_tell(farewell{}).error().code, errc::unavailable);
   t_.system.set_route(nullptr);
-  far().tell(farewell{});
+  remote_peer().tell(farewell{});
   EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unreachable), 2U);
 }
 
-TEST_F(remote, actor_that_is_watched_brings_exactly_one_terminated) {
+TEST_F(remote, watch_delivers_exactly_one_terminated) {
   std::vector<any_ref> heard;
   const auto watcher = t_.system.spawn<std::variant<int, terminated>>(
       "w", [&](actor_context<std::variant<int, terminated>>& self, const std::variant<int, terminated>& message) {
         if (const auto* gone = std::get_if<terminated>(&message)) return heard.push_back(gone->ref);
-        if (std::get<int>(message) == 1) self.watch(far());
-        if (std::get<int>(message) == 2) self.unwatch(far());
+        if (std::get<int>(message) == 1) self.watch(remote_peer());
+        if (std::get<int>(message) == 2) self.unwatch(remote_peer());
       });
   watcher.tell(1);
   watcher.tell(1);
@@ -127,7 +127,7 @@ TEST_F(remote, actor_that_is_watched_brings_exactly_one_terminated) {
   kept.terminated();
   kept.terminated();
   t_.run();
-  EXPECT_EQ(heard, std::vector<any_ref>{far()});
+  EXPECT_EQ(heard, std::vector<any_ref>{remote_peer()});
 
   watcher.tell(1);
   watcher.tell(2);
@@ -138,8 +138,8 @@ TEST_F(remote, actor_that_is_watched_brings_exactly_one_terminated) {
   EXPECT_EQ(heard.size(), 1U) << "the watch has ended";
 }
 
-TEST_F(remote, watches_of_an_actor_end_with_it) {
-  const auto watcher = t_.system.spawn<int>("w", [&](actor_context<int>& self, int) { self.watch(far(), 1); });
+TEST_F(remote, watch_is_removed_when_the_watcher_stops) {
+  const auto watcher = t_.system.spawn<int>("w", [&](actor_context<int>& self, int) { self.watch(remote_peer(), 1); });
   watcher.tell(1);
   t_.run();
   EXPECT_EQ(route_->watches.size(), 1U);
@@ -152,7 +152,7 @@ TEST_F(remote, actor_without_a_route_counts_as_terminated) {
   t_.system.set_route(nullptr);
   std::vector<int> seen;
   const auto watcher = t_.system.spawn<int>("w", [&](actor_context<int>& self, int message) {
-    if (message == 0) self.watch(far(), 1);
+    if (message == 0) self.watch(remote_peer(), 1);
     seen.push_back(message);
   });
   watcher.tell(0);
@@ -162,7 +162,7 @@ TEST_F(remote, actor_without_a_route_counts_as_terminated) {
 
 TEST_F(remote, question_ends_when_the_node_is_gone) {
   auto answer = t_.system.ask<int>(
-      far(), [](const actor_ref<int>&) { return talk{farewell{}}; }, 1h);
+      remote_peer(), [](const actor_ref<int>&) { return talk{farewell{}}; }, 1h);
   ASSERT_EQ(route_->watches.size(), 1U);
   const auto watch = route_->watches[0];
   watch.terminated();
@@ -171,41 +171,41 @@ TEST_F(remote, question_ends_when_the_node_is_gone) {
   EXPECT_TRUE(route_->watches.empty());
 }
 
-TEST_F(remote, stop_goes_by_the_route) {
-  t_.system.stop(far());
+TEST_F(remote, stop_request_is_sent_through_the_route) {
+  t_.system.stop(remote_peer());
   EXPECT_EQ(route_->stops, std::vector<std::string>{"there/user/peer#9"});
 }
 
-TEST_F(remote, address_of_this_node_leads_to_the_actor_itself) {
-  probe<talk> near{t_.system, {.name = "near"}};
-  const auto address = near.ref().address();
+TEST_F(remote, local_address_resolves_to_the_local_actor) {
+  probe<talk> local{t_.system, {.name = "near"}};
+  const auto address = local.ref().address();
   EXPECT_EQ(to_string(address), "here/user/near#1");
-  const auto back = remote_ref<talk, talk_codec>(t_.system, address);
-  ASSERT_TRUE(back);
-  EXPECT_EQ(*back, near.ref());
-  EXPECT_TRUE(t_.system.owns(*back));
+  const auto resolved = remote_ref<talk, talk_codec>(t_.system, address);
+  ASSERT_TRUE(resolved);
+  EXPECT_EQ(*resolved, local.ref());
+  EXPECT_TRUE(t_.system.owns(*resolved));
   const auto narrow = t_.system.resolve<farewell>(address);
   ASSERT_TRUE(narrow);
   narrow->tell({});
   t_.run();
-  EXPECT_EQ(near.messages().size(), 1U);
+  EXPECT_EQ(local.messages().size(), 1U);
   EXPECT_EQ(t_.system.resolve<int>(address).error().code, errc::incompatible);
-  EXPECT_EQ(t_.system.resolve<talk>(far().address()).error().code, errc::invalid_argument);
+  EXPECT_EQ(t_.system.resolve<talk>(remote_peer().address()).error().code, errc::invalid_argument);
 }
 
 TEST_F(remote, address_of_a_stopped_actor_gives_a_stopped_ref) {
-  probe<talk> near{t_.system, {.name = "near"}};
-  const any_ref old = near.ref();
-  t_.system.stop(near.ref());
+  probe<talk> local{t_.system, {.name = "near"}};
+  const any_ref old = local.ref();
+  t_.system.stop(local.ref());
   t_.run();
   probe<talk> next{t_.system, {.name = "near"}};
-  const auto back = t_.system.resolve<talk>(old.address());
-  ASSERT_TRUE(back);
-  EXPECT_TRUE(back->is_stopped());
-  EXPECT_EQ(*back, old);
-  EXPECT_EQ(back->hash(), old.hash());
-  EXPECT_NE(*back, next.ref());
-  const actor_ref<greeting> narrow = *back;
+  const auto resolved = t_.system.resolve<talk>(old.address());
+  ASSERT_TRUE(resolved);
+  EXPECT_TRUE(resolved->is_stopped());
+  EXPECT_EQ(*resolved, old);
+  EXPECT_EQ(resolved->hash(), old.hash());
+  EXPECT_NE(*resolved, next.ref());
+  const actor_ref<greeting> narrow = *resolved;
   narrow.tell({"hello"});
   EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::stopped), 1U);
   EXPECT_TRUE(t_.system.resolve(old.address())->is_stopped());
@@ -214,15 +214,15 @@ TEST_F(remote, address_of_a_stopped_actor_gives_a_stopped_ref) {
 TEST_F(remote, answer_may_come_from_another_node_by_address) {
   actor_address reply_to;
   auto answer = t_.system.ask<int>(
-      far(),
+      remote_peer(),
       [&](const actor_ref<int>& to) {
         reply_to = to.address();
         return talk{greeting{"how many?"}};
       },
       1h);
-  const auto back = t_.system.resolve<int>(reply_to);
-  ASSERT_TRUE(back);
-  back->tell(3);
+  const auto resolved = t_.system.resolve<int>(reply_to);
+  ASSERT_TRUE(resolved);
+  resolved->tell(3);
   EXPECT_EQ(answer.get(), result<int>{3});
   EXPECT_TRUE(t_.system.resolve<int>(reply_to)->is_stopped());
 }

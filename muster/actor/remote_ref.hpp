@@ -35,8 +35,8 @@ class outbound final : public outbound_message {  // NOLINT(cppcoreguidelines-vi
 template <typename M, typename Codec>
 class remote_endpoint final : public remote_target {
  public:
-  remote_endpoint(std::shared_ptr<kernel_state> kernel, const actor_address& of)
-      : remote_target{std::move(kernel), of} {}
+  remote_endpoint(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
+      : remote_target{std::move(kernel), target_address} {}
 
   template <typename A>
   static tell_outcome accept(endpoint& to, A&& message, on_refusal otherwise) {
@@ -51,15 +51,15 @@ class remote_endpoint final : public remote_target {
 }  // namespace actor_kernel
 
 /// Returns the ref for an address that came from another node. A local address resolves as in `actor_system::resolve`,
-/// and may fail with `incompatible`. A remote ref serialises with `Codec::write`, and sends `Codec::name(message)`; for
-/// a variant that is the name of the alternative.
+/// and may fail with `incompatible`. A remote ref serialises each message with `Codec::write`, and sends
+/// `Codec::name(message)` as its type. For a variant, that is the name of the alternative that it holds.
 template <typename M, typename Codec>
 requires message_writer<Codec, M>
 [[nodiscard]] result<actor_ref<M>> remote_ref(const actor_system& system, const actor_address& address) {
   if (address.node == system.node()) return system.template resolve<M>(address);
-  using far = actor_kernel::remote_endpoint<M, Codec>;
-  return actor_kernel::refs::typed<M>(actor_kernel::endpoint_ptr{new far{system.kernel(), address}},
-                                      &far::template accept<M>);
+  using endpoint_type = actor_kernel::remote_endpoint<M, Codec>;
+  return actor_kernel::refs::typed<M>(actor_kernel::endpoint_ptr{new endpoint_type{system.kernel(), address}},
+                                      &endpoint_type::template accept<M>);
 }
 
 }  // namespace muster

@@ -12,22 +12,22 @@ namespace {
 using namespace std::chrono_literals;
 
 /// Records its messages and its stop.
-class noting : public actor<int> {
+class recorder : public actor<int> {
  public:
-  explicit noting(std::vector<std::string>& in) : in_{in} {}
-  void receive(context& self, int message) override { in_.push_back(fmt::format("{}: {}", self.path(), message)); }
-  void on_stop(context& self) override { in_.push_back(self.path()); }
+  explicit recorder(std::vector<std::string>& lines) : lines_{lines} {}
+  void receive(context& self, int message) override { lines_.push_back(fmt::format("{}: {}", self.path(), message)); }
+  void on_stop(context& self) override { lines_.push_back(self.path()); }
 
  private:
-  std::vector<std::string>& in_;
+  std::vector<std::string>& lines_;
 };
 
 TEST(shutdown, drains_user_actors_then_stops_system_actors_newest_first) {
   std::vector<std::string> order;
   test_system t;
-  t.system.spawn_system<noting>("cluster", std::ref(order));
-  t.system.spawn_system<noting>("cluster/receptionist", std::ref(order));
-  const auto api = t.system.spawn<noting>("api", std::ref(order));
+  t.system.spawn_system<recorder>("cluster", std::ref(order));
+  t.system.spawn_system<recorder>("cluster/receptionist", std::ref(order));
+  const auto api = t.system.spawn<recorder>("api", std::ref(order));
   api.tell(1);
   api.tell(2);
   EXPECT_TRUE(t.system.shutdown(1s));
@@ -35,20 +35,20 @@ TEST(shutdown, drains_user_actors_then_stops_system_actors_newest_first) {
                                              "/system/cluster/receptionist", "/system/cluster"}));
   EXPECT_TRUE(t.system.has_stopped());
   EXPECT_EQ(t.system.actor_count(), 0U);
-  EXPECT_EQ(t.executor->now(), instant{}) << "nothing had to be waited for";
+  EXPECT_EQ(t.executor->now(), instant{}) << "the shutdown took no virtual time";
 }
 
-TEST(shutdown, of_an_empty_system_ends_at_once_and_may_be_repeated) {
+TEST(shutdown, of_an_empty_system_succeeds_and_may_be_repeated) {
   test_system t;
   EXPECT_TRUE(t.system.shutdown(1s));
   EXPECT_TRUE(t.system.shutdown(1s));
 }
 
-TEST(shutdown, takes_no_more_actors_but_lets_those_that_live_have_children) {
+TEST(shutdown, refuses_new_top_level_actors_but_allows_children) {
   std::vector<std::string> order;
   test_system t;
   const auto parent = t.system.spawn<int>("parent", [&order](actor_context<int>& self, int) {
-    order.emplace_back(self.try_spawn<noting>("child", std::ref(order)) ? "made" : "refused");
+    order.emplace_back(self.try_spawn<recorder>("child", std::ref(order)) ? "made" : "refused");
   });
   parent.tell(1);
   t.system.begin_shutdown();
@@ -61,7 +61,7 @@ TEST(shutdown, takes_no_more_actors_but_lets_those_that_live_have_children) {
   EXPECT_EQ(order, (std::vector<std::string>{"made", "/user/parent/child"}));
 }
 
-TEST(shutdown, drops_what_waits_when_the_time_for_draining_is_over) {
+TEST(shutdown, drops_queued_messages_when_the_time_for_draining_is_over) {
   test_system t;
   int handled = 0;
   const auto slow = t.system.spawn<int>({.name = "slow", .batch_max = 1}, [&](int) {
@@ -80,11 +80,11 @@ TEST(shutdown, drops_what_waits_when_the_time_for_draining_is_over) {
 TEST(shutdown, stops_system_actors_although_a_user_actor_stays_busy) {
   std::vector<std::string> order;
   test_system t;
-  t.system.spawn_system<noting>("cluster", std::ref(order));
-  t.system.spawn_system<noting>("cluster/receptionist", std::ref(order));
-  t.system.spawn<noting>("api", std::ref(order));
+  t.system.spawn_system<recorder>("cluster", std::ref(order));
+  t.system.spawn_system<recorder>("cluster/receptionist", std::ref(order));
+  t.system.spawn<recorder>("api", std::ref(order));
   result<void> outcome;
-  // All of it happens while this one is busy.
+  // This actor calls `shutdown` itself, so it is busy during the whole shutdown.
   t.system.spawn<int>("busy", [&](int) { outcome = t.system.shutdown(20s); }).tell(1);
   t.run();
   ASSERT_FALSE(outcome);
@@ -106,16 +106,16 @@ TEST(shutdown, does_not_wait_for_timers_or_backoffs) {
   EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
-TEST(shutdown, happens_with_the_systems_end) {
+TEST(shutdown, is_run_by_the_destructor_of_the_system) {
   std::vector<std::string> order;
   {
     test_system t;
-    t.system.spawn<noting>("api", std::ref(order)).tell(1);
+    t.system.spawn<recorder>("api", std::ref(order)).tell(1);
   }
   EXPECT_EQ(order, (std::vector<std::string>{"/user/api: 1", "/user/api"}));
 }
 
-TEST(shutdown, uses_the_log_no_more_afterwards) {
+TEST(shutdown, ends_all_writes_to_the_log) {
   actor_ref<int> kept;
   test_system t;
   kept = t.system.spawn<int>("kept", [](int) {});

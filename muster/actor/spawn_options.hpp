@@ -12,8 +12,8 @@
 namespace muster {
 
 /// Limits the messages queued for an actor. When the mailbox is full, `try_tell` fails with `limit_exceeded` and `tell`
-/// makes a dead letter. Stop requests, `terminated`, timers and answers to the actor's asks are never counted or
-/// refused.
+/// makes a dead letter. Stop requests, `terminated`, timers and answers to the actor's asks do not count towards the
+/// limit and are never refused.
 struct mailbox_options {
   /// Both values behave the same. They exist for source compatibility.
   enum class overflow : std::uint8_t { drop_newest, refuse };
@@ -30,8 +30,8 @@ enum class actor_threads : std::uint8_t {
 };
 
 struct spawn_options {
-  /// The last part of the path, unique among living siblings. If it is empty, a name is generated. With `spawn_system`
-  /// it may have several parts: "cluster/receptionist".
+  /// The last part of the path, unique among the running actors with the same parent. If it is empty, a name is
+  /// generated. With `spawn_system` it may have several parts: "cluster/receptionist".
   std::string name{};
   mailbox_options mailbox{};
   supervision on_failure{};
@@ -41,7 +41,7 @@ struct spawn_options {
   /// next on the same thread, so a chain of brief actors wakes no other thread. An idle brief system actor may even run
   /// inside `tell`, if the message's type has `teller_may_handle`.
   bool is_brief{false};
-  /// Ignored by an executor without threads, such as that of test_system.hpp.
+  /// The threads that run the actor. An executor without threads (see test_system.hpp) ignores this option.
   actor_threads threads{actor_threads::shared};
 };
 

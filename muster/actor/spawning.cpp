@@ -9,7 +9,7 @@ namespace muster::actor_kernel {
 namespace {
 
 result<void> check_names(std::string_view names, cell::level at) {
-  // Only the system's own actors have paths of several parts.
+  // Only the name of a system actor may have several parts, separated by slashes.
   while (at == cell::level::system) {
     const auto slash = names.find('/');
     if (slash == std::string_view::npos) break;
@@ -53,7 +53,7 @@ result<cell::init_args> prepare(const place& where, const spawn_options& options
       .kernel = where.kernel,
       .parent = where.parent,
       .at = where.at,
-      // A chosen name cannot contain '$', so generated names never collide with one.
+      // A user's name cannot contain '$', so it never collides with a generated name.
       .path = options.name.empty() ? fmt::format("{}/${}", prefix_of(where), incarnation.value())
                                    : fmt::format("{}/{}", prefix_of(where), options.name),
       .incarnation = incarnation,

@@ -9,7 +9,8 @@
 namespace muster {
 
 /// The reaction to an exception from an actor's constructor, `on_start`, `receive` or a reply callback. The failure is
-/// always logged with path, types and cause, and the message that caused it is dropped.
+/// always logged with the actor's path and type, the message type and the cause, and the message that caused it is
+/// dropped.
 struct supervision {
   enum class action : std::uint8_t {
     stop,  ///< the actor stops, and its watchers are notified
@@ -22,7 +23,7 @@ struct supervision {
   /// The most restarts within `window`. One more failure stops the actor.
   std::size_t restarts_max{10};
   duration window{std::chrono::minutes{1}};
-  /// Pause before the new instance; messages wait in the mailbox meanwhile.
+  /// The delay before the new instance is created. Messages stay queued during this time.
   duration backoff{0};
 };
 

@@ -23,25 +23,25 @@ struct instance_history {
   std::vector<int> handled{};
 };
 
-/// Handles numbers; fails on one below zero.
+/// Records the numbers that it receives, and throws on a negative number.
 class fragile : public actor<int> {
  public:
-  explicit fragile(instance_history& in) : in_{in} { ++in_.made; }
-  ~fragile() override { ++in_.destroyed; }
+  explicit fragile(instance_history& history) : history_{history} { ++history_.made; }
+  ~fragile() override { ++history_.destroyed; }
   void on_start(context&) override {
-    if (in_.fail_starts > 0) {
-      --in_.fail_starts;
+    if (history_.fail_starts > 0) {
+      --history_.fail_starts;
       throw std::runtime_error{"no start"};
     }
   }
   void receive(context&, int message) override {
     if (message < 0) throw std::runtime_error{fmt::format("cannot take {}", message)};
-    in_.handled.push_back(message);
+    history_.handled.push_back(message);
   }
-  void on_stop(context&) override { ++in_.stopped; }
+  void on_stop(context&) override { ++history_.stopped; }
 
  private:
-  instance_history& in_;
+  instance_history& history_;
 };
 
 spawn_options restarting(std::size_t restarts_max = 10, duration backoff = 0s) {
@@ -52,25 +52,25 @@ spawn_options restarting(std::size_t restarts_max = 10, duration backoff = 0s) {
                          .backoff = backoff}};
 }
 
-TEST(supervision, stops_an_actor_that_fails_and_leaves_the_rest_to_the_dead_letters) {
-  instance_history s;
+TEST(supervision, stops_a_failed_actor_and_turns_its_queued_messages_into_dead_letters) {
+  instance_history history;
   test_system t;
-  const auto ref = t.system.spawn<fragile>("fragile", std::ref(s));
+  const auto ref = t.system.spawn<fragile>("fragile", std::ref(history));
   ref.tell(1);
   ref.tell(-1);
   ref.tell(2);
   t.run();
-  EXPECT_EQ(s.handled, std::vector{1});
-  EXPECT_EQ(s.stopped, 1);
-  EXPECT_EQ(s.destroyed, 1);
+  EXPECT_EQ(history.handled, std::vector{1});
+  EXPECT_EQ(history.stopped, 1);
+  EXPECT_EQ(history.destroyed, 1);
   EXPECT_TRUE(ref.is_stopped());
   EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
 TEST(supervision, logs_a_failure_with_path_type_cause_and_consequence) {
-  instance_history s;
+  instance_history history;
   test_system t;
-  t.system.spawn<fragile>("fragile", std::ref(s)).tell(-7);
+  t.system.spawn<fragile>("fragile", std::ref(history)).tell(-7);
   t.run();
   EXPECT_EQ(t.log.values("actor_failed", "actor"), std::vector<std::string>{"test/user/fragile#1"});
   EXPECT_EQ(t.log.values("actor_failed", "cause"), std::vector<std::string>{"cannot take -7"});
@@ -89,22 +89,22 @@ TEST(supervision, treats_any_thrown_type_as_a_failure) {
 }
 
 TEST(supervision, restart_keeps_the_ref_and_the_queued_messages) {
-  instance_history s;
+  instance_history history;
   test_system t;
-  const auto ref = t.system.spawn<fragile>(restarting(), std::ref(s));
+  const auto ref = t.system.spawn<fragile>(restarting(), std::ref(history));
   for (const int message : {1, -1, 2, -2, 3}) {
     ref.tell(message);
   }
   t.run();
-  EXPECT_EQ(s.handled, (std::vector{1, 2, 3}));
-  EXPECT_EQ(s.made, 3);
-  EXPECT_EQ(s.destroyed, 2);
-  EXPECT_EQ(s.stopped, 0) << "a restart is no stop";
+  EXPECT_EQ(history.handled, (std::vector{1, 2, 3}));
+  EXPECT_EQ(history.made, 3);
+  EXPECT_EQ(history.destroyed, 2);
+  EXPECT_EQ(history.stopped, 0) << "a restart does not call on_stop";
   EXPECT_FALSE(ref.is_stopped());
   EXPECT_EQ(t.system.dead_letters().count(), 0U);
 }
 
-TEST(supervision, begins_a_restarted_function_as_it_was_given) {
+TEST(supervision, restarts_a_function_with_its_initial_state) {
   test_system t;
   std::vector<int> counts;
   const auto ref = t.system.spawn<int>(restarting(), [&counts, count = 0](int message) mutable {
@@ -119,9 +119,9 @@ TEST(supervision, begins_a_restarted_function_as_it_was_given) {
 }
 
 TEST(supervision, stops_an_actor_that_fails_too_often_within_the_window) {
-  instance_history s;
+  instance_history history;
   test_system t;
-  const auto ref = t.system.spawn<fragile>(restarting(2), std::ref(s));
+  const auto ref = t.system.spawn<fragile>(restarting(2), std::ref(history));
   for (int i = 0; i < 2; ++i) {
     ref.tell(-1);
   }
@@ -132,58 +132,58 @@ TEST(supervision, stops_an_actor_that_fails_too_often_within_the_window) {
     ref.tell(-1);
   }
   t.run();
-  EXPECT_FALSE(ref.is_stopped()) << "the first failures are long ago";
+  EXPECT_FALSE(ref.is_stopped()) << "the first two failures are outside the window";
   ref.tell(-1);
   t.run();
   EXPECT_TRUE(ref.is_stopped());
   EXPECT_EQ(t.log.values("actor_failed", "then").back(), "stop");
 }
 
-TEST(supervision, counts_failures_to_start_and_comes_to_an_end) {
+TEST(supervision, counts_failed_starts_towards_the_restart_limit) {
   test_system t;
-  instance_history s{.fail_starts = 1000};
-  const auto ref = t.system.spawn<fragile>(restarting(3), std::ref(s));
+  instance_history history{.fail_starts = 1000};
+  const auto ref = t.system.spawn<fragile>(restarting(3), std::ref(history));
   ref.tell(1);
   t.run();
-  EXPECT_EQ(s.made, 4);
-  EXPECT_EQ(s.destroyed, 4);
+  EXPECT_EQ(history.made, 4);
+  EXPECT_EQ(history.destroyed, 4);
   EXPECT_TRUE(ref.is_stopped());
   EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
 TEST(supervision, keeps_messages_and_their_order_during_the_backoff) {
-  instance_history s;
+  instance_history history;
   test_system t;
-  const auto ref = t.system.spawn<fragile>(restarting(10, 5s), std::ref(s));
+  const auto ref = t.system.spawn<fragile>(restarting(10, 5s), std::ref(history));
   ref.tell(-1);
   ref.tell(1);
   t.run();
   ref.tell(2);
   t.run();
-  EXPECT_TRUE(s.handled.empty());
-  EXPECT_EQ(s.made, 1);
+  EXPECT_TRUE(history.handled.empty());
+  EXPECT_EQ(history.made, 1);
   t.advance(4s);
-  EXPECT_EQ(s.made, 1);
+  EXPECT_EQ(history.made, 1);
   t.advance(1s);
-  EXPECT_EQ(s.made, 2);
+  EXPECT_EQ(history.made, 2);
   ref.tell(3);
   t.run();
-  EXPECT_EQ(s.handled, (std::vector{1, 2, 3}));
+  EXPECT_EQ(history.handled, (std::vector{1, 2, 3}));
 }
 
 TEST(supervision, can_stop_an_actor_during_its_backoff) {
-  instance_history s;
+  instance_history history;
   test_system t;
-  const auto ref = t.system.spawn<fragile>(restarting(10, 5s), std::ref(s));
+  const auto ref = t.system.spawn<fragile>(restarting(10, 5s), std::ref(history));
   ref.tell(-1);
   ref.tell(1);
   t.run();
   t.system.stop(ref);
   t.run();
   EXPECT_TRUE(ref.is_stopped());
-  EXPECT_EQ(s.stopped, 0) << "there was no instance to tell";
+  EXPECT_EQ(history.stopped, 0) << "there was no instance on which to call on_stop";
   t.advance(1min);
-  EXPECT_EQ(s.made, 1);
+  EXPECT_EQ(history.made, 1);
   EXPECT_EQ(t.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
@@ -213,13 +213,13 @@ TEST(supervision, restart_ends_timers_watches_asks_and_children) {
   t.run();
   t.advance(10s);
   EXPECT_EQ(seen, std::vector{1}) << "neither timer nor answer of the first instance reaches the second";
-  EXPECT_TRUE(t.system.find("/user/fragile/child")) << "the second one has its own child under the same name";
+  EXPECT_TRUE(t.system.find("/user/fragile/child")) << "the second instance has a new child of the same name";
   t.system.stop(slow.ref());
   t.run();
-  EXPECT_EQ(seen, (std::vector{1, 100})) << "the second one's watch is its own";
+  EXPECT_EQ(seen, (std::vector{1, 100})) << "only the second instance's watch is still active";
 }
 
-TEST(supervision, lets_an_actor_stop_whose_last_function_fails) {
+TEST(supervision, stops_an_actor_even_if_on_stop_throws) {
   test_system t;
   struct throwing : actor<int> {
     void receive(context&, int) override {}

@@ -43,9 +43,9 @@ class manual_executor final : public actor_executor {
   /// Runs one turn. Returns false if none is scheduled.
   bool step() {
     if (waiting_.empty()) return false;
-    const std::size_t which = random_ ? random_->below(waiting_.size()) : 0;
-    runnable* next = waiting_[which];
-    waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(which));
+    const std::size_t index = random_ ? random_->below(waiting_.size()) : 0;
+    runnable* next = waiting_[index];
+    waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(index));
     next->run();
     return true;
   }
@@ -55,11 +55,11 @@ class manual_executor final : public actor_executor {
     constexpr std::size_t turns_max = 10'000'000;
     std::size_t turns = 0;
     while (step()) {
-      MUSTER_INVARIANT(++turns < turns_max, "the actors of a test come to rest");
+      MUSTER_INVARIANT(++turns < turns_max, "the actors of a test must become idle");
     }
     return turns;
   }
-  /// Runs turns and due alarms until `done` holds or `deadline` is reached.
+  /// Runs turns and alarms, advancing the time, until `done` returns true or `deadline` is reached.
   bool run_until(const std::function<bool()>& done, instant deadline) {
     while (!done()) {
       // An actor that simulates slow work may have advanced the time past the deadline.
@@ -93,9 +93,9 @@ class kept_log final : public event_log {
   /// The values of that key in the events of that name, in their order.
   [[nodiscard]] std::vector<std::string> values(std::string_view name, std::string_view key) const {
     std::vector<std::string> out;
-    for (const auto& one : events) {
-      for (const auto& field : one.fields) {
-        if (one.name == name && field.key == key) out.push_back(field.value);
+    for (const auto& entry : events) {
+      for (const auto& field : entry.fields) {
+        if (entry.name == name && field.key == key) out.push_back(field.value);
       }
     }
     return out;
@@ -113,10 +113,11 @@ class test_system {
  public:
   explicit test_system(std::string name = "test", std::optional<std::uint64_t> seed = std::nullopt,
                        actor_system_options options = {})
-      : executor{std::make_shared<manual_executor>(seed)}, system{std::move(name), filled(std::move(options))} {}
+      : executor{std::make_shared<manual_executor>(seed)},
+        system{std::move(name), with_test_defaults(std::move(options))} {}
 
   std::size_t run() { return executor->run(); }
-  /// Advances the time, running all turns and timers on the way.
+  /// Advances the time, and runs all turns and timers that fall into that period.
   void advance(duration by) {
     (void)executor->run_until([] { return false; }, executor->now() + by);
   }
@@ -129,7 +130,7 @@ class test_system {
   actor_system system;
 
  private:
-  actor_system_options filled(actor_system_options options) {
+  actor_system_options with_test_defaults(actor_system_options options) {
     options.runs_on = executor;
     options.log = &log;
     return options;
@@ -140,8 +141,8 @@ class test_system {
 template <typename M>
 class probe {
  public:
-  explicit probe(actor_system& in, const spawn_options& options = {})
-      : ref_{in.spawn<M>(options, [kept = kept_](M message) { kept->push_back(std::move(message)); })} {}
+  explicit probe(actor_system& owner, const spawn_options& options = {})
+      : ref_{owner.spawn<M>(options, [kept = kept_](M message) { kept->push_back(std::move(message)); })} {}
 
   [[nodiscard]] const actor_ref<M>& ref() const noexcept { return ref_; }
   [[nodiscard]] const std::vector<M>& messages() const noexcept { return *kept_; }

@@ -5,33 +5,34 @@
 
 namespace muster::actor_kernel {
 
-void timer_queue::set_alarm(waiting& of) {
-  // Only move the alarm earlier. The alarm of a cancelled timer is harmless: it sets the next one.
-  if (of.timers.empty() || of.timers.begin()->first.due >= of.alarm) return;
-  of.alarm = of.timers.begin()->first.due;
+void timer_queue::set_alarm(waiting& locked) {
+  // Only move the alarm earlier. An alarm for a cancelled timer is harmless, because `run` then just sets the next
+  // alarm.
+  if (locked.timers.empty() || locked.timers.begin()->first.due >= locked.alarm) return;
+  locked.alarm = locked.timers.begin()->first.due;
   // Call under the lock, so that concurrent calls reach the executor in order. `wake_at` runs no turn.
-  executor_.wake_at(of.alarm, shared_from_this());
+  executor_.wake_at(locked.alarm, shared_from_this());
 }
 
 void timer_queue::add(const timer_key& key, endpoint_ptr target) {
-  waiting_.with([&](waiting& all) {
-    if (all.closed) return;
-    all.timers.emplace(key, std::move(target));
-    set_alarm(all);
+  waiting_.with([&](waiting& locked) {
+    if (locked.closed) return;
+    locked.timers.emplace(key, std::move(target));
+    set_alarm(locked);
   });
 }
 
 void timer_queue::cancel(const timer_key& key) {
   // This may be the last reference to the timer's owner, so release it outside the lock.
   std::map<timer_key, endpoint_ptr>::node_type cancelled;
-  waiting_.with([&](waiting& all) { cancelled = all.timers.extract(key); });
+  waiting_.with([&](waiting& locked) { cancelled = locked.timers.extract(key); });
 }
 
 void timer_queue::close() {
   std::map<timer_key, endpoint_ptr> dropped;
-  waiting_.with([&](waiting& all) {
-    all.closed = true;
-    dropped.swap(all.timers);
+  waiting_.with([&](waiting& locked) {
+    locked.closed = true;
+    dropped.swap(locked.timers);
     executor_.wake_at(instant_never, shared_from_this());
   });
 }
@@ -39,15 +40,15 @@ void timer_queue::close() {
 void timer_queue::run() noexcept {
   const instant now = executor_.now();
   std::vector<std::pair<std::uint64_t, endpoint_ptr>> due;
-  waiting_.with([&](waiting& all) {
-    if (all.closed) return;
-    while (!all.timers.empty() && all.timers.begin()->first.due <= now) {
-      auto first = all.timers.begin();
+  waiting_.with([&](waiting& locked) {
+    if (locked.closed) return;
+    while (!locked.timers.empty() && locked.timers.begin()->first.due <= now) {
+      auto first = locked.timers.begin();
       due.emplace_back(first->first.number, std::move(first->second));
-      all.timers.erase(first);
+      locked.timers.erase(first);
     }
-    all.alarm = instant_never;
-    set_alarm(all);
+    locked.alarm = instant_never;
+    set_alarm(locked);
   });
   for (const auto& [number, target] : due) {
     // Let the previous timer's actor start without waiting for this loop.

@@ -11,7 +11,7 @@
 
 namespace muster::actor_kernel {
 
-/// Names a timer: unique within a system. Timers that are due at the same instant go off in the order of their numbers.
+/// Identifies a timer within a system. Timers that expire at the same instant fire in the order of their numbers.
 struct timer_key {
   instant due{};
   std::uint64_t number{0};
@@ -24,14 +24,15 @@ struct timer_key {
   return delay >= instant_never - now ? instant_never : now + delay;
 }
 
-/// All timers of a system, on one alarm of its executor. Any thread.
+/// Holds all timers of a system. They share one *alarm*, which is a request to the executor's `wake_at`. Any thread may
+/// use it.
 class timer_queue final : public runnable, public std::enable_shared_from_this<timer_queue> {
  public:
-  explicit timer_queue(actor_executor& on) noexcept : runnable{turn_kind::system}, executor_{on} {}
+  explicit timer_queue(actor_executor& runs_on) noexcept : runnable{turn_kind::system}, executor_{runs_on} {}
 
   /// `target->handle_alarm(key.number)` is called once, at `key.due` or soon after.
   void add(const timer_key& key, endpoint_ptr target);
-  /// Does nothing if the timer has fired. Its owner must ignore that alarm.
+  /// Does nothing if the timer has already fired. The timer's owner must then ignore the call of `handle_alarm`.
   void cancel(const timer_key& key);
   /// Drops all timers and ignores new ones.
   void close();
@@ -46,7 +47,7 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
     bool closed{false};
   };
 
-  void set_alarm(waiting& of);
+  void set_alarm(waiting& locked);
 
   actor_executor& executor_;
   guarded<waiting> waiting_;

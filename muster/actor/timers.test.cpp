@@ -32,7 +32,7 @@ class timers : public ::testing::Test {
   test_system t_;
 };
 
-TEST_F(timers, go_off_once_when_they_are_due) {
+TEST_F(timers, fire_once_after_their_delay) {
   start([](context& self) { self.after(2s, 7); });
   t_.advance(1999ms);
   EXPECT_TRUE(seen_.empty());
@@ -42,7 +42,7 @@ TEST_F(timers, go_off_once_when_they_are_due) {
   EXPECT_EQ(seen_.size(), 1U);
 }
 
-TEST_F(timers, go_off_in_the_order_of_their_times_then_of_their_setting) {
+TEST_F(timers, fire_in_order_of_expiry_and_then_of_creation) {
   start([](context& self) {
     self.after(2s, 3);
     self.after(1s, 1);
@@ -53,7 +53,7 @@ TEST_F(timers, go_off_in_the_order_of_their_times_then_of_their_setting) {
   EXPECT_EQ(seen_, (std::vector{10, 1, 2, 3}));
 }
 
-TEST_F(timers, that_repeat_go_off_after_each_period_until_cancelled) {
+TEST_F(timers, that_repeat_fire_after_each_period_until_cancelled) {
   timer_id ticking;
   start([&](context& self) { ticking = self.every(1s, 5); },
         [&](context& self, int) {
@@ -72,12 +72,12 @@ TEST_F(timers, that_repeat_skip_missed_ticks) {
         });
   t_.advance(1s);
   EXPECT_EQ(t_.executor->now().time_since_epoch(), 4500ms);
-  EXPECT_EQ(seen_.size(), 1U + 1U) << "the ticks at 2, 3 and 4 s are one";
+  EXPECT_EQ(seen_.size(), 1U + 1U) << "the ticks at 2, 3 and 4 s are merged into one";
   t_.advance(500ms);
-  EXPECT_EQ(seen_.size(), 3U) << "the rhythm is kept";
+  EXPECT_EQ(seen_.size(), 3U) << "the next tick comes on schedule, at 5 s";
 }
 
-TEST_F(timers, that_are_cancelled_never_come_even_when_they_were_due) {
+TEST_F(timers, that_are_cancelled_deliver_nothing_even_if_already_expired) {
   timer_id other;
   start(
       [&](context& self) {
@@ -89,7 +89,7 @@ TEST_F(timers, that_are_cancelled_never_come_even_when_they_were_due) {
   EXPECT_EQ(seen_, std::vector{1});
 }
 
-TEST_F(timers, that_have_gone_off_cannot_be_cancelled) {
+TEST_F(timers, that_have_fired_cannot_be_cancelled) {
   timer_id once;
   start([&](context& self) { once = self.after(1s, 1); },
         [&](context& self, int) {

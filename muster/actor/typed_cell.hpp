@@ -1,6 +1,6 @@
 #pragma once
 
-// Included by actor.hpp, whose declarations it completes.
+// Defines the templates that actor.hpp declares. Include actor.hpp instead of this file.
 
 #include <functional>
 #include <memory>
@@ -32,7 +32,7 @@ template <typename M>
 template <typename M>
 class typed_cell;
 
-/// Delivers its message once, by a move.
+/// Delivers its message once, by moving it.
 template <typename M>
 class message_envelope final : public envelope {
  public:
@@ -112,7 +112,7 @@ class typed_cell final : public cell {
     return nullptr;
   }
 
-  /// On the turn, while there is an instance.
+  /// Passes a message to the instance, which must exist. Call it only during the actor's turn.
   void receive(M&& message) { instance_->receive(context_, std::move(message)); }
 
   using cell::publish_unhandled;
@@ -174,7 +174,7 @@ result<actor_ref<M>> spawn_at(const place& where, const spawn_options& options, 
   return refs::typed<M>(made, &typed_cell<M>::template accept<M>);
 }
 
-/// Instances of the class A, each made of the same arguments.
+/// Creates instances of the class A, each from the same constructor arguments.
 template <typename A, typename... Args>
 class instances_of final : public instance_source<typename A::message_type> {
  public:
@@ -197,7 +197,7 @@ class instances_of final : public instance_source<typename A::message_type> {
   std::tuple<Args...> arguments_;
 };
 
-/// An actor that is one function.
+/// An actor that calls one function for each message.
 template <typename M, typename Function>
 class function_actor final : public actor<M> {
  public:
@@ -206,7 +206,8 @@ class function_actor final : public actor<M> {
     if constexpr (std::is_invocable_v<Function&, actor_context<M>&, M>) {
       std::invoke(function_, self, std::move(message));
     } else {
-      static_assert(std::is_invocable_v<Function&, M>, "the function of an actor takes (self, message) or (message)");
+      static_assert(std::is_invocable_v<Function&, M>,
+                    "the function of an actor must take (self, message) or (message)");
       std::invoke(function_, std::move(message));
     }
   }
@@ -225,10 +226,10 @@ auto spawning<Where>::start(const place& where, const spawn_options& options, Ar
             std::in_place, std::forward<Args>(args)...));
   } else {
     static_assert(sizeof...(Args) == 1,
-                  "spawn<an actor's class>(name, its arguments) or spawn<message>(name, function)");
-    using made = instances_of<function_actor<T, std::decay_t<Args>...>, std::decay_t<Args>...>;
+                  "use spawn<ActorClass>(name, constructor arguments) or spawn<Message>(name, function)");
+    using source_type = instances_of<function_actor<T, std::decay_t<Args>...>, std::decay_t<Args>...>;
     return spawn_at<T>(where, options, type_of<T>.in_log,
-                       make_as<instance_source<T>, made>(std::in_place, std::forward<Args>(args)...));
+                       make_as<instance_source<T>, source_type>(std::in_place, std::forward<Args>(args)...));
   }
 }
 
@@ -292,8 +293,8 @@ void actor_context<M>::watch(const any_ref& target) {
 }
 
 template <typename M>
-void actor_context<M>::watch(const any_ref& target, M news) {
-  cell_.watch(target, actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(news)));
+void actor_context<M>::watch(const any_ref& target, M notification) {
+  cell_.watch(target, actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(notification)));
 }
 
 template <typename M>
@@ -309,14 +310,14 @@ timer_id actor_context<M>::after(duration delay, M message) {
 
 template <typename M>
 timer_id actor_context<M>::every(duration period, M message) requires std::copy_constructible<M> {
-  MUSTER_INVARIANT(period > duration{0}, "a timer that repeats has a period");
+  MUSTER_INVARIANT(period > duration{0}, "the period of a repeating timer must be above zero");
   return cell_.set_timer(period, period,
                          actor_kernel::make_envelope<actor_kernel::repeated_envelope<M>>(std::move(message)));
 }
 
 template <typename M>
-bool actor_context<M>::cancel(timer_id which) {
-  return cell_.cancel_timer(which);
+bool actor_context<M>::cancel(timer_id id) {
+  return cell_.cancel_timer(id);
 }
 
 template <typename M>

@@ -21,9 +21,9 @@ struct end_watch {
 using watcher_message = std::variant<begin_watch, end_watch, int, terminated>;
 
 /// Watches actors on request and records each `terminated`.
-class noting_watcher : public actor<watcher_message> {
+class recording_watcher : public actor<watcher_message> {
  public:
-  explicit noting_watcher(std::vector<std::string>& heard) : heard_{heard} {}
+  explicit recording_watcher(std::vector<std::string>& heard) : heard_{heard} {}
   void receive(context& self, watcher_message message) override {
     if (const auto* begun = std::get_if<begin_watch>(&message)) self.watch(begun->target);
     if (const auto* ended = std::get_if<end_watch>(&message)) self.unwatch(ended->target);
@@ -39,12 +39,12 @@ class watch : public ::testing::Test {
  protected:
   std::vector<std::string> heard_;
   test_system t_;
-  actor_ref<watcher_message> watcher_{t_.system.spawn<noting_watcher>("watcher", std::ref(heard_))};
+  actor_ref<watcher_message> watcher_{t_.system.spawn<recording_watcher>("watcher", std::ref(heard_))};
   probe<int> watched_{t_.system, {.name = "watched"}};
   const std::vector<std::string> once_{"/user/watched"};
 };
 
-TEST_F(watch, brings_exactly_one_terminated_when_the_watched_one_stops) {
+TEST_F(watch, delivers_exactly_one_terminated_when_the_target_stops) {
   watcher_.tell(begin_watch{watched_.ref()});
   t_.run();
   EXPECT_TRUE(heard_.empty());
@@ -54,7 +54,7 @@ TEST_F(watch, brings_exactly_one_terminated_when_the_watched_one_stops) {
   EXPECT_EQ(heard_, once_);
 }
 
-TEST_F(watch, of_one_that_has_stopped_brings_terminated_at_once) {
+TEST_F(watch, of_a_stopped_actor_delivers_terminated_immediately) {
   t_.system.stop(watched_.ref());
   t_.run();
   watcher_.tell(begin_watch{watched_.ref()});
@@ -62,13 +62,13 @@ TEST_F(watch, of_one_that_has_stopped_brings_terminated_at_once) {
   EXPECT_EQ(heard_, once_);
 }
 
-TEST_F(watch, of_a_null_ref_brings_terminated_at_once) {
+TEST_F(watch, of_a_null_ref_delivers_terminated_immediately) {
   watcher_.tell(begin_watch{});
   t_.run();
   EXPECT_EQ(heard_, std::vector<std::string>{"(null)"});
 }
 
-TEST_F(watch, twice_is_watch_once) {
+TEST_F(watch, called_twice_delivers_one_terminated) {
   watcher_.tell(begin_watch{watched_.ref()});
   watcher_.tell(begin_watch{watched_.ref()});
   t_.system.stop(watched_.ref());
@@ -76,7 +76,7 @@ TEST_F(watch, twice_is_watch_once) {
   EXPECT_EQ(heard_, once_);
 }
 
-TEST_F(watch, that_was_ended_brings_nothing) {
+TEST_F(watch, delivers_nothing_after_unwatch) {
   watcher_.tell(begin_watch{watched_.ref()});
   watcher_.tell(end_watch{watched_.ref()});
   t_.run();
@@ -85,7 +85,7 @@ TEST_F(watch, that_was_ended_brings_nothing) {
   EXPECT_TRUE(heard_.empty());
 }
 
-TEST_F(watch, that_is_ended_while_the_news_is_on_its_way_brings_nothing) {
+TEST_F(watch, drops_an_already_queued_notice_after_unwatch) {
   watcher_.tell(begin_watch{watched_.ref()});
   t_.run();
   watcher_.tell(end_watch{watched_.ref()});
@@ -95,7 +95,7 @@ TEST_F(watch, that_is_ended_while_the_news_is_on_its_way_brings_nothing) {
   EXPECT_TRUE(heard_.empty());
 }
 
-TEST_F(watch, begun_again_after_its_end_brings_exactly_one) {
+TEST_F(watch, repeated_after_unwatch_delivers_exactly_one_terminated) {
   watcher_.tell(begin_watch{watched_.ref()});
   watcher_.tell(end_watch{watched_.ref()});
   watcher_.tell(begin_watch{watched_.ref()});
@@ -104,7 +104,7 @@ TEST_F(watch, begun_again_after_its_end_brings_exactly_one) {
   EXPECT_EQ(heard_, once_);
 }
 
-TEST_F(watch, of_a_failing_actor_brings_terminated_too) {
+TEST_F(watch, of_a_failing_actor_delivers_terminated) {
   const auto failing = t_.system.spawn<int>("failing", [](int) { throw std::runtime_error{"no"}; });
   watcher_.tell(begin_watch{failing});
   failing.tell(1);
@@ -112,7 +112,7 @@ TEST_F(watch, of_a_failing_actor_brings_terminated_too) {
   EXPECT_EQ(heard_, std::vector<std::string>{"/user/failing"});
 }
 
-TEST_F(watch, brings_terminated_after_the_last_message_of_the_watched_actor) {
+TEST_F(watch, delivers_terminated_after_the_last_message_of_the_watched_actor) {
   const auto talker = t_.system.spawn<int>("talker", [to = watcher_](actor_context<int>& self, int message) {
     to.tell(message);
     to.tell(message + 1);
@@ -124,7 +124,7 @@ TEST_F(watch, brings_terminated_after_the_last_message_of_the_watched_actor) {
   EXPECT_EQ(heard_, (std::vector<std::string>{"1", "2", "/user/talker"}));
 }
 
-TEST_F(watch, may_respawn_the_name_as_soon_as_it_has_the_news) {
+TEST_F(watch, name_is_free_again_when_terminated_arrives) {
   struct keeper : actor<std::variant<int, terminated>> {
     explicit keeper(int& spawned) : spawned_{spawned} {}
     void on_start(context& self) override { respawn(self); }
@@ -150,7 +150,7 @@ TEST_F(watch, may_respawn_the_name_as_soon_as_it_has_the_news) {
   EXPECT_FALSE(ref.is_stopped());
 }
 
-TEST_F(watch, with_a_message_of_ones_own_brings_that) {
+TEST_F(watch, with_a_custom_message_delivers_that_message) {
   std::vector<int> seen;
   const auto ref = t_.system.spawn<int>("w", [&](actor_context<int>& self, int message) {
     if (message == 0) self.watch(watched_.ref(), 42);
@@ -172,7 +172,7 @@ TEST_F(watch, terminated_is_a_dead_letter_if_the_watcher_does_not_accept_it) {
   EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unhandled), 1U);
 }
 
-TEST_F(watch, keeps_nothing_of_a_watcher_that_has_stopped) {
+TEST_F(watch, does_not_keep_a_stopped_watcher_alive) {
   std::weak_ptr<int> gone;
   {
     auto owned = std::make_shared<int>(1);
@@ -187,13 +187,13 @@ TEST_F(watch, keeps_nothing_of_a_watcher_that_has_stopped) {
   EXPECT_TRUE(gone.expired());
 }
 
-RC_GTEST_PROP(watching, brings_one_terminated_whatever_turn_comes_first, (std::uint64_t seed)) {
+RC_GTEST_PROP(watching, delivers_one_terminated_in_any_order_of_turns, (std::uint64_t seed)) {
   std::vector<std::string> heard;
   test_system t{"t", seed};
   probe<int> watched{t.system, {.name = "watched"}};
   constexpr int watchers = 5;
   for (int i = 0; i < watchers; ++i) {
-    const auto watcher = t.system.spawn<noting_watcher>("", std::ref(heard));
+    const auto watcher = t.system.spawn<recording_watcher>("", std::ref(heard));
     watcher.tell(begin_watch{watched.ref()});
     if (i % 2 == 0) watcher.tell(end_watch{watched.ref()});
     watcher.tell(begin_watch{watched.ref()});

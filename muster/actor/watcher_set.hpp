@@ -15,16 +15,16 @@ class watcher_set {
   watcher_set& operator=(const watcher_set&) = delete;
   ~watcher_set();
 
-  /// After `end`, tells the watcher at once.
+  /// Adds a watcher. If `end` was already called, notifies the watcher immediately instead.
   void add(const endpoint_ptr& watcher, endpoint& watched);
   void remove(const endpoint_ptr& watcher);
-  /// Tells all watchers that the endpoint has ended.
+  /// Notifies all watchers that the endpoint has ended.
   void end(const endpoint_ptr& watched);
 
  private:
   struct table;  // not defined here, because Boost's hash set is slow to compile
   struct state {
-    std::unique_ptr<table> watchers;  ///< null until the first one comes
+    std::unique_ptr<table> watchers;  ///< null until the first watcher is added
     bool has_ended{false};
   };
 

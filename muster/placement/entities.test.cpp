@@ -181,7 +181,7 @@ TEST_F(an_entity, refuses_bad_arguments_with_a_sentence) {
   const auto refusal_for = [&](std::string_view name, const placement_options& options) {
     return refusal_of([&] { (void)entities<note>{nodes_.system("A"), nodes_.at("A").handle, name, options}; });
   };
-  EXPECT_EQ(refusal_for("cart", {}), "an actor lives at /system/entities/cart already");
+  EXPECT_EQ(refusal_for("cart", {}), "an actor already exists at /system/entities/cart");
   EXPECT_TRUE(refusal_for("a/b", {}).starts_with("the name of entities"));
   EXPECT_EQ(refusal_for("b", {.idle_timeout = {}}), "placement_options::idle_timeout must be above 0");
   EXPECT_EQ(refusal_of([&] { carts_.at("A").tell("", {}); }), "a key of 'cart' has 0 bytes; allowed are 1 to 255");
