@@ -1,7 +1,7 @@
 #pragma once
 
-/// All that a program needs to have actors, to join a cluster and to use its receptionist. docs/guide-actors.md,
-/// docs/guide-cluster.md and docs/guide-receptionist.md say how.
+/// Includes everything that a program needs to run actors, join a cluster and use its receptionist. See
+/// docs/guide-actors.md, docs/guide-cluster.md and docs/guide-receptionist.md.
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/actor/ask.hpp"

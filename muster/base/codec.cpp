@@ -96,7 +96,9 @@ std::size_t byte_reader::count(std::size_t item_bytes_min) noexcept {
 }
 
 result<void> byte_reader::finish(std::string_view subject) const {
-  if (failed_) return fail(errc::corrupt, "{} ends too early or holds a size beyond its end", subject);
+  if (failed_) {
+    return fail(errc::corrupt, "{} ends too early or contains a size that exceeds the remaining bytes", subject);
+  }
   if (!rest_.empty()) return fail(errc::corrupt, "{} has {} bytes too many", subject, rest_.size());
   return {};
 }

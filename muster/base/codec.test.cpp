@@ -14,7 +14,7 @@ using muster::byte_writer;
 using muster::bytes;
 using muster::errc;
 
-RC_GTEST_PROP(byte_codec, reads_back_what_was_written,
+RC_GTEST_PROP(byte_codec, values_survive_a_round_trip,
               (std::uint8_t small, std::uint64_t fixed, std::uint64_t size, const std::string& text,
                const std::vector<std::uint8_t>& blob)) {
   byte_writer writer;
@@ -70,7 +70,7 @@ TEST(byte_codec, a_size_of_more_than_64_bits_is_refused) {
   EXPECT_TRUE(reader.failed());
 }
 
-TEST(byte_codec, a_count_that_the_rest_cannot_hold_is_refused_before_anyone_allocates_for_it) {
+TEST(byte_codec, a_count_too_large_for_the_remaining_input_is_refused) {
   byte_writer writer;
   writer.size(1'000'000'000);
   writer.u8(7);

@@ -27,10 +27,10 @@ constexpr auto units = std::to_array<unit>({
 
 const unit* find_unit(std::string_view word) noexcept {
   if (word.empty()) return nullptr;
-  for (const auto& one : units) {
-    if (word == one.short_name) return &one;
-    for (const auto name : one.names) {
-      if (word == name) return &one;
+  for (const auto& candidate : units) {
+    if (word == candidate.short_name) return &candidate;
+    for (const auto name : candidate.names) {
+      if (word == name) return &candidate;
     }
   }
   return nullptr;
@@ -56,27 +56,27 @@ std::optional<duration> parse_duration(std::string_view text) {
   if (whole.empty()) return std::nullopt;
   std::string_view name = text.substr(at);
   while (name.starts_with(' ') || name.starts_with('\t')) name.remove_prefix(1);
-  const unit* in = find_unit(text.substr(at).empty() ? "ms" : name);
-  if (in == nullptr) return std::nullopt;
+  const unit* found_unit = find_unit(text.substr(at).empty() ? "ms" : name);
+  if (found_unit == nullptr) return std::nullopt;
 
   std::int64_t sum = 0;
   for (const char digit : whole) {
     if (__builtin_mul_overflow(sum, 10, &sum) || __builtin_add_overflow(sum, digit - '0', &sum)) return std::nullopt;
   }
-  if (__builtin_mul_overflow(sum, in->nanoseconds, &sum)) return std::nullopt;
+  if (__builtin_mul_overflow(sum, found_unit->nanoseconds, &sum)) return std::nullopt;
   // Fractions of a nanosecond are truncated.
-  std::int64_t place = in->nanoseconds;
+  std::int64_t digit_nanoseconds = found_unit->nanoseconds;
   for (const char digit : fraction) {
-    place /= 10;
-    if (__builtin_add_overflow(sum, place * (digit - '0'), &sum)) return std::nullopt;
+    digit_nanoseconds /= 10;
+    if (__builtin_add_overflow(sum, digit_nanoseconds * (digit - '0'), &sum)) return std::nullopt;
   }
   return duration{sum};
 }
 
 std::string to_duration_text(duration value) {
-  for (const auto& one : units) {
-    if (value.count() != 0 && value.count() % one.nanoseconds == 0) {
-      return fmt::format("{}{}", value.count() / one.nanoseconds, one.short_name);
+  for (const auto& candidate : units) {
+    if (value.count() != 0 && value.count() % candidate.nanoseconds == 0) {
+      return fmt::format("{}{}", value.count() / candidate.nanoseconds, candidate.short_name);
     }
   }
   return "0s";

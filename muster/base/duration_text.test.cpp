@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(duration_text, knows_the_units_of_hocon_short_and_long) {
+TEST(duration_text, parses_short_and_long_hocon_units) {
   EXPECT_EQ(parse_duration("7ns"), 7ns);
   EXPECT_EQ(parse_duration("7 micros"), 7us);
   EXPECT_EQ(parse_duration("500ms"), 500ms);
@@ -35,7 +35,7 @@ TEST(duration_text, refuses_malformed_and_out_of_range_text) {
   }
 }
 
-RC_GTEST_PROP(duration_text, reads_back_what_it_has_written, ()) {
+RC_GTEST_PROP(duration_text, values_survive_a_round_trip, ()) {
   const duration value{*rc::gen::inRange<std::int64_t>(0, 9'000'000'000'000'000'000)};
   RC_ASSERT(parse_duration(to_duration_text(value)) == value);
 }

@@ -42,8 +42,8 @@ struct event {
   }
 };
 
-/// Port: receives events. Any thread may write; a write never blocks on a peer. `wants` lets the caller skip building
-/// an event that would be filtered out.
+/// The interface of a log. Any thread may write to it, and a write never waits for a network peer. `wants` lets the
+/// caller skip building an event that would be filtered out.
 class event_log {
  public:
   event_log() = default;

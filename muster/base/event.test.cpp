@@ -5,7 +5,7 @@
 namespace muster {
 namespace {
 
-TEST(event, keeps_its_values_when_more_are_added_under_a_condition) {
+TEST(event, keeps_its_fields_when_more_are_added_to_a_variable) {
   auto entry = event{severity::info, "slave_active"}.with("slave", "S1");
   entry.with("serial", 7);
   ASSERT_EQ(entry.fields.size(), 2U);

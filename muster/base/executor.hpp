@@ -6,8 +6,8 @@
 
 namespace muster {
 
-/// Port: a strand that owns mutable state, such as that of one replica. Functions run one at a time, in the order in
-/// which they were posted, and never inside the call that posts them.
+/// The interface of a *strand*: an executor that owns mutable state, such as the state of one replica. Functions run
+/// one at a time, in the order in which they were posted, and never inside the call that posts them.
 class executor {
  public:
   executor() = default;
@@ -16,19 +16,19 @@ class executor {
   virtual ~executor() = default;
 
   /// Posts new work from outside. Fails with `limit_exceeded` if the queue is full and with `unavailable` after
-  /// shutdown; the function is then destroyed. Any thread.
+  /// shutdown; the function is then destroyed. Any thread may call it.
   [[nodiscard]] virtual result<void> try_post(task function) = 0;
 
   /// Posts a continuation of work that was already accepted, ignoring the queue limit. After shutdown it returns false
-  /// and destroys the function. Any thread.
+  /// and destroys the function. Any thread may call it.
   virtual bool post(task function) = 0;
 
   /// Sets a hook that runs at the end of each turn. A turn runs the functions that were queued when it began. Call this
   /// on the strand, or before the first `post`.
   virtual void at_turn_end(task hook) = 0;
 
-  /// Schedules a turn, and so a call of the hook, no later than `when`. Replaces any earlier request. Call this on the
-  /// strand.
+  /// Makes sure that a turn runs no later than `when`, so that the hook is called. Replaces any earlier request. Call
+  /// this on the strand.
   virtual void wake_at(instant when) = 0;
 
   [[nodiscard]] virtual instant now() const = 0;

@@ -5,7 +5,7 @@
 namespace muster {
 
 /// Prints the broken invariant to standard error and aborts. Release builds abort too: a process with inconsistent
-/// state must not go on writing.
+/// state must not continue to write data.
 [[noreturn]] void invariant_broken(const char* expression, const char* file, int line, std::string_view why) noexcept;
 
 }  // namespace muster

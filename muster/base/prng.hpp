@@ -9,10 +9,10 @@
 
 namespace muster {
 
-/// A seeded generator that gives the same sequence everywhere: xoshiro256** of Blackman and Vigna ("Scrambled linear
-/// pseudorandom number generators", 2021), its state filled by splitmix64. It satisfies
-/// `std::uniform_random_bit_generator`, but the standard distributions differ between libraries: use the members.
-/// Not for secrets.
+/// A seeded generator that gives the same sequence on every platform. It is xoshiro256** by Blackman and Vigna
+/// ("Scrambled linear pseudorandom number generators", 2021), seeded with splitmix64. It satisfies
+/// `std::uniform_random_bit_generator`, but the standard distributions differ between libraries, so use `below` and
+/// `chance` instead. It is not cryptographically secure.
 class prng {
  public:
   using result_type = std::uint64_t;
@@ -42,10 +42,10 @@ class prng {
     return out;
   }
 
-  /// Uniform in [0, bound); `bound` must not be zero. Lemire's multiply-shift (2019, "Fast Random Integer Generation in
-  /// an Interval"), with rejection, so that it is exactly uniform.
+  /// Returns a uniform number in [0, bound); `bound` must not be zero. It uses Lemire's multiply-shift method (2019,
+  /// "Fast Random Integer Generation in an Interval"), with rejection, so that it is exactly uniform.
   std::uint64_t below(std::uint64_t bound) noexcept {
-    MUSTER_INVARIANT(bound != 0, "an empty range has no member to pick");
+    MUSTER_INVARIANT(bound != 0, "cannot pick a number from an empty range");
     __extension__ using wide = unsigned __int128;
     wide product = static_cast<wide>((*this)()) * bound;
     auto low = static_cast<std::uint64_t>(product);

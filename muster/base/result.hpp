@@ -13,7 +13,7 @@ namespace muster {
 template <typename T>
 using result = tl::expected<T, error>;
 
-/// Makes the error side of a `result` from a code and a formatted sentence.
+/// Makes a failed `result` from a code and a formatted message.
 template <typename... Args>
 [[nodiscard]] tl::unexpected<error> fail(errc code, fmt::format_string<Args...> sentence, Args&&... args) {
   return tl::unexpected<error>{error{code, fmt::format(sentence, std::forward<Args>(args)...)}};

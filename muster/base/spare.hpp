@@ -9,9 +9,11 @@ namespace muster {
 /// tables that grow slowly.
 template <typename Element>
 void reserve_one_more(std::vector<Element>& elements) {
-  constexpr std::size_t share = 4;
-  constexpr std::size_t at_least = 4;
-  if (elements.size() == elements.capacity()) elements.reserve(elements.size() + elements.size() / share + at_least);
+  constexpr std::size_t growth_divisor = 4;
+  constexpr std::size_t growth_min = 4;
+  if (elements.size() == elements.capacity()) {
+    elements.reserve(elements.size() + elements.size() / growth_divisor + growth_min);
+  }
 }
 
 /// Empties the container and frees its memory, which `clear()` and `= {}` do not.

@@ -8,23 +8,23 @@ namespace muster {
 namespace {
 
 TEST(spare, spare_capacity_stays_within_a_quarter_of_the_size) {
-  std::vector<int> all;
+  std::vector<int> numbers;
   std::size_t moves = 0;
   for (int i = 0; i < 10'000; ++i) {
-    const std::size_t before = all.capacity();
-    reserve_one_more(all);
-    all.push_back(i);
-    moves += all.capacity() == before ? 0U : 1U;
-    ASSERT_LE(all.capacity(), all.size() + all.size() / 4 + 4);
+    const std::size_t before = numbers.capacity();
+    reserve_one_more(numbers);
+    numbers.push_back(i);
+    moves += numbers.capacity() == before ? 0U : 1U;
+    ASSERT_LE(numbers.capacity(), numbers.size() + numbers.size() / 4 + 4);
   }
   EXPECT_LT(moves, 60U) << "growth takes amortised constant time";
 }
 
 TEST(spare, give_back_frees_the_memory) {
-  std::vector<int> all(1000);
-  give_back(all);
-  EXPECT_TRUE(all.empty());
-  EXPECT_EQ(all.capacity(), 0U);
+  std::vector<int> numbers(1000);
+  give_back(numbers);
+  EXPECT_TRUE(numbers.empty());
+  EXPECT_EQ(numbers.capacity(), 0U);
 }
 
 }  // namespace

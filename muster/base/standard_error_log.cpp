@@ -18,7 +18,7 @@ class standard_error final : public event_log {
   void write(const event& entry) override {
     if (!wants(entry.level)) return;
     const std::string line = fmt::format("muster: {}: {}\n", to_string(entry.level), to_log_line(entry));
-    // One call for each line, so that lines of several threads do not mix.
+    // Write each line with a single call, so that lines of several threads do not mix.
     (void)std::fwrite(line.data(), 1, line.size(), stderr);
   }
 };
@@ -26,10 +26,10 @@ class standard_error final : public event_log {
 }  // namespace
 
 event_log& standard_error_log() noexcept {
-  // Static storage: construction cannot fail, and the log is never destroyed.
-  alignas(standard_error) static std::array<std::byte, sizeof(standard_error)> place;
-  static event_log& only = *new (place.data()) standard_error;
-  return only;
+  // The log is constructed in static storage, so it needs no allocation and is never destroyed.
+  alignas(standard_error) static std::array<std::byte, sizeof(standard_error)> storage;
+  static event_log& instance = *new (storage.data()) standard_error;
+  return instance;
 }
 
 }  // namespace muster

@@ -10,7 +10,7 @@
 
 namespace muster {
 
-/// A value of type `T` that is not to be mixed up with other values of type `T`.
+/// Wraps a `T` in a distinct type, so that it cannot be confused with other values of type `T`.
 ///
 /// Strong types with different tags neither compare nor convert. Only `value()` gives the raw value, so every
 /// conversion is visible in the code.

@@ -9,7 +9,7 @@
 /// Readers of one-byte tags, shared by the message codecs.
 namespace muster {
 
-/// Reads a one-byte enumerator. A value above `last` fails the reader and returns `Enum{}`.
+/// Reads a one-byte enumerator. For a value above `last`, it marks the reader as failed and returns `Enum{}`.
 template <typename Enum>
 [[nodiscard]] Enum get_enum(byte_reader& in, Enum last) {
   const std::uint8_t value = in.u8();
@@ -20,7 +20,7 @@ template <typename Enum>
   return static_cast<Enum>(value);
 }
 
-/// Reads 0 or 1. Any other byte fails the reader.
+/// Reads 0 or 1. Any other byte marks the reader as failed.
 [[nodiscard]] inline bool get_bool(byte_reader& in) {
   const std::uint8_t value = in.u8();
   if (value > 1) in.set_failed();

@@ -21,16 +21,16 @@ class task {
 
   template <typename Callable>
   requires(!std::same_as<std::remove_cvref_t<Callable>, task> && std::invocable<std::remove_cvref_t<Callable>&>)
-      // Implicit on purpose: a lambda is handed to `post` as it is.
+      // Implicit on purpose: callers can pass a lambda directly to `post`.
       task(Callable&& callable) {  // NOLINT(google-explicit-constructor,bugprone-forwarding-reference-overload)
     using stored = std::remove_cvref_t<Callable>;
     if constexpr (fits_inline<stored>) {
       ::new (static_cast<void*>(space_)) stored(std::forward<Callable>(callable));
-      operations_ = &inside<stored>;
+      operations_ = &inline_operations<stored>;
     } else {
       auto owned = std::make_unique<stored>(std::forward<Callable>(callable));
       ::new (static_cast<void*>(space_)) stored*(owned.release());
-      operations_ = &outside<stored>;
+      operations_ = &heap_operations<stored>;
     }
   }
 
@@ -49,7 +49,7 @@ class task {
   explicit operator bool() const noexcept { return operations_ != nullptr; }
 
   void operator()() {
-    MUSTER_INVARIANT(operations_ != nullptr, "only a task that holds a function is called");
+    MUSTER_INVARIANT(operations_ != nullptr, "an empty task must not be called");
     operations_->call(space_);
   }
 
@@ -71,18 +71,19 @@ class task {
       sizeof(T) <= inline_bytes && alignof(T) <= alignof(std::max_align_t) && std::is_nothrow_move_constructible_v<T>;
 
   template <typename T>
-  static constexpr operations inside{[](void* at) { (*static_cast<T*>(at))(); },
-                                     [](void* from, void* to) noexcept {
-                                       T* source = static_cast<T*>(from);
-                                       ::new (to) T(std::move(*source));
-                                       source->~T();
-                                     },
-                                     [](void* at) noexcept { static_cast<T*>(at)->~T(); }};
+  static constexpr operations inline_operations{[](void* at) { (*static_cast<T*>(at))(); },
+                                                [](void* from, void* to) noexcept {
+                                                  T* source = static_cast<T*>(from);
+                                                  ::new (to) T(std::move(*source));
+                                                  source->~T();
+                                                },
+                                                [](void* at) noexcept { static_cast<T*>(at)->~T(); }};
 
   template <typename T>
-  static constexpr operations outside{[](void* at) { (**static_cast<T**>(at))(); },
-                                      [](void* from, void* to) noexcept { ::new (to) T*(*static_cast<T**>(from)); },
-                                      [](void* at) noexcept { std::default_delete<T>{}(*static_cast<T**>(at)); }};
+  static constexpr operations heap_operations{
+      [](void* at) { (**static_cast<T**>(at))(); },
+      [](void* from, void* to) noexcept { ::new (to) T*(*static_cast<T**>(from)); },
+      [](void* at) noexcept { std::default_delete<T>{}(*static_cast<T**>(at)); }};
 
   void take(task& other) noexcept {
     operations_ = std::exchange(other.operations_, nullptr);

@@ -26,9 +26,9 @@ std::size_t utf8_length(std::string_view text) noexcept {
 }
 
 std::size_t utf8_prefix(std::string_view text) noexcept {
-  std::size_t good = 0;
-  while (const std::size_t size = utf8_length(text.substr(good))) good += size;
-  return good;
+  std::size_t valid_bytes = 0;
+  while (const std::size_t size = utf8_length(text.substr(valid_bytes))) valid_bytes += size;
+  return valid_bytes;
 }
 
 void append_utf8(std::string& to, char32_t character) {

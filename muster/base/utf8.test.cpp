@@ -6,7 +6,7 @@
 namespace muster {
 namespace {
 
-RC_GTEST_PROP(utf8, takes_what_it_has_written, ()) {
+RC_GTEST_PROP(utf8, accepts_every_encoded_character_and_refuses_it_when_truncated, ()) {
   auto number = *rc::gen::inRange<std::uint32_t>(0, 0x110000);
   if (number >= 0xd800 && number <= 0xdfff) number = 0xfffd;
   std::string text;
@@ -15,7 +15,7 @@ RC_GTEST_PROP(utf8, takes_what_it_has_written, ()) {
   RC_ASSERT(utf8_length(std::string_view{text}.substr(0, text.size() - 1)) == 0U);
 }
 
-TEST(utf8, refuses_overlong_forms_surrogates_and_what_is_beyond_the_last_character) {
+TEST(utf8, refuses_overlong_forms_surrogates_and_values_above_the_last_code_point) {
   for (const char* text : {"\xc0\x80", "\xc1\xbf", "\xe0\x9f\xbf", "\xed\xa0\x80", "\xf0\x8f\xbf\xbf",
                            "\xf4\x90\x80\x80", "\xf5\x80\x80\x80", "\x80", "\xff", "\xc3(", ""}) {
     EXPECT_EQ(utf8_length(text), 0U) << text;

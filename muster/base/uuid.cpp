@@ -8,8 +8,10 @@ namespace {
 
 constexpr std::string_view hex_digits = "0123456789abcdef";
 
-// Where the usual form has a dash instead of a digit.
-constexpr bool is_dash_place(std::size_t place) { return place == 8 || place == 13 || place == 18 || place == 23; }
+// True for the positions at which the text of a UUID has a dash.
+constexpr bool is_dash_position(std::size_t position) {
+  return position == 8 || position == 13 || position == 18 || position == 23;
+}
 
 std::optional<unsigned> hex_value(char digit) {
   if (digit >= '0' && digit <= '9') return static_cast<unsigned>(digit - '0');
@@ -41,12 +43,12 @@ result<uuid> uuid::parse(std::string_view text) {
   if (text.size() != 36) return refuse();
   std::array<std::uint8_t, 16> value{};
   std::size_t digit_count = 0;
-  for (std::size_t place = 0; place < text.size(); ++place) {
-    if (is_dash_place(place)) {
-      if (text[place] != '-') return refuse();
+  for (std::size_t position = 0; position < text.size(); ++position) {
+    if (is_dash_position(position)) {
+      if (text[position] != '-') return refuse();
       continue;
     }
-    const auto digit = hex_value(text[place]);
+    const auto digit = hex_value(text[position]);
     if (!digit) return refuse();
     auto& octet = value[digit_count / 2];
     octet = static_cast<std::uint8_t>((static_cast<unsigned>(octet) << 4U) | *digit);
@@ -59,7 +61,7 @@ std::string uuid::str() const {
   std::string text;
   text.reserve(36);
   for (const auto octet : value_) {
-    if (is_dash_place(text.size())) text.push_back('-');
+    if (is_dash_position(text.size())) text.push_back('-');
     text.push_back(hex_digits[octet >> 4U]);
     text.push_back(hex_digits[octet & 0x0fU]);
   }

@@ -18,10 +18,10 @@ class uuid {
   constexpr uuid() noexcept = default;
   constexpr explicit uuid(const std::array<std::uint8_t, 16>& value) noexcept : value_{value} {}
 
-  /// Random, version 4 (RFC 4122, section 4.4), from the given generator.
+  /// Returns a random UUID of version 4 (RFC 4122, section 4.4), using the given generator.
   [[nodiscard]] static uuid random(prng& source) noexcept;
 
-  /// Reads the usual form `xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx`; `invalid_argument` otherwise.
+  /// Parses the form `xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx`. Fails with `invalid_argument` for any other text.
   [[nodiscard]] static result<uuid> parse(std::string_view text);
 
   [[nodiscard]] constexpr bool is_none() const noexcept { return value_ == std::array<std::uint8_t, 16>{}; }
