@@ -65,7 +65,7 @@ struct with_instance {
   std::shared_ptr<MusterTest::Room> room;
 };
 
-/// Counts requests for streams, and has none to give.
+/// Counts requests for streams, and always returns null.
 class counting_streams final : public ice_streams {
  public:
   [[nodiscard]] std::unique_ptr<Ice::InputStream> over(byte_view) const override {
@@ -75,7 +75,7 @@ class counting_streams final : public ice_streams {
   mutable int asked{0};
 };
 
-/// Registers the types as a service key would. It works without being called.
+/// Registers the types, as a service key would. This function need not be called: instantiating `learn` is enough.
 [[maybe_unused]] void never_called() {
   learn<account_message>();
   learn<parcel>();
@@ -86,15 +86,15 @@ class counting_streams final : public ice_streams {
 class two_nodes : public ::testing::Test {
  protected:
   struct process {
-    process(const std::string& name, two_nodes& in)
-        : system{name, {.runs_on = in.executor_, .log = &log, .shutdown_timeout = 10s}} {
+    process(const std::string& name, two_nodes& fixture)
+        : system{name, {.runs_on = fixture.executor_, .log = &log, .shutdown_timeout = 10s}} {
       cluster::options settings;
       settings.name = name;
       settings.cluster = "shop";
       settings.seeds = {"at-a"};
       node = cluster::join(system, settings,
-                           {.over = in.network_.make_transport("at-" + name, name),
-                            .codecs = inbound_messages(in.streams_),
+                           {.over = fixture.network_.make_transport("at-" + name, name),
+                            .codecs = inbound_messages(fixture.streams_),
                             .wall_clock_ms = 1'000'000,
                             .seed = 5});
     }
@@ -112,12 +112,12 @@ class two_nodes : public ::testing::Test {
 
   bool run_until(const std::function<bool()>& done) { return executor_->run_until(done, executor_->now() + 20s); }
   template <typename T>
-  bool comes(std::future<T>& future) {
+  bool becomes_ready(std::future<T>& future) {
     return run_until([&] { return future.wait_for(0s) == std::future_status::ready; });
   }
-  /// The ref that A has of an actor on B.
+  /// Returns a ref through which node A reaches an actor on node B.
   template <typename M>
-  actor_ref<M> far(const any_ref& on_b) {
+  actor_ref<M> remote_to(const any_ref& on_b) {
     return remote_ref_of<M>(a_.system.kernel(), on_b.address());
   }
   actor_ref<account_message> start_account() {
@@ -136,13 +136,13 @@ class two_nodes : public ::testing::Test {
 };
 
 TEST_F(two_nodes, ask_each_other) {
-  const auto account = far<account_message>(start_account());
+  const auto account = remote_to<account_message>(start_account());
   account.tell(credit{30});
   const actor_ref<credit> payments = account;
   payments.tell(credit{12});
   auto answer = a_.system.ask<std::int32_t>(
       account, [](auto reply_to) { return query{reply_to}; }, 5s);
-  ASSERT_TRUE(comes(answer));
+  ASSERT_TRUE(becomes_ready(answer));
   EXPECT_EQ(answer.get(), result<std::int32_t>{42});
 }
 
@@ -151,8 +151,8 @@ TEST_F(two_nodes, answer_with_one_of_several_messages) {
       b_.system.spawn<choice>("chooser", [](const choice& received) { received.reply_to.tell(std::string{"both"}); });
   using answer = std::variant<std::int32_t, std::string>;
   auto got = a_.system.ask<answer>(
-      far<choice>(chooser), [](auto reply_to) { return choice{reply_to}; }, 5s);
-  ASSERT_TRUE(comes(got));
+      remote_to<choice>(chooser), [](auto reply_to) { return choice{reply_to}; }, 5s);
+  ASSERT_TRUE(becomes_ready(got));
   EXPECT_EQ(got.get(), result<answer>{std::string{"both"}});
 }
 
@@ -160,14 +160,14 @@ TEST_F(two_nodes, send_refs_that_can_be_told_watched_and_compared) {
   probe<parcel> receiver{b_.system, {.name = "receiver"}};
   probe<credit> payee{a_.system, {.name = "payee"}};
   probe<parcel> sender{a_.system, {.name = "sender"}};
-  far<parcel>(receiver.ref()).tell({"x", payee.ref(), sender.ref(), far<parcel>(receiver.ref())});
+  remote_to<parcel>(receiver.ref()).tell({"x", payee.ref(), sender.ref(), remote_to<parcel>(receiver.ref())});
   ASSERT_TRUE(run_until([&] { return !receiver.messages().empty(); }));
   const parcel got = receiver.messages().front();
   EXPECT_EQ(got.label, "x");
   EXPECT_EQ(got.payee.address(), payee.ref().address());
   EXPECT_TRUE(got.payee.is_remote());
   EXPECT_EQ(got.sender.address(), sender.ref().address());
-  EXPECT_EQ(got.back, receiver.ref()) << "a ref that comes home is that of the actor itself";
+  EXPECT_EQ(got.back, receiver.ref()) << "a ref sent back to its own node resolves to the local actor";
   EXPECT_FALSE(got.back.is_remote());
   got.payee.tell({7});
   EXPECT_TRUE(run_until([&] { return !payee.messages().empty(); }));
@@ -187,9 +187,9 @@ TEST_F(two_nodes, send_refs_that_can_be_told_watched_and_compared) {
   EXPECT_TRUE(run_until([&] { return *ended; }));
 }
 
-TEST_F(two_nodes, send_null_refs_as_such) {
+TEST_F(two_nodes, transmit_null_refs) {
   probe<parcel> receiver{b_.system, {.name = "receiver"}};
-  far<parcel>(receiver.ref()).tell({"nobody", {}, {}, {}});
+  remote_to<parcel>(receiver.ref()).tell({"nobody", {}, {}, {}});
   ASSERT_TRUE(run_until([&] { return !receiver.messages().empty(); }));
   EXPECT_FALSE(receiver.messages().front().payee);
   EXPECT_FALSE(receiver.messages().front().sender);
@@ -197,25 +197,26 @@ TEST_F(two_nodes, send_null_refs_as_such) {
 
 TEST_F(two_nodes, do_not_send_unsendable_messages) {
   probe<std::variant<credit, unsendable>> receiver{b_.system, {.name = "receiver"}};
-  const auto there = far<std::variant<credit, unsendable>>(receiver.ref());
-  there.tell(unsendable{});
+  const auto remote_receiver = remote_to<std::variant<credit, unsendable>>(receiver.ref());
+  remote_receiver.tell(unsendable{});
   EXPECT_EQ(a_.dead(dead_letter_reason::unsendable), 1U);
-  const auto refused = there.try_tell(unsendable{});
+  const auto refused = remote_receiver.try_tell(unsendable{});
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::unsupported);
   EXPECT_NE(refused.error().message.find("message_name"), std::string::npos) << refused.error().message;
-  there.tell(credit{1});
-  EXPECT_TRUE(run_until([&] { return receiver.messages().size() == 1; })) << "another alternative may";
+  remote_receiver.tell(credit{1});
+  EXPECT_TRUE(run_until([&] { return receiver.messages().size() == 1; })) << "the sendable alternative still arrives";
 }
 
-TEST_F(two_nodes, drop_what_is_malformed_and_say_so_to_the_sender) {
+TEST_F(two_nodes, drop_malformed_messages_and_notify_the_sender) {
   const auto account = start_account();
-  far<forged>(account).tell({""});  // too short for an amount
+  remote_to<forged>(account).tell({""});  // too short for an amount
   ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 1; }));
-  far<unheard_of>(account).tell({});
+  remote_to<unheard_of>(account).tell({});
   ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 2; }));
-  far<parcel>(account).tell({});
-  ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 3; })) << "known, but not to this actor";
+  remote_to<parcel>(account).tell({});
+  ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 3; }))
+      << "this actor does not accept parcels";
   std::uint64_t undelivered = 0;
   b_.node->inspect([&](const cluster::node_core& core) { undelivered = core.actors().counted().undelivered; });
   executor_->run();
@@ -225,10 +226,10 @@ TEST_F(two_nodes, drop_what_is_malformed_and_say_so_to_the_sender) {
   EXPECT_EQ(balance_, 5) << "the actor still works";
 }
 
-TEST_F(two_nodes, read_instances_of_classes_by_the_streams_that_they_were_given) {
+TEST_F(two_nodes, read_class_instances_with_the_configured_streams) {
   probe<with_instance> receiver{b_.system, {.name = "receiver"}};
-  far<with_instance>(receiver.ref()).tell({std::make_shared<MusterTest::Room>()});
-  ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 1; })) << "nor was there one to be had";
+  remote_to<with_instance>(receiver.ref()).tell({std::make_shared<MusterTest::Room>()});
+  ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 1; })) << "no stream was available";
   EXPECT_EQ(streams_->asked, 1);
   EXPECT_TRUE(receiver.messages().empty());
 }
@@ -236,11 +237,11 @@ TEST_F(two_nodes, read_instances_of_classes_by_the_streams_that_they_were_given)
 TEST_F(two_nodes, reject_a_ref_with_the_wrong_message_type) {
   const auto account = start_account();
   // A ref to an actor of the receiver, with a message type that the actor does not accept.
-  far<forged_query>(account).tell({far<std::string>(account)});
+  remote_to<forged_query>(account).tell({remote_to<std::string>(account)});
   EXPECT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 1; }));
 }
 
-TEST(inbound_messages_of_a_process, are_known_before_anything_is_called) {
+TEST(inbound_messages_of_a_process, are_registered_during_static_initialisation) {
   for (const auto* const name : {"across.credit", "across.query", "across.parcel", "across.choice", "int", "string"}) {
     EXPECT_NE(find_inbound(name), nullptr) << name;
   }
@@ -249,7 +250,7 @@ TEST(inbound_messages_of_a_process, are_known_before_anything_is_called) {
 
 TEST(inbound_messages_of_a_process, abort_when_two_types_share_a_name) {
   EXPECT_DEATH(add_inbound({message_name<forged>, actor_kernel::compiler_name<forged>(), &hand_over<forged>}),
-               "two types of messages have the name 'across.credit'.*credit.*forged");
+               "two message types have the name 'across.credit'.*credit.*forged");
 }
 
 }  // namespace

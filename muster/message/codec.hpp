@@ -17,8 +17,8 @@ namespace muster {
 ///     };
 ///
 /// `read` rejects invalid input with `from.set_failed()`, and may then return any value. Bytes that it leaves unread
-/// are skipped, so a later build can append fields; `from.at_end()` tells whether more follow. For members that are
-/// already serialisable, use `message::write(into, member)` and `message::read<Member>(from)`.
+/// are skipped, so a later build can append fields; `from.at_end()` is false if more fields follow. For members that
+/// are already serialisable, use `message::write(into, member)` and `message::read<Member>(from)`.
 template <typename T>
 struct codec;
 

@@ -10,6 +10,7 @@
 
 namespace muster::message {
 
+/// An enum with a fixed underlying type, so that it can hold every value of that type.
 template <typename E>
 concept has_fixed_range = std::is_enum_v<E> && requires {
   E{0};
@@ -20,8 +21,8 @@ concept bit_set = std::is_enum_v<E> && requires(E a, E b) {
   { a | b } -> std::same_as<E>;
 };
 
-/// Finds the enumerators of E among 256 values at compile time. The compiler prints an enumerator as a name, and any
-/// other value as a cast number.
+/// Finds the enumerators of E among 256 values at compile time. This works because the compiler prints an enumerator as
+/// a name in `__PRETTY_FUNCTION__`, and any other value as a number with a cast.
 template <typename E>
 class enumerators {
  public:
@@ -80,7 +81,7 @@ class enumerators {
     std::string_view rest = spell(std::make_index_sequence<count>{});
     constexpr std::string_view before = "Values = ";
     rest.remove_prefix(rest.find(before) + before.size() + 1);
-    // Commas within brackets belong to the name of a scope.
+    // Split the list at commas. A comma inside brackets is part of a qualified name, so it does not count.
     std::size_t number_of_value = 0;
     std::size_t begin = 0;
     int depth = 0;

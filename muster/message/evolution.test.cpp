@@ -1,4 +1,4 @@
-// Nodes of two builds talk to each other: members are added at the end of an aggregate.
+// Tests messages between nodes of different builds, where the later build has added members at the end of an aggregate.
 
 #include <gtest/gtest.h>
 
@@ -52,7 +52,7 @@ TEST(message_of_a_later_build, is_read_without_the_members_that_were_added) {
   ASSERT_TRUE(read);
   EXPECT_EQ(read->customer, "ann");
   ASSERT_EQ(read->items.size(), 2U);
-  EXPECT_EQ(read->items[1].name, "cake") << "each aggregate is passed over by itself";
+  EXPECT_EQ(read->items[1].name, "cake") << "the added members are skipped in each nested aggregate";
   EXPECT_EQ(read->after_items, 7);
 }
 
@@ -78,16 +78,16 @@ TEST(message_of_an_earlier_build, may_have_had_no_members_at_all) {
   EXPECT_TRUE(message_of<before::empty>(content_of(after::grown{"more"})));
 }
 
-TEST(message_of_a_later_build, with_a_version_of_content_that_is_unknown_is_not_taken) {
+TEST(message_of_a_later_build, with_an_unknown_content_version_is_rejected) {
   bytes content = content_of(before::order{"ann", {}, 7});
   content[0] = content_version + 1;
   EXPECT_FALSE(message_of<before::order>(content));
 }
 
-TEST(message_of_an_earlier_build, is_not_taken_when_it_ends_within_a_member) {
+TEST(message_of_an_earlier_build, is_rejected_if_it_ends_within_a_member) {
   bytes content = content_of(before::order{"ann", {}, 7});
   content.pop_back();
-  --content[1];  // the block is as long as what is there
+  --content[1];  // shorten the block's size to match
   EXPECT_FALSE(message_of<after::order>(content));
 }
 

@@ -4,14 +4,14 @@
 
 #include "muster/base/bytes.hpp"
 
-namespace Ice {  // NOLINT(readability-identifier-naming): Ice gives the name
+namespace Ice {  // NOLINT(readability-identifier-naming): this is Ice's namespace
 class InputStream;
 }
 
 namespace muster::message {
 
-/// Port: creates Ice input streams with a communicator, which is needed to read proxies and Slice class instances.
-/// `cluster::join` provides one. A reader without it fails on such values.
+/// The interface that creates Ice input streams with a communicator. Such streams are needed to read proxies and Slice
+/// class instances. `cluster::join` provides an implementation. A reader without one fails on such values.
 class ice_streams {
  public:
   ice_streams() = default;
@@ -20,7 +20,7 @@ class ice_streams {
   virtual ~ice_streams() = default;
 
   /// Returns a stream over `content` in encoding 1.1, or null if no communicator is available. The bytes and this
-  /// object must outlive the stream. Any thread.
+  /// object must outlive the stream. Any thread may call it.
   [[nodiscard]] virtual std::unique_ptr<Ice::InputStream> over(byte_view content) const = 0;
 };
 

@@ -25,9 +25,9 @@ constexpr std::size_t endpoint_memory_bytes = 512;
 constexpr std::size_t endpoint_bytes_min = 8;
 constexpr std::uint32_t encapsulation_bytes_min = 6;
 
-/// The most memory that Ice uses for one byte of structs, sequences and dictionaries. A dictionary from strings to
-/// sequences comes close.
-constexpr std::size_t memory_bytes_for_each = 64;
+/// The most memory that Ice uses for each encoded byte of structs, sequences and dictionaries. A dictionary from
+/// strings to sequences comes close to this limit.
+constexpr std::size_t memory_bytes_per_input_byte = 64;
 /// The memory of one instance, with Ice's bookkeeping. On the wire an instance can be as small as three bytes.
 constexpr std::size_t instance_memory_bytes = 1024;
 /// The most instances in one block. This limits recursion in two places that Ice.ClassGraphDepthMax does not cover:
@@ -38,8 +38,8 @@ struct refused_instance final : std::exception {
   [[nodiscard]] const char* what() const noexcept override { return "too many instances"; }
 };
 
-/// Counts instances. Ice asks it for a factory before it creates an instance or skips a slice. It creates nothing, so
-/// Ice falls back to the generated factories.
+/// Counts instances. Ice asks this manager for a factory each time before Ice creates an instance or skips a slice. The
+/// factory creates nothing, so Ice falls back to the generated factories.
 class instance_counter final : public Ice::ValueFactoryManager {
  public:
   explicit instance_counter(reader& from) : from_{from} {}
@@ -55,39 +55,41 @@ class instance_counter final : public Ice::ValueFactoryManager {
   }
   void count() const {
     ++counted_;
-    if (counted_ > kept_) {
+    if (counted_ > charged_) {
       from_.keep(instance_memory_bytes);
-      kept_ = counted_;
+      charged_ = counted_;
     }
     if (from_.failed() || counted_ > instances_max) throw refused_instance{};
   }
-  /// Prepares for a second pass over the same instances, whose memory is already charged.
+  /// Prepares for a second pass over the same instances, whose memory is already charged to the reader's budget.
   void begin_again() { counted_ = 0; }
 
  private:
   reader& from_;
   mutable std::size_t counted_{0};
-  mutable std::size_t kept_{0};
+  mutable std::size_t charged_{0};
 };
 
-/// An upper bound on the instances that have an indirection table but no type name. Ice asks for no factory before it
-/// recurses into these, so `instance_counter` would see them too late. Other bytes can match by chance, but too rarely
-/// to affect a real message.
+/// An upper bound on the instances that have an indirection table but no type name. Ice recurses into such an instance
+/// before it asks for a factory, so `instance_counter` would see them too late. Other bytes can match by chance, but
+/// too rarely to affect a real message.
 std::size_t nameless_instances(byte_view content) noexcept {
   constexpr unsigned with_table_and_size = 0x18;
-  constexpr unsigned name = 3;  // mask for the kind of type id: none, string, index or compact id
+  constexpr unsigned type_id_mask = 3;  // mask for the kind of type id: none, string, index or compact id
   std::size_t out = 0;
   for (std::size_t at = 1; at < content.size(); ++at) {
     const unsigned flags = content[at];
     // An instance begins with the marker 1. In an indirection table Ice also accepts 0.
-    if (content[at - 1] > 1 || (flags & with_table_and_size) != with_table_and_size || (flags & name) == 3) continue;
+    if (content[at - 1] > 1 || (flags & with_table_and_size) != with_table_and_size || (flags & type_id_mask) == 3) {
+      continue;
+    }
     byte_view rest = content.subspan(at + 1);
-    if ((flags & name) != 0) {
+    if ((flags & type_id_mask) != 0) {
       if (rest.empty()) break;
       const bool is_long = rest.front() == 255;
       const std::size_t size = is_long ? 5 : 1;
       // An instance with a type name is seen by `instance_counter`.
-      if (((flags & name) == 1 && rest.front() != 0 && !is_long) || rest.size() < size) continue;
+      if (((flags & type_id_mask) == 1 && rest.front() != 0 && !is_long) || rest.size() < size) continue;
       rest = rest.subspan(size);
     }
     reader slice{rest};
@@ -127,7 +129,8 @@ bool skip_proxy(reader& from) {
   return true;
 }
 
-/// Calls `read` with an Ice stream over `content`. Fails the reader if there are no streams or the call throws.
+/// Calls `read` with an Ice stream over `content`. Marks the reader as failed if there are no streams or the call
+/// throws.
 template <typename Reading>
 void read_by_ice(reader& from, byte_view content, Reading&& read) {
   if (from.failed()) return;
@@ -168,7 +171,7 @@ void read_proxy(reader& from, void* value, ice_reading read) {
 
 void read_graph(reader& from, void* value, ice_reading read) {
   const byte_view content = from.raw(from.rest().size());
-  from.keep(content.size() * memory_bytes_for_each);
+  from.keep(content.size() * memory_bytes_per_input_byte);
   const auto counter = std::make_shared<instance_counter>(from);
   const auto read_all = [&](Ice::InputStream& stream) {
     stream.setValueFactoryManager(counter);

@@ -6,7 +6,7 @@
 #include "muster/message/reader.hpp"
 #include "muster/message/writer.hpp"
 
-namespace Ice {  // NOLINT(readability-identifier-naming): Ice gives the name
+namespace Ice {  // NOLINT(readability-identifier-naming): this is Ice's namespace
 class InputStream;
 class ObjectPrx;
 class OutputStream;
@@ -42,7 +42,7 @@ template <typename T>
 inline constexpr bool is_proxy = false;
 template <typename T>
 inline constexpr bool is_proxy<std::shared_ptr<T>> = is_derived_from<Ice::ObjectPrx, T>();
-/// `std::shared_ptr<X>`, X being a Slice class.
+/// True for `std::shared_ptr<X>` where X is a Slice class.
 template <typename T>
 inline constexpr bool is_instance = false;
 template <typename T>
@@ -51,7 +51,8 @@ inline constexpr bool is_instance<std::shared_ptr<T>> = is_derived_from<Ice::Val
 using ice_writing = void (*)(Ice::OutputStream& into, const void* value);
 using ice_reading = void (*)(Ice::InputStream& from, void* value);
 
-/// Calls `write` with a stream in encoding 1.1 and the sliced format, and appends the bytes. Fails if `write` throws.
+/// Calls `write` with a stream in encoding 1.1 and the sliced format, and appends the bytes. Marks the writer as failed
+/// if `write` throws.
 void write_by_ice(writer& into, const void* value, ice_writing write);
 
 /// Checks a proxy's length and endpoints, then lets Ice read it. A null proxy leaves `value` unchanged and needs no
@@ -60,7 +61,7 @@ void read_proxy(reader& from, void* value, ice_reading read);
 
 /// Reads a graph of instances from the rest of the block, ignoring trailing bytes. Calls `read` a second time if there
 /// are unknown classes. Fails if the instances are too many, too deeply nested, or need far more memory than their
-/// bytes. docs/protocols/messages.md has the limits.
+/// encoded size. docs/protocols/messages.md has the limits.
 void read_graph(reader& from, void* value, ice_reading read);
 
 }  // namespace muster::message

@@ -15,34 +15,34 @@ using table = actor_kernel::guarded<std::map<std::string_view, inbound_type>>;
 
 table& all_inbound() {
   // Created on first use, during static initialisation. Never destroyed, because actors may outlive static objects.
-  static table& all = *new table;
-  return all;
+  static table& types = *new table;
+  return types;
 }
 
-bool is_of_one_source(std::string_view type) {
+bool is_in_unnamed_namespace(std::string_view type) {
   return type.find("{anonymous}") != type.npos || type.find("(anonymous") != type.npos;
 }
 
 }  // namespace
 
 void add_inbound(const inbound_type& entry) {
-  const auto known = all_inbound().with([&](auto& all) { return all.emplace(entry.name, entry).first->second; });
-  // A shared library and its program may both register one type, so compare the C++ names. Types in the unnamed
-  // namespaces of two sources can share a C++ name, so for those compare the functions too.
+  const auto known = all_inbound().with([&](auto& types) { return types.emplace(entry.name, entry).first->second; });
+  // A shared library and its program may both register one type, so compare the C++ names. Different types in the
+  // unnamed namespaces of two source files can have the same C++ name, so for those compare the function pointers too.
   const bool is_same =
-      known.type == entry.type && (known.hand_over == entry.hand_over || !is_of_one_source(entry.type));
+      known.type == entry.type && (known.hand_over == entry.hand_over || !is_in_unnamed_namespace(entry.type));
   if (is_same) return;
-  const auto sentence =
-      fmt::format("two types of messages have the name '{}': {} and {}; give one of them another message_name",
-                  entry.name, known.type, entry.type);
-  MUSTER_INVARIANT(is_same, sentence);
+  const auto explanation =
+      fmt::format("two message types have the name '{}': {} and {}; give one of them another message_name", entry.name,
+                  known.type, entry.type);
+  MUSTER_INVARIANT(is_same, explanation);
 }
 
 const inbound_type* find_inbound(std::string_view name) {
-  return all_inbound().with([&](const auto& all) -> const inbound_type* {
-    const auto found = all.find(name);
+  return all_inbound().with([&](const auto& types) -> const inbound_type* {
+    const auto found = types.find(name);
     // Entries are never removed, so the pointer stays valid.
-    return found == all.end() ? nullptr : &found->second;
+    return found == types.end() ? nullptr : &found->second;
   });
 }
 
@@ -52,9 +52,10 @@ std::shared_ptr<const cluster::inbound_codecs> inbound_messages(std::shared_ptr<
     const inbound_type* const known = find_inbound(name);
     if (known == nullptr) return {};
     // Capturing only two pointers avoids an allocation per message. The codecs keep the streams alive.
-    return
-        [decode = known->hand_over, by = streams.get()](const actor_system& system, const actor_address& to,
-                                                        byte_view content) { return decode(system, to, content, by); };
+    return [decode = known->hand_over, stream_source = streams.get()](const actor_system& system,
+                                                                      const actor_address& to, byte_view content) {
+      return decode(system, to, content, stream_source);
+    };
   });
   return out;
 }

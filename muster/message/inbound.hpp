@@ -29,10 +29,10 @@ struct inbound_type {
                                             const ice_streams* streams);
 };
 
-/// Adds a type to the table. Any thread; adding it twice is harmless. Aborts if two different types have the same name,
-/// because one would be decoded as the other.
+/// Adds a type to the table. Any thread may call it, and adding a type twice is harmless. Aborts if two different types
+/// have the same name, because one would be decoded as the other.
 void add_inbound(const inbound_type& entry);
-/// Null for a name that the process does not know.
+/// Returns null if the table has no type with this name.
 [[nodiscard]] const inbound_type* find_inbound(std::string_view name);
 
 /// Returns codecs for `cluster::attachment` that cover the whole table, including types added later. Without streams,
@@ -72,7 +72,7 @@ struct known {
 
 template <typename M>
 void learn() noexcept {
-  const auto name = []<typename A>(std::type_identity<A>) {
+  const auto add_type = []<typename A>(std::type_identity<A>) {
     if constexpr (sendable<A>) {
       // Taking the address instantiates the variable, and with it its initialiser.
       static_cast<void>(&known<A>::is_known);
@@ -80,10 +80,10 @@ void learn() noexcept {
   };
   if constexpr (actor_kernel::is_variant<M>) {
     [&]<typename... Alternatives>(std::type_identity<std::variant<Alternatives...>>) {
-      (name(std::type_identity<Alternatives>{}), ...);
+      (add_type(std::type_identity<Alternatives>{}), ...);
     }(std::type_identity<M>{});
   } else {
-    name(std::type_identity<M>{});
+    add_type(std::type_identity<M>{});
   }
 }
 

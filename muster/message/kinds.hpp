@@ -22,8 +22,8 @@
 namespace muster::message {
 
 enum class kind : std::uint8_t {
-  none,  ///< cannot be written
-  coded,
+  none,   ///< cannot be written
+  coded,  ///< has a specialisation of `muster::codec`
   boolean,
   number,
   real,
@@ -170,7 +170,7 @@ template <typename T>
   }(std::type_identity<std::decay_t<decltype(std::declval<const T&>().ice_tuple())>>{});
 }
 
-/// The context of a value. Inside a Slice struct it follows Ice's encoding.
+/// Where a value is: directly in a message, or inside a Slice struct. Inside a Slice struct it uses Ice's encoding.
 enum class place : std::uint8_t { message, slice };
 
 /// The smallest encoded size of a T. It can be zero, for example for an empty array.
@@ -199,7 +199,8 @@ template <place In, typename T>
   }
 }
 
-/// `Holders` are the enclosing types. They end the recursion for a type that contains itself, such as a tree.
+/// True if T can be serialised. `Holders` are the enclosing types. They end the recursion for a type that contains
+/// itself, such as a tree.
 template <typename T, typename... Holders>
 [[nodiscard]] consteval bool can_be_written() {
   if constexpr ((std::same_as<T, Holders> || ...)) {

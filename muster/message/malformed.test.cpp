@@ -1,4 +1,4 @@
-// Input from the wire is accepted whole or rejected, with bounded memory.
+// Tests that received bytes are either accepted completely or rejected, and that reading them uses bounded memory.
 
 #include <gtest/gtest.h>
 
@@ -21,7 +21,7 @@ struct counting_allocator {
   using value_type = T;
   counting_allocator() = default;
   template <typename U>
-  counting_allocator(const counting_allocator<U>&) {}  // NOLINT(google-explicit-constructor): as allocators are
+  counting_allocator(const counting_allocator<U>&) {}  // NOLINT(google-explicit-constructor): allocators convert
   T* allocate(std::size_t count) {
     allocated_bytes += count * sizeof(T);
     return std::allocator<T>{}.allocate(count);
@@ -48,19 +48,20 @@ TEST(malformed_content, with_a_forged_count_is_rejected_before_allocating) {
   EXPECT_EQ(allocated_bytes, 0U);
 }
 
-TEST(malformed_content, of_many_empty_items_gets_memory_in_proportion) {
+TEST(malformed_content, with_many_empty_items_uses_memory_in_proportion_to_its_size) {
   writer block;
   {
-    const writer::block own{block};
+    const writer::block scope{block};
     block.size(0);
     block.size(1'000'000);
-    for (int i = 0; i < 1'000'000; ++i) block.u8(0);  // each of them 1 KiB when read
+    for (int i = 0; i < 1'000'000; ++i) block.u8(0);  // each item takes 1 KiB of memory when it is read
   }
   bytes content{content_version};
   content.insert(content.end(), block.written().begin(), block.written().end());
   allocated_bytes = 0;
   EXPECT_FALSE(message_of<large_containers>(content));
-  EXPECT_LT(allocated_bytes, 4 * content.size() * reader::memory_factor_max) << "with what a vector leaves as it grows";
+  EXPECT_LT(allocated_bytes, 4 * content.size() * reader::memory_factor_max)
+      << "the factor 4 allows for the vector's reallocations";
 }
 
 struct constrained {
@@ -77,8 +78,8 @@ struct constrained {
 };
 
 bytes constrained_content(std::size_t at, std::uint8_t value) {
-  // Block; bool; enum; variant 0 and 4 bytes; no optional; 4 bytes of plain; 8 of handle; 2 of rights; two entries; two
-  // items.
+  // The offsets are: 0 version, 1 block size, 2 `yes`, 3 `paint`, 4 `either`, 9 `maybe`, 10 `plain`, 14 `handle`, 22
+  // `rights`, 24 `map`, 29 `set`.
   bytes content = content_of(constrained{true, colour::blue, 5, {}, two, {}, {}, {{1, 1}, {2, 2}}, {{1, 2}}});
   content.at(at) = value;
   return content;
@@ -86,23 +87,24 @@ bytes constrained_content(std::size_t at, std::uint8_t value) {
 
 TEST(malformed_content, with_invalid_values_is_rejected) {
   EXPECT_TRUE(message_of<constrained>(constrained_content(2, 1)));
-  EXPECT_FALSE(message_of<constrained>(constrained_content(2, 2))) << "no bool";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(2, 2))) << "a bool must be 0 or 1";
   EXPECT_TRUE(message_of<constrained>(constrained_content(3, 3)));
   EXPECT_FALSE(message_of<constrained>(constrained_content(3, 1))) << "between the enumerators";
   EXPECT_FALSE(message_of<constrained>(constrained_content(3, 5))) << "beyond the enumerators";
   EXPECT_FALSE(message_of<constrained>(constrained_content(4, 2))) << "no such alternative";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(9, 7))) << "neither there nor not";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(10, 3))) << "beyond an enum without a type";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(13, 0xff))) << "far beyond";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(9, 7))) << "the flag of an optional must be 0 or 1";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(10, 3)))
+      << "beyond the enumerators of an enum without a fixed type";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(13, 0xff))) << "far beyond the enumerators";
   EXPECT_TRUE(message_of<constrained>(constrained_content(14, 77))) << "an enum without enumerators is a number";
-  EXPECT_TRUE(message_of<constrained>(constrained_content(22, 7))) << "a set of bits may be any";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(27, 1))) << "a key twice";
-  EXPECT_FALSE(message_of<constrained>(constrained_content(31, 1))) << "an item twice";
+  EXPECT_TRUE(message_of<constrained>(constrained_content(22, 7))) << "a bit set may have any value";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(27, 1))) << "duplicate key in a map";
+  EXPECT_FALSE(message_of<constrained>(constrained_content(31, 1))) << "duplicate item in a set";
 }
 
-TEST(malformed_content, has_sizes_that_ice_would_not_write) {
+TEST(malformed_content, with_a_size_that_ice_would_not_write_is_rejected) {
   EXPECT_FALSE(message_of<std::string>(from_hex("01 ff 02 00 00 00 68 69"))) << "not the shortest form";
-  EXPECT_FALSE(message_of<std::string>(from_hex("01 ff ff ff ff ff 68 69"))) << "below 0";
+  EXPECT_FALSE(message_of<std::string>(from_hex("01 ff ff ff ff ff 68 69"))) << "negative size";
 }
 
 struct deep {
@@ -110,7 +112,7 @@ struct deep {
   tree root;
 };
 
-TEST(malformed_content, is_nested_too_deeply) {
+TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
   const auto nested = [](std::size_t levels) {
     deep out;
     for (tree* at = &out.root; levels != 0; --levels) at = &at->branches.emplace_back();
@@ -120,7 +122,7 @@ TEST(malformed_content, is_nested_too_deeply) {
   EXPECT_EQ(hex(content_of(nested(nesting_max))), "00") << "the invalid version 0";
   EXPECT_FALSE(message_of<deep>(content_of(nested(nesting_max))));
 
-  // As another program may write it.
+  // Build the bytes by hand, because another program's writer may have no limit on nesting.
   const auto written = [](int levels) {
     const auto block_of = [](bytes content) {
       writer size;
@@ -142,7 +144,7 @@ TEST(malformed_content, is_nested_too_deeply) {
   EXPECT_FALSE(message_of<deep>(written(10'000)));
 }
 
-TEST(malformed_content, cut_short_at_each_byte_is_not_taken) {
+TEST(malformed_content, truncated_at_any_byte_is_rejected) {
   sample message;
   message.text = std::string(300, 't');
   message.points = {{1, 2}, {3, 4}};
@@ -157,14 +159,14 @@ TEST(malformed_content, cut_short_at_each_byte_is_not_taken) {
   }
 }
 
-TEST(malformed_content, at_random_does_no_harm) {
+TEST(malformed_content, with_random_bytes_is_read_safely) {
   prng random{7};
   sample message;
   message.points = {{1, 2}, {3, 4}};
   message.table = {{"a", "b"}, {}, {"c"}};
   message.grown = {"a", {{"b", {}, {}}}, {{"c", {"d", {}, {}}}}};
   const bytes valid = content_of(message);
-  std::size_t taken = 0;
+  std::size_t accepted = 0;
   for (int i = 0; i < 20'000; ++i) {
     bytes content = valid;
     for (auto changes = random.below(8); changes != 0; --changes) {
@@ -172,15 +174,15 @@ TEST(malformed_content, at_random_does_no_harm) {
     }
     if (random.below(4) == 0) content.resize(random.below(content.size()));
     const auto read = message_of<sample>(content);
-    taken += read ? 1U : 0U;
+    accepted += read ? 1U : 0U;
     // An accepted message must behave like any other.
     ASSERT_TRUE(!read || message_of<sample>(content_of(*read)).has_value());
   }
-  EXPECT_GT(taken, 0U);
-  EXPECT_LT(taken, 20'000U);
+  EXPECT_GT(accepted, 0U);
+  EXPECT_LT(accepted, 20'000U);
   for (int i = 0; i < 20'000; ++i) {
     bytes content(random.below(200));
-    for (auto& one : content) one = static_cast<std::uint8_t>(random());
+    for (auto& octet : content) octet = static_cast<std::uint8_t>(random());
     if (!content.empty()) content[0] = content_version;
     (void)message_of<sample>(content);
   }

@@ -30,7 +30,8 @@ struct some_rvalue {
   operator Member() const noexcept;
 };
 
-/// An aggregate whose members can be enumerated. This cannot detect C array members, which fail to compile later.
+/// An aggregate whose members can be enumerated. The concept cannot detect members that are C arrays; such a type
+/// causes a compile error later.
 template <typename T>
 concept plain_aggregate = std::is_class_v<T> && std::is_aggregate_v<T> && !std::is_polymorphic_v<T> &&
                           std::default_initializable<T> && std::movable<T> && !requires {

@@ -50,7 +50,7 @@ std::size_t reader::size() noexcept {
   const std::uint8_t first = u8();
   if (first != long_size) return first;
   const std::uint32_t value = u32();
-  // Accept only the shortest form, which Ice writes, so that equal messages have equal bytes.
+  // Accept only the shortest form, as Ice writes it, so that equal messages have equal bytes.
   if (value < long_size || value > 0x7fffffffU) {
     set_failed();
     return 0;

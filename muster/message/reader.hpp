@@ -19,8 +19,8 @@ class ice_streams;
 /// read, within a budget proportional to the input.
 class reader {
  public:
-  /// The memory budget is `memory_factor_max` bytes per input byte, plus `memory_bytes_min`. It is needed because a
-  /// large container item can be encoded in one byte.
+  /// The memory budget is `memory_factor_max` bytes per input byte, plus `memory_bytes_min`. The budget is needed
+  /// because an item that is large in memory can be encoded in one byte.
   static constexpr std::size_t memory_factor_max = 256;
   static constexpr std::size_t memory_bytes_min = 65'536;
 
@@ -43,8 +43,8 @@ class reader {
   [[nodiscard]] float f32() noexcept;
   [[nodiscard]] double f64() noexcept;
   [[nodiscard]] std::size_t size() noexcept;
-  /// Reads a count of items of at least `item_bytes_min` (above 0) bytes each. Fails if the input is too short for
-  /// them.
+  /// Reads a count of items. Fails if the remaining input is too short for that many items of `item_bytes_min` bytes
+  /// each. `item_bytes_min` must be above 0.
   [[nodiscard]] std::size_t count(std::size_t item_bytes_min) noexcept;
   /// Charges an item to the memory budget, and fails if the budget is exceeded.
   void keep(std::size_t item_memory_bytes) noexcept;

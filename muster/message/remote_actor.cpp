@@ -12,8 +12,8 @@ constexpr std::size_t path_bytes_max = 4096;
 /// A remote actor whose message type is unknown.
 class untyped_actor final : public actor_kernel::remote_target {
  public:
-  untyped_actor(const std::shared_ptr<actor_kernel::kernel_state>& system, const actor_address& of)
-      : remote_target{system, of} {}
+  untyped_actor(const std::shared_ptr<actor_kernel::kernel_state>& system, const actor_address& target_address)
+      : remote_target{system, target_address} {}
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(const actor_kernel::message_type&) const noexcept override {
     return nullptr;
   }
@@ -59,9 +59,9 @@ any_ref read_any_ref(reader& from) {
   if (address.node != system->node()) {
     return actor_kernel::refs::any(actor_kernel::endpoint_ptr{new untyped_actor{system->kernel(), address}});
   }
-  const auto own = system->resolve(address);
-  if (!own) from.set_failed();
-  return own ? *own : any_ref{};
+  const auto resolved = system->resolve(address);
+  if (!resolved) from.set_failed();
+  return resolved ? *resolved : any_ref{};
 }
 
 }  // namespace muster::message

@@ -14,13 +14,13 @@ namespace muster::message {
 template <typename M>
 class remote_actor final : public actor_kernel::remote_target {
  public:
-  remote_actor(const std::shared_ptr<actor_kernel::kernel_state>& system, const actor_address& of)
-      : remote_target{system, of} {}
+  remote_actor(const std::shared_ptr<actor_kernel::kernel_state>& system, const actor_address& target_address)
+      : remote_target{system, target_address} {}
 
   template <typename A>
   static actor_kernel::tell_outcome accept(actor_kernel::endpoint& to, A&& message,
                                            actor_kernel::on_refusal otherwise) {
-    auto& here = static_cast<remote_actor&>(to);
+    auto& target = static_cast<remote_actor&>(to);
     if constexpr (actor_kernel::is_variant<A>) {
       return std::visit(
           [&]<typename Held>(Held&& held) {
@@ -28,9 +28,9 @@ class remote_actor final : public actor_kernel::remote_target {
           },
           std::forward<A>(message));
     } else if constexpr (sendable<A>) {
-      return here.send(actor_kernel::outbound<A, content_codec<A>>{message}, actor_kernel::type_of<A>, otherwise);
+      return target.send(actor_kernel::outbound<A, content_codec<A>>{message}, actor_kernel::type_of<A>, otherwise);
     } else {
-      return here.refuse(actor_kernel::type_of<A>, otherwise);
+      return target.refuse(actor_kernel::type_of<A>, otherwise);
     }
   }
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
@@ -39,7 +39,7 @@ class remote_actor final : public actor_kernel::remote_target {
   }
 };
 
-/// The ref of an actor of another node.
+/// Returns a ref to an actor on another node.
 template <typename M>
 [[nodiscard]] actor_ref<M> remote_ref_of(const std::shared_ptr<actor_kernel::kernel_state>& system,
                                          const actor_address& address) {
@@ -50,7 +50,7 @@ template <typename M>
 
 /// Reads the address of a ref. A null ref has an empty path.
 [[nodiscard]] actor_address read_address(reader& from);
-/// Returns the reader's system, or fails the reader and returns null.
+/// Returns the reader's system, or marks the reader as failed and returns null.
 [[nodiscard]] const actor_system* system_of(reader& from) noexcept;
 
 template <typename M>
@@ -61,8 +61,8 @@ actor_ref<M> read_ref(reader& from) {
   if (system == nullptr) return {};
   if (address.node != system->node()) return remote_ref_of<M>(system->kernel(), address);
   // A local actor. The message is invalid if that actor does not accept M.
-  auto own = system->resolve<M>(address);
-  if (own) return *std::move(own);
+  auto resolved = system->resolve<M>(address);
+  if (resolved) return *std::move(resolved);
   from.set_failed();
   return {};
 }

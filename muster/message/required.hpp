@@ -16,7 +16,7 @@ template <typename T>
 struct sample {
   const T value;
 };
-/// Only its address is used.
+/// A variable that is never defined. Only the addresses of its members are used, to name them in errors.
 template <typename T>
 extern const sample<T> sample_of;
 
@@ -42,9 +42,9 @@ struct member_that_cannot_be_sent {
 template <typename T>
 constexpr void check_members() {
   [&]<std::size_t... Number>(std::index_sequence<Number...>) {
-    const auto check = []<std::size_t One>(std::integral_constant<std::size_t, One>) {
-      using type = member_type<One, T>;
-      if constexpr (!can_be_written<type, T>()) (void)sizeof(member_that_cannot_be_sent<T, member<T, One>, type>);
+    const auto check = []<std::size_t Index>(std::integral_constant<std::size_t, Index>) {
+      using type = member_type<Index, T>;
+      if constexpr (!can_be_written<type, T>()) (void)sizeof(member_that_cannot_be_sent<T, member<T, Index>, type>);
     };
     (check(std::integral_constant<std::size_t, Number>{}), ...);
   }
@@ -53,7 +53,7 @@ constexpr void check_members() {
 
 }  // namespace required_kernel
 
-/// Does not compile unless messages of type T reach actors of other nodes; the error says what is wrong with T.
+/// Does not compile unless messages of type T can be sent to other nodes. The error says what is wrong with T.
 template <typename T>
 constexpr void require_sendable() {
   if constexpr (actor_kernel::is_variant<T>) {

@@ -23,8 +23,8 @@ inline constexpr bool is_sendable<std::variant<Alternatives...>> = (is_sendable<
 }  // namespace message
 
 /// True if T can be sent to other nodes: it has a `message_name`, and serialisable members or a `codec`. A variant is
-/// sendable if all its alternatives are. Put a `static_assert` beside your type, because other messages to a remote
-/// actor become dead letters only at run time.
+/// sendable if all its alternatives are. Check this with a `static_assert` beside your type. Otherwise you notice a
+/// mistake only at run time, when the message becomes a dead letter.
 template <typename T>
 concept sendable = message::is_sendable<T>;
 

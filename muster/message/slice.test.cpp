@@ -45,7 +45,7 @@ bytes as_ice_writes(const T& value) {
   return out;
 }
 
-/// Version, size of the block, and then what Ice writes.
+/// The expected bytes: the version, the size of the block, and then Ice's encoding of the value.
 template <typename T>
 bytes expected_content(const T& value) {
   const bytes inner = as_ice_writes(value);
@@ -66,7 +66,7 @@ IceGrid::AdapterDescriptor some_adapter() {
   return out;
 }
 
-TEST(slice_struct_in_a_message, has_the_bytes_of_ice_after_its_size) {
+TEST(slice_struct_in_a_message, is_encoded_as_a_size_followed_by_ices_encoding) {
   const Ice::Identity identity{"object", "category"};
   EXPECT_EQ(hex(content_of(identity)), hex(expected_content(identity)));
   const IceGrid::ServerDynamicInfo info{"server", IceGrid::ServerState::Active, 4711, true};
@@ -80,7 +80,7 @@ TEST(slice_struct_in_a_message, is_read_back) {
   EXPECT_EQ(message_of<IceGrid::AdapterDescriptor>(content_of(some_adapter())), some_adapter());
 }
 
-TEST(slice_struct_in_a_message, is_checked_as_all_else) {
+TEST(slice_struct_in_a_message, is_rejected_if_truncated_or_invalid) {
   const bytes content = content_of(some_adapter());
   for (std::size_t size = 0; size < content.size(); ++size) {
     ASSERT_FALSE(message_of<IceGrid::AdapterDescriptor>(byte_view{content}.first(size))) << size;
@@ -90,7 +90,7 @@ TEST(slice_struct_in_a_message, is_checked_as_all_else) {
   EXPECT_FALSE(message_of<IceGrid::ServerDynamicInfo>(wrong)) << "there is no such state";
 }
 
-TEST(slice_struct_in_a_message, grows_at_its_end) {
+TEST(slice_struct_in_a_message, may_have_more_or_fewer_members_at_its_end) {
   EXPECT_EQ(message_of<Ice::Identity>(from_hex("01 03 01 6e 00")), (Ice::Identity{"n", ""}));
   EXPECT_EQ(message_of<Ice::Identity>(from_hex("01 05 01 6e 00 ff ff")), (Ice::Identity{"n", ""}));
   EXPECT_EQ(message_of<Ice::Identity>(from_hex("01 02 01 6e")), (Ice::Identity{"n", ""}));
@@ -115,7 +115,7 @@ TEST(slice_struct_in_a_message, may_be_a_member) {
 TEST(type_of_slice, is_sendable) {
   EXPECT_TRUE(sendable<Ice::Identity>);
   EXPECT_TRUE(sendable<IceGrid::AdapterDynamicInfo>) << "it has a proxy";
-  EXPECT_TRUE(sendable<IceGrid::NodeDynamicInfo>) << "and it has such";
+  EXPECT_TRUE(sendable<IceGrid::NodeDynamicInfo>) << "it has structs that have proxies";
   EXPECT_TRUE(sendable<MusterTest::House>) << "it has instances of classes";
   EXPECT_TRUE(sendable<std::shared_ptr<MusterTest::Room>>);
   EXPECT_TRUE(sendable<std::shared_ptr<MusterTest::GatePrx>>);
@@ -125,15 +125,15 @@ TEST(type_of_slice, is_sendable) {
 
 struct only_declared;
 
-TEST(type_of_slice, is_not_whatever_a_pointer_holds) {
-  EXPECT_FALSE(serialisable<MusterTest::Room>) << "instances are held by pointers";
+TEST(type_of_slice, is_not_serialisable_unless_it_is_a_struct_a_proxy_or_a_class_pointer) {
+  EXPECT_FALSE(serialisable<MusterTest::Room>) << "a class instance must be held by a shared pointer";
   EXPECT_FALSE(serialisable<std::shared_ptr<MusterTest::Gate>>) << "a servant";
   EXPECT_FALSE(serialisable<std::shared_ptr<Ice::Identity>>);
   EXPECT_FALSE(serialisable<std::shared_ptr<only_declared>>);
   EXPECT_FALSE(serialisable<IceGrid::DeploymentException>);
 }
 
-TEST(null_proxy_in_a_message, has_the_bytes_of_ice_and_needs_no_communicator) {
+TEST(null_proxy_in_a_message, is_encoded_as_by_ice_and_needs_no_communicator) {
   using proxy = std::shared_ptr<MusterTest::GatePrx>;
   EXPECT_EQ(hex(content_of(proxy{})), "01 02 00 00") << "a block with an empty identity";
   const auto read = message_of<proxy>(from_hex("01 02 00 00"));
@@ -156,7 +156,7 @@ std::shared_ptr<MusterTest::Room> some_room(const std::string& name) {
   return out;
 }
 
-TEST(instance_in_a_message, has_the_bytes_of_ice_in_slices_that_can_be_passed_over) {
+TEST(instance_in_a_message, is_encoded_in_ices_sliced_format) {
   const auto room = some_room("r");
   room->next = {some_room("s"), room, nullptr};  // a cycle
   EXPECT_EQ(hex(content_of(room)), hex(expected_content(room)));
@@ -165,7 +165,7 @@ TEST(instance_in_a_message, has_the_bytes_of_ice_in_slices_that_can_be_passed_ov
   room->next.clear();
 }
 
-TEST(instance_in_a_message, is_not_taken_where_there_is_no_communicator) {
+TEST(instance_in_a_message, is_rejected_without_a_communicator) {
   EXPECT_FALSE(message_of<std::shared_ptr<MusterTest::Room>>(content_of(some_room("r"))));
   EXPECT_FALSE(message_of<MusterTest::House>(content_of(MusterTest::House{})));
 }

@@ -11,7 +11,7 @@
 
 namespace muster::message::testing {
 
-/// Encodes a message as for another node.
+/// Encodes a message as if it were sent to another node.
 template <sendable T>
 [[nodiscard]] bytes content_of(const T& message) {
   byte_writer into;
@@ -28,7 +28,7 @@ template <sendable T>
 
 [[nodiscard]] inline std::string hex(byte_view content) {
   std::string out;
-  for (const auto one : content) out += fmt::format("{}{:02x}", out.empty() ? "" : " ", one);
+  for (const auto octet : content) out += fmt::format("{}{:02x}", out.empty() ? "" : " ", octet);
   return out;
 }
 

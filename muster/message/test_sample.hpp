@@ -58,7 +58,7 @@ struct numbers {
   friend bool operator==(const numbers&, const numbers&) = default;
 };
 
-/// May hold others of its kind.
+/// A recursive type.
 struct tree {
   std::string name;
   std::vector<tree> branches;
@@ -67,7 +67,7 @@ struct tree {
   friend bool operator==(const tree&, const tree&) = default;
 };
 
-/// One member of each kind.
+/// A message with one member of each serialisable kind.
 struct sample {
   static constexpr std::string_view message_name = "test.sample";
 

@@ -8,11 +8,11 @@
 namespace muster::message::testing {
 namespace {
 
-/// With an invariant, and without a default.
+/// A type that needs a codec, because it has an invariant and no default constructor.
 class money {
  public:
   explicit money(std::int64_t cents, std::string currency = "EUR") : cents_{cents}, currency_{std::move(currency)} {
-    if (cents < 0) throw std::invalid_argument{"money is not negative"};
+    if (cents < 0) throw std::invalid_argument{"money must not be negative"};
   }
   friend bool operator==(const money&, const money&) = default;
 

@@ -18,8 +18,8 @@
 #include "muster/message/reader.hpp"
 #include "muster/message/writer.hpp"
 
-/// Writes and reads values of all kinds. An aggregate is a length-prefixed block, so that builds can differ: a reader
-/// skips extra members at the end, and missing members keep their default values.
+/// Writes and reads values of all kinds. An aggregate is a length-prefixed block, so that different builds can exchange
+/// it: a reader skips extra members at the end, and missing members keep their default values.
 namespace muster::message {
 
 void write_ref(writer& into, const any_ref& ref);
@@ -38,8 +38,8 @@ void get(reader& from, T& value);
 template <place In, typename T>
 [[nodiscard]] T take(reader& from) {
   if constexpr (kind_of<T>() == kind::coded) {
-    static_assert(sound_codec<T>, "codec<T> has `write(const T&, writer&)` and `T read(reader&)`");
-    const reader::block own{from};
+    static_assert(sound_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
+    const reader::block scope{from};
     return codec<T>::read(from);
   } else {
     T out{};
@@ -99,14 +99,14 @@ template <place In, typename E>
   } else {
     value = take_number<number>(from);
   }
-  // Values above INT64_MAX are outside the range that `enumerators` scans, so they pass.
+  // Values above INT64_MAX are outside the range that `enumerators` scans, so they are accepted unchecked.
   if (static_cast<std::uint64_t>(value) <= INT64_MAX || std::is_signed_v<number>) {
     if (!enumerators<E>::contains(static_cast<std::int64_t>(value))) from.set_failed();
   }
   return from.failed() ? E{} : static_cast<E>(value);
 }
 
-/// Ticks of a duration: 64 bits, or a double.
+/// Writes the tick count of a duration as a 64-bit integer or as a double.
 template <typename Rep>
 void put_ticks(writer& into, Rep ticks) {
   if constexpr (std::is_floating_point_v<Rep>) {
@@ -144,8 +144,8 @@ void get_sequence(reader& from, T& value) {
   value.clear();
   if constexpr (packed_numbers<T>) {
     value.resize(from.count(sizeof(item)));
-    const byte_view all = from.raw(value.size() * sizeof(item));
-    if (!all.empty()) std::memcpy(value.data(), all.data(), all.size());
+    const byte_view content = from.raw(value.size() * sizeof(item));
+    if (!content.empty()) std::memcpy(value.data(), content.data(), content.size());
   } else {
     // Grow item by item, so that a forged count cannot cause a large allocation.
     for (std::size_t left = from.count(bytes_min<In, item>()); left != 0 && !from.failed(); --left) {
@@ -162,10 +162,10 @@ void get_map(reader& from, T& value) {
   for (std::size_t left = from.count(bytes_min<In, key>()); left != 0 && !from.failed(); --left) {
     from.keep(sizeof(typename T::value_type));
     // A separate statement, so that the key is read before the value.
-    key under = take<In, key>(from);
-    auto put_in = value.emplace(std::move(under), take<In, typename T::mapped_type>(from));
-    if constexpr (requires { put_in.second; }) {
-      if (!put_in.second) from.set_failed();  // duplicate key
+    key item_key = take<In, key>(from);
+    auto inserted = value.emplace(std::move(item_key), take<In, typename T::mapped_type>(from));
+    if constexpr (requires { inserted.second; }) {
+      if (!inserted.second) from.set_failed();  // duplicate key
     }
   }
 }
@@ -176,18 +176,18 @@ void get_set(reader& from, T& value) {
   value.clear();
   for (std::size_t left = from.count(bytes_min<In, item>()); left != 0 && !from.failed(); --left) {
     from.keep(sizeof(item));
-    auto put_in = value.insert(take<In, item>(from));
-    if constexpr (requires { put_in.second; }) {
-      if (!put_in.second) from.set_failed();
+    auto inserted = value.insert(take<In, item>(from));
+    if constexpr (requires { inserted.second; }) {
+      if (!inserted.second) from.set_failed();
     }
   }
 }
 
 template <place In, typename... Alternatives>
 void get_variant(reader& from, std::variant<Alternatives...>& value) {
-  const std::size_t which = from.size();
+  const std::size_t index = from.size();
   const bool is_known = [&]<std::size_t... I>(std::index_sequence<I...>) {
-    return ((which == I && (value.template emplace<I>(take<In, Alternatives>(from)), true)) || ...);
+    return ((index == I && (value.template emplace<I>(take<In, Alternatives>(from)), true)) || ...);
   }
   (std::index_sequence_for<Alternatives...>{});
   if (!is_known) from.set_failed();
@@ -197,12 +197,12 @@ void get_variant(reader& from, std::variant<Alternatives...>& value) {
 template <place In, typename T>
 void put_slice(writer& into, const T& value) {
   const auto members = [&] {
-    std::apply([&](const auto&... all) { (put<place::slice>(into, all), ...); }, value.ice_tuple());
+    std::apply([&](const auto&... parts) { (put<place::slice>(into, parts), ...); }, value.ice_tuple());
   };
   if constexpr (In == place::slice) {
     members();
   } else {
-    const writer::block own{into};
+    const writer::block scope{into};
     members();
   }
 }
@@ -210,14 +210,14 @@ void put_slice(writer& into, const T& value) {
 template <place In, typename T>
 void get_slice(reader& from, T& value) {
   // `ice_tuple` returns const references, but `value` is not const, so the cast is safe.
-  const auto one = [&]<typename Member>(const Member& member) {
+  const auto read_member = [&]<typename Member>(const Member& member) {
     if (In == place::slice || !from.at_end()) get<place::slice>(from, const_cast<Member&>(member));
   };
-  const auto members = [&] { std::apply([&](const auto&... all) { (one(all), ...); }, value.ice_tuple()); };
+  const auto members = [&] { std::apply([&](const auto&... parts) { (read_member(parts), ...); }, value.ice_tuple()); };
   if constexpr (In == place::slice) {
     members();
   } else {
-    const reader::block own{from};
+    const reader::block scope{from};
     members();
   }
 }
@@ -237,7 +237,7 @@ void put_proxy(writer& into, const T& value) {
   if constexpr (In == place::slice) {
     put_by_ice(into, value);
   } else {
-    const writer::block own{into};
+    const writer::block scope{into};
     put_by_ice(into, value);
   }
 }
@@ -249,7 +249,7 @@ void get_proxy(reader& from, T& value) {
   if constexpr (In == place::slice) {
     read_proxy(from, &value, read);
   } else {
-    const reader::block own{from};
+    const reader::block scope{from};
     read_proxy(from, &value, read);
   }
 }
@@ -260,17 +260,17 @@ void get_graph(reader& from, T& value) {
     T& value;
     const T before;
   };
-  const reader::block own{from};
+  const reader::block scope{from};
   attempt into{value, value};
   read_graph(from, &into, [](auto& stream, void* erased) {
     T& out = static_cast<attempt*>(erased)->value;
     out = static_cast<attempt*>(erased)->before;
     if constexpr (slice_struct<T>) {
       // As in other structs, trailing members that an earlier build did not write keep their defaults.
-      const auto one = [&](const auto& member) {
+      const auto read_member = [&](const auto& member) {
         if (stream.pos() < stream.b.size()) stream.read(const_cast<std::decay_t<decltype(member)>&>(member));
       };
-      std::apply([&](const auto&... all) { (one(all), ...); }, out.ice_tuple());
+      std::apply([&](const auto&... parts) { (read_member(parts), ...); }, out.ice_tuple());
     } else {
       stream.read(out);
     }
@@ -283,11 +283,11 @@ template <place In, typename T>
 void put(writer& into, const T& value) {
   constexpr kind value_kind = kind_of<T>();
   static_assert(value_kind != kind::none,
-                "this type cannot be written: give it a muster::codec, or make it an aggregate of types that can be "
+                "this type cannot be written: give it a muster::codec, or make it an aggregate of serialisable types "
                 "(docs/guide-messages.md lists them; no pointers, views, steady times or C arrays)");
   if constexpr (value_kind == kind::coded) {
-    static_assert(sound_codec<T>, "codec<T> has `write(const T&, writer&)` and `T read(reader&)`");
-    const writer::block own{into};
+    static_assert(sound_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
+    const writer::block scope{into};
     codec<T>::write(value, into);
   } else if constexpr (value_kind == kind::boolean) {
     into.boolean(value);
@@ -317,7 +317,7 @@ void put(writer& into, const T& value) {
   } else if constexpr (value_kind == kind::array) {
     for (const auto& item : value) put<In>(into, item);
   } else if constexpr (value_kind == kind::tuple) {
-    std::apply([&](const auto&... all) { (put<In>(into, all), ...); }, value);
+    std::apply([&](const auto&... parts) { (put<In>(into, parts), ...); }, value);
   } else if constexpr (value_kind == kind::sequence) {
     into.size(value.size());
     if constexpr (packed_numbers<T>) {
@@ -346,10 +346,10 @@ void put(writer& into, const T& value) {
   } else if constexpr (value_kind == kind::proxy) {
     put_proxy<In>(into, value);
   } else if constexpr (value_kind == kind::graph) {
-    const writer::block own{into};
+    const writer::block scope{into};
     put_by_ice(into, value);
   } else if constexpr (value_kind == kind::aggregate) {
-    const writer::block own{into};
+    const writer::block scope{into};
     for_each_member(value, [&](const auto& member) { put<In>(into, member); });
   }
 }
@@ -386,7 +386,7 @@ void get(reader& from, T& value) {
   } else if constexpr (value_kind == kind::array) {
     for (auto& item : value) get<In>(from, item);
   } else if constexpr (value_kind == kind::tuple) {
-    std::apply([&](auto&... all) { (get<In>(from, all), ...); }, value);
+    std::apply([&](auto&... parts) { (get<In>(from, parts), ...); }, value);
   } else if constexpr (value_kind == kind::sequence) {
     get_sequence<In>(from, value);
   } else if constexpr (value_kind == kind::set) {
@@ -407,7 +407,7 @@ void get(reader& from, T& value) {
   } else if constexpr (value_kind == kind::graph) {
     get_graph(from, value);
   } else if constexpr (value_kind == kind::aggregate) {
-    const reader::block own{from};
+    const reader::block scope{from};
     for_each_member(value, [&](auto& member) {
       if (!from.at_end()) get<In>(from, member);
     });

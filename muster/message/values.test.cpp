@@ -72,7 +72,7 @@ sample any_sample() {
   for (const auto& name : any<std::vector<std::string>>()) s.many.emplace(*rc::gen::inRange(0, 3), name);
   for (const auto& [key, text] : any<std::map<std::int32_t, std::string>>()) s.unordered[key] = text;
   s.names = any<std::set<std::string>>();
-  for (const auto one : any<std::vector<std::int64_t>>()) s.unordered_set.insert(one);
+  for (const auto item : any<std::vector<std::int64_t>>()) s.unordered_set.insert(item);
   s.three = {any<std::int16_t>(), any<std::int16_t>(), any<std::int16_t>()};
   s.pair = {any<std::int32_t>(), any<std::string>()};
   s.tuple = {any<bool>(), any_real(), any<std::string>()};
@@ -94,7 +94,7 @@ RC_GTEST_PROP(message_content, of_every_kind_is_read_as_it_was_written, ()) {
   RC_ASSERT(content_of(*read).size() == content_of(sent).size());
 }
 
-RC_GTEST_PROP(message_content, cut_short_anywhere_or_with_more_behind_it_is_not_taken, ()) {
+RC_GTEST_PROP(message_content, is_rejected_if_truncated_or_followed_by_extra_bytes, ()) {
   bytes content = content_of(any_sample());
   const auto cut =
       static_cast<std::size_t>(*rc::gen::inRange<std::int64_t>(0, static_cast<std::int64_t>(content.size())));
@@ -118,7 +118,7 @@ struct flat {
   std::chrono::milliseconds wait{0};
 };
 
-TEST(message_content, has_the_bytes_that_the_protocol_says) {
+TEST(message_content, matches_the_golden_bytes) {
   const flat message{
       "/index", -2, true, colour::blue, 4070, "x", {{1, 2}}, {{"a", 1.5}}, std::chrono::milliseconds{500}};
   const bytes golden = tests::golden("content-1").at("flat");
@@ -152,7 +152,7 @@ TEST(message_content, that_is_long_has_a_size_of_five_bytes) {
   }
 }
 
-// --- what can be sent ---
+// --- sendable types ---
 
 struct nameless {
   int x{0};
@@ -182,20 +182,20 @@ struct failing {
   muster::error why;
 };
 
-TEST(sendable_messages, have_a_name_and_members_that_mean_something_elsewhere) {
+TEST(sendable_messages, need_a_name_and_serialisable_members) {
   EXPECT_TRUE(sendable<sample>);
   EXPECT_TRUE(sendable<failing>);
   EXPECT_TRUE((sendable<std::variant<sample, std::int32_t>>));
   EXPECT_FALSE(sendable<nameless>);
-  EXPECT_FALSE((sendable<std::variant<sample, nameless>>)) << "each alternative must be";
+  EXPECT_FALSE((sendable<std::variant<sample, nameless>>)) << "each alternative must be sendable";
   EXPECT_FALSE(sendable<pointing>);
   EXPECT_FALSE(sendable<viewing>);
-  EXPECT_FALSE(sendable<steady>) << "another machine's steady clock is another clock";
+  EXPECT_FALSE(sendable<steady>) << "steady time has no meaning on another machine";
   EXPECT_FALSE(sendable<deriving>);
   EXPECT_FALSE(sendable<calling>);
 }
 
-TEST(sendable_messages, of_a_variant_have_name_and_content_of_what_it_holds) {
+TEST(sendable_messages, of_a_variant_use_the_name_and_content_of_the_held_alternative) {
   using talk = std::variant<std::int32_t, std::string>;
   const talk said{std::string{"hi"}};
   EXPECT_EQ(content_codec<talk>::name(said), "string");

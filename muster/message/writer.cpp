@@ -7,14 +7,14 @@ namespace muster::message {
 namespace {
 
 constexpr std::size_t size_max = 0x7fffffff;
-/// Sizes below it take one byte.
+/// Sizes below this value take one byte. As a first byte, it means that a size of four bytes follows.
 constexpr std::uint8_t long_size = 255;
 
 template <std::size_t Count>
 std::array<std::uint8_t, Count> octets(std::uint64_t value) {
   std::array<std::uint8_t, Count> out{};
-  for (std::uint8_t& one : out) {
-    one = static_cast<std::uint8_t>(value & 0xffU);
+  for (std::uint8_t& octet : out) {
+    octet = static_cast<std::uint8_t>(value & 0xffU);
     value >>= 8U;
   }
   return out;

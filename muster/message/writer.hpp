@@ -16,7 +16,7 @@ inline constexpr std::uint8_t content_version = 1;
 inline constexpr std::size_t nesting_max = 100;
 
 /// Writes a message's content in Ice's encoding 1.1. Numbers are little-endian with a fixed width. A size is one byte,
-/// or the byte 255 and four more. docs/protocols/messages.md describes each kind of value.
+/// or the byte 255 followed by four bytes. docs/protocols/messages.md describes each kind of value.
 class writer {
  public:
   void boolean(bool value) { u8(value ? 1 : 0); }
@@ -26,7 +26,7 @@ class writer {
   void u64(std::uint64_t value);
   void f32(float value);
   void f64(double value);
-  /// A count or a size; more than 2^31 - 1 fails.
+  /// Writes a count or a size. A value above 2^31 - 1 marks the writer as failed.
   void size(std::size_t value);
   void string(std::string_view text);
   /// Appends bytes without a length prefix.
