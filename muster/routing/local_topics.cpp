@@ -13,19 +13,20 @@ namespace muster::routing {
 any_key relay_key(std::string_view topic_name) {
   constexpr std::size_t bytes_max = 256;
   if (topic_name.empty() || topic_name.size() > bytes_max) {
-    throw refused{{errc::invalid_argument, fmt::format("the name of the topic '{}' has {} bytes; allowed is 1 to {}",
+    throw refused{{errc::invalid_argument, fmt::format("the name of the topic '{}' has {} bytes; it must have 1 to {}",
                                                        topic_name.substr(0, bytes_max), topic_name.size(), bytes_max)}};
   }
   return any_key{fmt::format("muster.topic/{}", topic_name)};
 }
 
 std::shared_ptr<local_topics> local_topics::of(const receptionist::handle& services) {
-  // An instance keeps its receptionist's endpoint alive, so only an expired entry can have a reused address.
+  // The map's key is the memory address of the receptionist's endpoint. An instance keeps that endpoint alive, so the
+  // address cannot be reused while the instance exists.
   static actor_kernel::guarded<std::map<const actor_kernel::endpoint*, std::weak_ptr<local_topics>>> instances;
   const any_ref owner = services.ref();
-  return instances.with([&](auto& all) {
-    std::erase_if(all, [](const auto& entry) { return entry.second.expired(); });
-    std::weak_ptr<local_topics>& slot = all[actor_kernel::refs::target(owner).get()];
+  return instances.with([&](auto& locked) {
+    std::erase_if(locked, [](const auto& entry) { return entry.second.expired(); });
+    std::weak_ptr<local_topics>& slot = locked[actor_kernel::refs::target(owner).get()];
     auto instance = slot.lock();
     if (!instance) slot = instance = std::make_shared<local_topics>(services);
     return instance;
@@ -41,73 +42,76 @@ actor_kernel::place local_topics::here() const {
 result<void> local_topics::subscribe(const topic_id& id, const any_ref& subscriber, const relay_factory& make_relay) {
   if (subscriber.is_stopped() || subscriber.is_remote() ||
       &actor_kernel::refs::target(subscriber)->kernel() != services_.kernel().get()) {
-    return fail(errc::invalid_argument,
-                "{} cannot subscribe to the topic '{}'; allowed is a running actor of this node", subscriber, id.name);
+    return fail(errc::invalid_argument, "{} cannot subscribe to the topic '{}'; only a running actor of this node can",
+                subscriber, id.name);
   }
-  return state_.with([&](state& all) {
-    result<void> outcome = all.table.add(id, subscriber, services_.settings());
-    if (outcome) outcome = start_actors(all, id, make_relay);
-    if (outcome) outcome = all.registrar.try_tell({id, subscriber});
-    if (!outcome) all.table.remove(id, subscriber);
+  return state_.with([&](state& locked) {
+    result<void> outcome = locked.table.add(id, subscriber, services_.settings());
+    if (outcome) outcome = start_actors(locked, id, make_relay);
+    if (outcome) outcome = locked.registrar.try_tell({id, subscriber});
+    if (!outcome) locked.table.remove(id, subscriber);
     return outcome;
   });
 }
 
-result<void> local_topics::start_actors(state& all, const topic_id& id, const relay_factory& make_relay) {
-  if (all.relays.contains(id)) return {};
+result<void> local_topics::start_actors(state& locked, const topic_id& id, const relay_factory& make_relay) {
+  if (locked.relays.contains(id)) return {};
   const auto unique_name = [&](std::string_view kind) {
     return fmt::format("topics/{}-{}", kind, services_.kernel()->next_number());
   };
-  if (!all.registrar) {
+  if (!locked.registrar) {
     auto registrar = try_spawn<topic_registrar>(spawn_options{.name = unique_name("registrar"), .is_brief = true},
                                                 shared_from_this());
     if (!registrar) return fail(std::move(registrar).error());
-    all.registrar = *registrar;
+    locked.registrar = *registrar;
   }
   constexpr std::size_t backlog_max = 100'000;
-  // Copying a message is user code. So a relay is not brief, and survives an exception.
+  // A relay copies messages, and a copy constructor is user code. So a relay does not set `is_brief`, and it restarts
+  // after every exception.
   constexpr supervision always_restart{.on_failure = supervision::action::restart,
                                        .restarts_max = std::numeric_limits<std::size_t>::max(),
                                        .window = std::chrono::milliseconds{1}};
   auto request =
       make_relay({.name = unique_name("relay"), .mailbox = {.capacity = backlog_max}, .on_failure = always_restart});
   if (!request) return fail(std::move(request).error());
-  all.relays.emplace(id, *std::move(request));
+  locked.relays.emplace(id, *std::move(request));
   return {};
 }
 
 void local_topics::unsubscribe(const topic_id& id, const any_ref& subscriber) {
-  state_.with([&](state& all) {
-    if (all.table.remove(id, subscriber)) (void)all.registrar.try_tell({id, subscriber});
+  state_.with([&](state& locked) {
+    if (locked.table.remove(id, subscriber)) (void)locked.registrar.try_tell({id, subscriber});
   });
 }
 
 subscriber_list local_topics::subscribers(const topic_id& id) {
-  return state_.with([&](state& all) { return all.table.list(id); });
+  return state_.with([&](state& locked) { return locked.table.list(id); });
 }
 
 any_ref local_topics::relay(const topic_id& id) const {
-  return state_.with([&](const state& all) { return all.table.count(id) > 0 ? all.relays.at(id).ref : any_ref{}; });
+  return state_.with(
+      [&](const state& locked) { return locked.table.count(id) > 0 ? locked.relays.at(id).ref : any_ref{}; });
 }
 
 bool local_topics::is_subscriber(const any_ref& subscriber) const {
-  return state_.with([&](const state& all) { return all.table.contains(subscriber); });
+  return state_.with([&](const state& locked) { return locked.table.contains(subscriber); });
 }
 
 void local_topics::unsubscribe_all(const any_ref& subscriber) {
-  const auto topics = state_.with([&](const state& all) { return all.table.topics_of(subscriber); });
+  const auto topics = state_.with([&](const state& locked) { return locked.table.topics_of(subscriber); });
   for (const topic_id& id : topics) unsubscribe(id, subscriber);
 }
 
 std::optional<receptionist::register_> local_topics::registration(const topic_id& id) const {
-  return state_.with(
-      [&](const state& all) { return all.relays.contains(id) ? std::optional{all.relays.at(id)} : std::nullopt; });
+  return state_.with([&](const state& locked) {
+    return locked.relays.contains(id) ? std::optional{locked.relays.at(id)} : std::nullopt;
+  });
 }
 
 any_ref local_topics::take_unused_relay(const topic_id& id) {
-  return state_.with([&](state& all) -> any_ref {
-    if (all.table.count(id) > 0 || !all.relays.contains(id)) return {};
-    return all.relays.extract(id).mapped().ref;
+  return state_.with([&](state& locked) -> any_ref {
+    if (locked.table.count(id) > 0 || !locked.relays.contains(id)) return {};
+    return locked.relays.extract(id).mapped().ref;
   });
 }
 

@@ -24,14 +24,14 @@ struct subscription_changed {
 };
 
 /// The untyped part of all topics of one node: their subscribers and relays. A *relay* is the actor that copies a
-/// topic's messages to the local subscribers. Any thread. Internal to this folder.
+/// topic's messages to the local subscribers. Any thread may use this class. Internal to this folder.
 class local_topics final : public actor_kernel::spawning<local_topics>,
                            public std::enable_shared_from_this<local_topics> {
  public:
   /// Spawns a relay with these options, and returns the request that would register it.
   using relay_factory = std::function<result<receptionist::register_>(const spawn_options&)>;
 
-  /// The one instance that belongs to this receptionist.
+  /// Returns the instance that belongs to this receptionist, and creates it if necessary.
   [[nodiscard]] static std::shared_ptr<local_topics> of(const receptionist::handle& services);
   explicit local_topics(receptionist::handle services);
 
@@ -49,7 +49,7 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
   [[nodiscard]] bool is_subscriber(const any_ref& subscriber) const;
   void unsubscribe_all(const any_ref& subscriber);
   [[nodiscard]] std::optional<receptionist::register_> registration(const topic_id& id) const;
-  /// Removes and returns the topic's relay, unless it has subscribers again.
+  /// Removes and returns the topic's relay, unless the topic has subscribers again.
   [[nodiscard]] any_ref take_unused_relay(const topic_id& id);
 
  private:
@@ -59,10 +59,10 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
     actor_ref<subscription_changed> registrar;  ///< null before the first subscription
   };
 
-  [[nodiscard]] result<void> start_actors(state& all, const topic_id& id, const relay_factory& make_relay);
+  [[nodiscard]] result<void> start_actors(state& locked, const topic_id& id, const relay_factory& make_relay);
 
   const receptionist::handle services_;
-  actor_kernel::guarded<state> state_;  // lock order: this, then the kernel's locks
+  actor_kernel::guarded<state> state_;  // lock order: this lock first, then the kernel's locks
 };
 
 }  // namespace muster::routing

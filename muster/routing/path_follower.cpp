@@ -50,7 +50,7 @@ class follower_actor final : public actor<follower_message> {
       table_.handle_answer(answer->address);
     } else if (std::holds_alternative<retry_questions>(input)) {
       is_retry_pending_ = false;
-      // A node that has ended takes no subscribers until it joins again.
+      // A node that has left its cluster ignores subscriptions until it joins again, so repeat the subscription.
       if (!is_subscribed_) node_->subscribe(self.self());
       table_.handle_retry();
     }
@@ -125,7 +125,8 @@ path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster
   }
   routee_table table{path_, role_, joined->members()};
   on_change(table.routees(), table.is_settled());
-  // Brief, so that busy user actors cannot keep a leaving member among the routees.
+  // `is_brief` gives this actor priority. Otherwise busy user actors could delay the removal of a leaving member from
+  // the routees.
   actor_ = system.spawn_system<follower_actor>(
       spawn_options{.name = fmt::format("routers/{}", kernel_->next_number()), .is_brief = true}, joined,
       std::move(table), std::move(on_change));
@@ -134,9 +135,9 @@ path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster
 path_follower::~path_follower() { actor_kernel::refs::target(actor_)->handle_stop(stop_when::drained); }
 
 void path_follower::publish_unrouted(const actor_kernel::message_type& type) const {
-  const actor_kernel::endpoint_ptr nobody{
+  const actor_kernel::endpoint_ptr missing_routee{
       new actor_kernel::departed<std::monostate>{kernel_, {kernel_->node(), path_, any_incarnation}}};
-  kernel_->letters().publish(actor_kernel::refs::any(nobody), type, dead_letter_reason::unreachable);
+  kernel_->letters().publish(actor_kernel::refs::any(missing_routee), type, dead_letter_reason::unreachable);
 }
 
 error path_follower::no_actor_error() const {

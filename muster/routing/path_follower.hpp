@@ -13,10 +13,12 @@ class node;
 
 namespace muster::routing {
 
-/// The untyped part of a `path_router`. While it exists, a system actor keeps the routees up to date.
+/// The untyped part of a `path_router`. While it exists, a system actor keeps the *routees* up to date: the actors from
+/// which the router chooses.
 class path_follower {
  public:
-  /// Takes `routee_table::routees` and `is_settled`: first in the constructor, then on the turns of the system actor.
+  /// Receives the results of `routee_table::routees` and `is_settled`. It is called once in the constructor, and later
+  /// on the turns of the system actor.
   using listener = std::function<void(std::span<const actor_address> routees, bool is_settled)>;
 
   /// Throws `refused` for a null node, an invalid path or role, or a system that is stopping.

@@ -17,7 +17,7 @@
 namespace muster {
 
 /// A path at which members have an actor that accepts T. Define it once, in a header that the actor and its clients
-/// share. That also enables the actor's program to decode T:
+/// share. The definition also registers T, so that the actor's program can decode it:
 ///
 ///     inline const muster::well_known_path<job> worker_path{"/user/worker"};
 template <typename T>
@@ -33,23 +33,24 @@ class well_known_path {
   std::string text_;
 };
 
-/// Sends messages to the actors at a well-known path of the members, this node included. It skips members that have no
-/// such actor, are unreachable or are leaving. `router` has the functions that send.
+/// Sends messages to the actors at a well-known path on all cluster members, including this node. It skips members that
+/// have no such actor, are unreachable or are leaving. The base class `router` has the functions that send.
 ///
 ///     muster::path_router<job> workers{system, node, worker_path, "worker"};  // members with the role "worker"
 ///     workers.tell(job{...});
 ///
-/// A new router asks every member, so keep it or copy it. Copies share their state.
+/// A new router sends a request to every member, so reuse or copy a router instead of creating another. Copies share
+/// their state.
 template <typename T>
 class path_router : public router<T, path_router<T>> {
   using base = router<T, path_router<T>>;
 
  public:
-  /// The routees at one moment, ordered by node.
+  /// A snapshot of the *routees*, the actors from which the router chooses. They are ordered by node.
   struct routee_list {
     std::shared_ptr<const std::vector<actor_ref<T>>> refs;
-    /// False while a reachable member has yet to say whether it has the actor. A new router presumes that the present
-    /// members do, so until then a message may become a dead letter.
+    /// True when all reachable members have answered whether they have the actor. Until then, a new router assumes that
+    /// all current members have it, so a message may become a dead letter.
     bool is_settled{false};
 
     [[nodiscard]] std::span<const actor_ref<T>> view() const noexcept { return *refs; }
@@ -67,7 +68,7 @@ class path_router : public router<T, path_router<T>> {
               shared->with([&](routee_list& current) { std::swap(current, next); });
             })} {}
 
-  /// The actors that it chooses from now.
+  /// Returns the actors from which the router currently chooses.
   [[nodiscard]] routee_list routees() const {
     return routees_->with([](const routee_list& current) { return current; });
   }

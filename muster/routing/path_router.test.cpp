@@ -36,7 +36,7 @@ class path_routing : public routing_test {
   }
 };
 
-TEST_F(path_routing, reaches_every_member_from_its_first_message_on_without_a_registration) {
+TEST_F(path_routing, reaches_every_member_immediately_and_without_a_registration) {
   nodes.start_all(3);
   const std::vector probes{&worker_on("A"), &worker_on("B"), &worker_on("C")};
   const auto workers = router_on("A");
@@ -57,7 +57,7 @@ TEST_F(path_routing, with_a_role_neither_asks_nor_chooses_other_members) {
   EXPECT_EQ(frames_to("B"), 0U);
 }
 
-TEST_F(path_routing, a_member_without_the_actor_costs_one_answer_and_then_nothing) {
+TEST_F(path_routing, a_member_without_the_actor_answers_once_and_gets_no_more_frames) {
   nodes.start_all(3);
   const auto& worker = worker_on("C");
   const auto workers = router_on("A");
@@ -94,7 +94,7 @@ TEST_F(path_routing, does_not_choose_a_newcomer_before_it_has_the_actor) {
   EXPECT_TRUE(settles_on(workers, "AB"));
 }
 
-TEST_F(path_routing, loses_nothing_to_a_member_that_leaves_and_does_not_hold_it_up) {
+TEST_F(path_routing, loses_no_message_when_a_member_leaves_and_does_not_delay_the_leave) {
   nodes.start_all(2);
   const std::vector probes{&worker_on("A"), &worker_on("B")};
   const auto workers = router_on("A");
@@ -141,7 +141,7 @@ TEST_F(path_routing, has_no_routees_without_a_majority_and_resumes_when_the_node
   EXPECT_TRUE(settles_on(later, "ABC"));
 }
 
-TEST_F(path_routing, chooses_by_hash_alike_on_all_nodes_and_by_load) {
+TEST_F(path_routing, chooses_by_hash_identically_on_all_nodes_and_can_choose_by_load) {
   start_workers(3);
   const auto by_text = word_router::by_hash([](const word& job) { return job.text; });
   const auto settled = router_on("A", {}, by_text);
@@ -157,7 +157,7 @@ TEST_F(path_routing, chooses_by_hash_alike_on_all_nodes_and_by_load) {
   for (int i = 0; i < 5; ++i) EXPECT_NE(settled.pick_least_in_flight().first, busy.first);
 }
 
-TEST_F(path_routing, does_not_ask_without_pause_when_watches_are_refused) {
+TEST_F(path_routing, limits_its_questions_when_watches_are_refused) {
   c.settings.watches_per_node_max = 1;
   start_workers(2);
   const auto workers = router_on("A");
@@ -165,7 +165,7 @@ TEST_F(path_routing, does_not_ask_without_pause_when_watches_are_refused) {
   EXPECT_LT(frames_to("B"), 50U);
 }
 
-TEST_F(path_routing, leaves_no_actor_behind_and_no_watch_that_would_cost_a_frame) {
+TEST_F(path_routing, removes_its_actor_and_its_watches_when_destroyed) {
   start_workers(2);
   const std::size_t actors = c.system("A").actor_count();
   ASSERT_TRUE(settles_on(router_on("A"), "AB"));
@@ -188,7 +188,7 @@ TEST_F(path_routing, destroying_routers_just_before_shutdown_makes_no_dead_lette
   EXPECT_EQ(dead_letters_of("A"), 0U);
 }
 
-TEST_F(path_routing, says_what_is_missing_or_invalid) {
+TEST_F(path_routing, reports_missing_routees_and_invalid_arguments) {
   nodes.start_all(1);
   const auto workers = router_on("A", "heavy");
   EXPECT_EQ(workers.try_tell({}).error().message,

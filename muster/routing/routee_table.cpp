@@ -7,7 +7,8 @@
 namespace muster::routing {
 namespace {
 
-/// Every member has this actor, so a watch of it ends early only on a node that does not know `any_incarnation`.
+/// The address of the node actor, which every member has. If a watch on it ends early, the member runs an older build
+/// that does not support `any_incarnation`.
 actor_address node_actor_of(const actor_node& node) { return {node, std::string{cluster::node_path}, any_incarnation}; }
 
 }  // namespace
@@ -23,7 +24,8 @@ routee_table::routee_table(std::string path, std::string role, std::shared_ptr<c
 void routee_table::handle_members(const cluster::member_news& news) {
   members_ = news.now;
   for (const cluster::member_event& change : news.events) {
-    // The watches of a member that was away may have ended, or may be about to. Start afresh.
+    // While a member was unreachable, the watches on it may have ended, or they may end soon. So forget the member and
+    // ask it again.
     if (change.kind == cluster::member_event_kind::up || change.kind == cluster::member_event_kind::reachable) {
       forget(change.node);
     }
@@ -44,8 +46,8 @@ void routee_table::handle_members(const cluster::member_news& news) {
 void routee_table::handle_answer(const actor_address& answer) {
   const auto found = candidates_.find(answer.node);
   if (found == candidates_.end() || !is_awaited(answer.node, found->second)) return;
-  // A watch that is refused ends too. Wait for the next retry then, or question and watch would alternate without
-  // pause.
+  // A watch also ends when the member refuses it. The member then repeats its answer. Ignore that until the next retry,
+  // or questions and watches would alternate in a tight loop.
   if (found->second.last_answer == answer.incarnation) return;
   found->second = {stage::answered, answer.incarnation};
   out_.watches.push_back({watched_answer(answer.node, answer.incarnation), true});

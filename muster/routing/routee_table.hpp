@@ -13,8 +13,9 @@
 
 namespace muster::routing {
 
-/// Knows which members have an actor at one path. It asks each member once, watches the answer, and asks again when
-/// that watch ends: see "Paths" in docs/protocols/cluster.md. Sans-IO. Internal to this folder.
+/// Tracks which members have an actor at one path. It asks each member once, and then sets a watch that ends when the
+/// member's answer changes. Then it asks again. See "Paths" in docs/protocols/cluster.md. It does no I/O. Internal to
+/// this folder.
 class routee_table {
  public:
   struct watch_change {
@@ -26,18 +27,19 @@ class routee_table {
     std::vector<actor_address> questions;  ///< where to send a `path_question`
   };
 
-  /// The present members count as routees until they answer, so that a new router can be used at once. Later members
-  /// count only after their answer, because a node usually joins before it has spawned its actors.
+  /// The current members count as routees even before they answer, so that a new router can be used immediately. Later
+  /// members count only after their answer, because a node usually joins before it has spawned its actors.
   routee_table(std::string path, std::string role, std::shared_ptr<const cluster::member_snapshot> present);
 
   void handle_members(const cluster::member_news& news);
   void handle_answer(const actor_address& answer);
   void handle_watch_ended(const actor_address& target);
-  /// Repeats the open questions. Call it at intervals until `is_settled`.
+  /// Repeats the unanswered questions. Call it periodically until `is_settled` is true.
   void handle_retry();
   [[nodiscard]] effects poll_effects() { return std::exchange(out_, {}); }
 
-  /// Sorted by node. This node, and members that have not answered yet, have `any_incarnation`.
+  /// Returns the routees, sorted by node. The addresses for this node and for members that have not answered yet have
+  /// `any_incarnation`.
   [[nodiscard]] std::vector<actor_address> routees() const;
   /// Whether every reachable member has answered.
   [[nodiscard]] bool is_settled() const;
@@ -45,10 +47,10 @@ class routee_table {
 
  private:
   enum class stage : std::uint8_t {
-    presumed,  ///< asked, and a routee meanwhile
+    presumed,  ///< was asked, and counts as a routee until it answers
     asked,
     answered,
-    unsupported,  ///< its version of the library knows no paths
+    unsupported,  ///< the member's version of the library does not support path routers
   };
   struct candidate {
     stage reached{stage::asked};

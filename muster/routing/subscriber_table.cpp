@@ -14,7 +14,7 @@ result<void> subscriber_table::add(const topic_id& id, const any_ref& subscriber
     return reject("max-subscribers-per-key", bounds.max_subscribers_per_key);
   }
   if (total_ >= bounds.max_subscribers_total) return reject("max-subscribers-total", bounds.max_subscribers_total);
-  audience& entry = by_topic_[id];
+  topic_entry& entry = by_topic_[id];
   entry.subscribers.insert(subscriber);
   entry.snapshot = nullptr;
   by_subscriber_[subscriber].insert(id);
@@ -26,7 +26,7 @@ bool subscriber_table::remove(const topic_id& id, const any_ref& subscriber) {
   const auto topics = by_subscriber_.find(subscriber);
   if (topics == by_subscriber_.end() || topics->second.erase(id) == 0) return false;
   if (topics->second.empty()) by_subscriber_.erase(topics);
-  audience& entry = by_topic_.at(id);
+  topic_entry& entry = by_topic_.at(id);
   entry.subscribers.erase(subscriber);
   entry.snapshot = nullptr;
   if (entry.subscribers.empty()) by_topic_.erase(id);

@@ -15,7 +15,7 @@
 
 namespace muster::routing {
 
-/// Topics with the same name and different types of message have nothing in common.
+/// Identifies a topic. Two topics with the same name but different message types are independent.
 struct topic_id {
   std::string name;
   std::string_view type;  ///< the `message_name`
@@ -25,10 +25,11 @@ struct topic_id {
 
 using subscriber_list = std::shared_ptr<const std::vector<any_ref>>;
 
-/// The subscribers of one node's topics, within the receptionist's bounds. Sans-IO. Internal to this folder.
+/// The local subscribers of all topics. The receptionist's limits on subscribers apply to them. It does no I/O.
+/// Internal to this folder.
 class subscriber_table {
  public:
-  /// Adding twice counts once. Fails with `limit_exceeded` and a message that names the bound.
+  /// Adding the same subscription again has no effect. Fails with `limit_exceeded` and a message that names the limit.
   [[nodiscard]] result<void> add(const topic_id& id, const any_ref& subscriber, const receptionist::settings& bounds);
   /// Returns false if there was no such subscription.
   bool remove(const topic_id& id, const any_ref& subscriber);
@@ -36,16 +37,17 @@ class subscriber_table {
   [[nodiscard]] std::size_t count(const topic_id& id) const;
   [[nodiscard]] bool contains(const any_ref& subscriber) const { return by_subscriber_.contains(subscriber); }
   [[nodiscard]] std::set<topic_id> topics_of(const any_ref& subscriber) const;
-  /// A snapshot that is shared until the next change, or null without subscribers.
+  /// Returns a snapshot of the topic's subscribers, or null if it has none. Calls share one snapshot until the next
+  /// change.
   [[nodiscard]] subscriber_list list(const topic_id& id);
 
  private:
-  struct audience {
+  struct topic_entry {
     std::set<any_ref> subscribers;
     subscriber_list snapshot;
   };
 
-  std::map<topic_id, audience> by_topic_;
+  std::map<topic_id, topic_entry> by_topic_;
   std::unordered_map<any_ref, std::set<topic_id>> by_subscriber_;
   std::size_t total_{0};
 };

@@ -18,19 +18,19 @@ using std::chrono::seconds;
 using words = std::vector<std::string>;
 
 [[nodiscard]] inline words texts(const probe<word>& receiver) {
-  words all;
-  for (const word& received : receiver.messages()) all.push_back(received.text);
-  return all;
+  words received_texts;
+  for (const word& received : receiver.messages()) received_texts.push_back(received.text);
+  return received_texts;
 }
 
-/// A cluster in virtual time that counts the frames about actors.
+/// A cluster in virtual time. The fixture counts the frames that each node is sent on the actor channel.
 class routing_test : public ::testing::Test {
   std::map<std::string, std::size_t> frames_by_address_;
 
  public:
   routing_test() {
-    c.network.on_send = [this](const std::string&, const std::string& to, cluster::channel on, const bytes&) {
-      if (on == cluster::channel::actors) ++frames_by_address_[to];
+    c.network.on_send = [this](const std::string&, const std::string& to, cluster::channel used_channel, const bytes&) {
+      if (used_channel == cluster::channel::actors) ++frames_by_address_[to];
     };
   }
 

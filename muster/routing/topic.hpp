@@ -13,15 +13,15 @@
 
 namespace muster {
 
-/// Publishes messages to all subscribers in the cluster, with one frame for each node that has any. A subscriber gets
-/// each message at most once, and those of one publisher in order.
+/// Publishes messages to all subscribers in the cluster, with one frame for each node that has subscribers. A
+/// subscriber gets each message at most once, and gets the messages of one publisher in order.
 ///
 ///     muster::topic<price> prices{receptionist, "prices"};
 ///     auto subscribed = prices.subscribe(ticker);
 ///     prices.publish(price{...});
 ///
-/// It is a handle: all with the same name and type are the same topic, and subscriptions outlive them. Any thread may
-/// use it, and it waits for no subscriber or node.
+/// This object is only a handle. All handles with the same name and type refer to the same topic, and subscriptions
+/// outlive the handles. Any thread may use it, and it never waits for a subscriber or a node.
 template <std::copy_constructible T>
 class topic {
  public:
@@ -43,8 +43,9 @@ class topic {
     return for_each_relay([](const actor_ref<T>&) {});
   }
 
-  /// Subscribes a local actor until it stops or unsubscribes. Subscribing twice counts once. This node's messages reach
-  /// it at once, and those of other nodes as soon as they know that this node has subscribers. The errors are:
+  /// Subscribes a local actor until it stops or unsubscribes. Subscribing again has no effect. Messages published on
+  /// this node reach the actor immediately. Messages from another node reach it once that node has learned that this
+  /// node has subscribers. The errors are:
   /// - `limit_exceeded`: a bound on subscribers is reached (`receptionist::options`); the message names it.
   /// - `invalid_argument`: the ref is null, stopped or remote.
   /// - `unavailable`: the system is stopping.
@@ -66,7 +67,7 @@ class topic {
       visit(relay);
       ++count;
     }
-    // The listing shows the local relay only a moment after `subscribe`.
+    // Look up the local relay directly, because it appears in the listing only some time after `subscribe`.
     if (const auto relay = receptionist::ref_for<T>(local_->relay(id_))) {
       visit(relay);
       ++count;

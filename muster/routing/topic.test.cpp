@@ -59,7 +59,7 @@ TEST_F(publishing, to_1000_subscribers_on_four_nodes_takes_one_frame_for_each_no
   EXPECT_EQ(frames_to("A") + frames_to("F"), 0U);
 }
 
-TEST_F(publishing, is_in_order_and_once_though_the_network_reorders_and_doubles) {
+TEST_F(publishing, delivers_in_order_and_once_although_the_network_reorders_and_duplicates) {
   nodes.start_all(2);
   const auto remote = subscriber_on("B");
   ASSERT_TRUE(news_on("B").subscribe(remote.ref()));
@@ -86,7 +86,7 @@ TEST_F(publishing, keeps_other_names_and_types_apart) {
   EXPECT_EQ(dead_letters_of("A"), 0U);
 }
 
-TEST_F(publishing, to_a_node_ends_with_its_last_subscriber_and_begins_with_the_next) {
+TEST_F(publishing, reaches_a_node_only_while_it_has_subscribers) {
   nodes.start_all(2);
   for (const seconds pause : {seconds{1}, seconds{5}, seconds{5}}) {  // with the old relay, then with a new one
     const auto stopping = subscriber_on("B");
@@ -147,7 +147,7 @@ TEST_F(publishing, to_a_full_mailbox_is_a_dead_letter_for_that_subscriber_alone)
   EXPECT_EQ(dead_letters_of("A"), 8U);
 }
 
-TEST_F(publishing, reaches_an_actor_that_subscribed_while_its_node_was_no_member) {
+TEST_F(publishing, reaches_an_actor_that_subscribed_while_its_node_was_not_a_member) {
   nodes.start_all(2);
   c.leave("B");
   c.run(seconds{5});

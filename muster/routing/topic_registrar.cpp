@@ -9,10 +9,11 @@ void topic_registrar::receive(context& self, message_type input) {
     topics_->is_subscriber(change->subscriber) ? self.watch(change->subscriber) : self.unwatch(change->subscriber);
     return update_registration(self, change->id);
   }
-  const topic_id& id = std::get<relay_due>(input).id;
+  const topic_id& id = std::get<relay_timeout>(input).id;
   const any_ref unused = topics_->take_unused_relay(id);
   if (!unused) return update_registration(self, id);
-  // Not drained: a successor may start at any moment, and two relays would break the order.
+  // Stop the relay without draining its mailbox. A new relay may start at any moment, and two running relays could
+  // reorder messages.
   self.stop(unused, stop_when::now);
   relays_.erase(id);
 }
@@ -24,11 +25,11 @@ void topic_registrar::update_registration(context& self, const topic_id& id) {
   if (!topics_->relay(id)) {
     status.is_registered = false;
     topics_->services().tell(receptionist::deregister{request->key, request->ref});
-    // The relay stays a little longer, so that messages on their way do not become dead letters.
-    return set_due(self, id);
+    // The relay stays a little longer, so that messages in flight do not become dead letters.
+    return restart_timer(self, id);
   }
   if (std::exchange(status.is_registered, true)) return;
-  self.cancel(status.due);
+  self.cancel(status.timer);
   const auto with_reply_to = [&](const actor_ref<receptionist::registered>& reply_to) {
     request->reply_to = reply_to;
     return request->while_alive();
@@ -42,18 +43,18 @@ void topic_registrar::update_registration(context& self, const topic_id& id) {
 void topic_registrar::handle_refusal(context& self, const topic_id& id, const error& cause) {
   const auto found = relays_.find(id);
   if (found == relays_.end()) return;
-  // The node may join again, or get room for more registrations.
+  // Retry later: by then the node may have joined again, or may be below its limit of registrations.
   found->second.is_registered = false;
-  set_due(self, id);
+  restart_timer(self, id);
   if (std::exchange(found->second.has_logged_refusal, true)) return;
   self.write(event{severity::warning, "topic_stays_on_this_node"}.with("topic", id.name).with("cause", cause.message));
 }
 
-void topic_registrar::set_due(context& self, const topic_id& id) {
+void topic_registrar::restart_timer(context& self, const topic_id& id) {
   constexpr duration delay = std::chrono::seconds{2};
-  timer_id& due = relays_.at(id).due;
-  self.cancel(due);
-  due = self.after(delay, relay_due{id});
+  timer_id& timer = relays_.at(id).timer;
+  self.cancel(timer);
+  timer = self.after(delay, relay_timeout{id});
 }
 
 }  // namespace muster::routing

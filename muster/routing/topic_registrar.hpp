@@ -10,15 +10,16 @@
 
 namespace muster::routing {
 
-/// It is time to stop an unused relay, or to repeat a registration that failed.
-struct relay_due {
+/// The message of a relay's timer. The registrar then stops the relay if it is unused, or else repeats a failed
+/// registration.
+struct relay_timeout {
   static constexpr bool dies_with_actor = true;
   topic_id id;
 };
 
-/// The system actor that watches a node's subscribers, and keeps a relay registered exactly while its topic has some.
-/// Internal to this folder.
-class topic_registrar final : public actor<std::variant<subscription_changed, relay_due>> {
+/// The system actor that watches a node's subscribers, and keeps a topic's relay registered as long as the topic has
+/// local subscribers. Internal to this folder.
+class topic_registrar final : public actor<std::variant<subscription_changed, relay_timeout>> {
  public:
   explicit topic_registrar(std::shared_ptr<local_topics> topics) : topics_{std::move(topics)} {}
 
@@ -27,14 +28,14 @@ class topic_registrar final : public actor<std::variant<subscription_changed, re
 
  private:
   struct relay_status {
-    bool is_registered{false};  ///< or about to be
+    bool is_registered{false};  ///< also true while the registration is pending
     bool has_logged_refusal{false};
-    timer_id due{};
+    timer_id timer{};
   };
 
   void update_registration(context& self, const topic_id& id);
   void handle_refusal(context& self, const topic_id& id, const error& cause);
-  void set_due(context& self, const topic_id& id);
+  void restart_timer(context& self, const topic_id& id);
 
   const std::shared_ptr<local_topics> topics_;
   std::map<topic_id, relay_status> relays_;
