@@ -21,15 +21,15 @@ struct actor_ended {
 
 /// The parts of hosting that depend on the actor's class.
 struct actor_factory {
-  /// Runs no user code. The cell will send `actor_ended` to `region`.
+  /// Creates the cell for a key, without running user code. The cell will send `actor_ended` to `region`.
   std::function<boost::intrusive_ptr<actor_kernel::cell>(actor_kernel::cell::init_args args, std::string_view key,
                                                          const actor_ref<actor_ended>& region)>
       make_cell;
   letter::opener open{nullptr};
 };
 
-/// Makes the instances for one key. Its cell destroys it after the last instance, so it also reports the actor's end. A
-/// watch would add a third to the memory of an entity.
+/// Creates the instances for one key. The cell destroys this object after the last instance, so the destructor can
+/// report that the actor has ended. Using a watch for that would increase the memory of an entity by a third.
 template <typename M, typename Make>
 class keyed_source final : public actor_kernel::instance_source<M> {
  public:
@@ -49,17 +49,18 @@ class keyed_source final : public actor_kernel::instance_source<M> {
 /// A factory for actors of the class A that get messages of type T. `make(key)` returns an instance.
 template <typename T, actor_class A, typename Make>
 [[nodiscard]] actor_factory factory_of(Make make) {
-  using taken = typename A::message_type;
-  static_assert(actor_kernel::takes<taken, T>, "the actor must accept every message that can be sent to it");
+  using actor_message = typename A::message_type;
+  static_assert(actor_kernel::takes<actor_message, T>, "the actor must accept every message that can be sent to it");
   auto make_cell = [shared = std::make_shared<const Make>(std::move(make))](
                        actor_kernel::cell::init_args args, std::string_view key, const actor_ref<actor_ended>& region) {
     args.actor_type = actor_kernel::compiler_name<A>();
-    auto source = actor_kernel::make_as<actor_kernel::instance_source<taken>, keyed_source<taken, Make>>(
-        shared, actor_ended{std::string{key}, args.incarnation}, region);
+    auto source =
+        actor_kernel::make_as<actor_kernel::instance_source<actor_message>, keyed_source<actor_message, Make>>(
+            shared, actor_ended{std::string{key}, args.incarnation}, region);
     return boost::intrusive_ptr<actor_kernel::cell>{
-        new actor_kernel::typed_cell<taken>{std::move(args), std::move(source)}};
+        new actor_kernel::typed_cell<actor_message>{std::move(args), std::move(source)}};
   };
-  return {std::move(make_cell), &open_letter<T, taken>};
+  return {std::move(make_cell), &open_letter<T, actor_message>};
 }
 
 }  // namespace muster::placement

@@ -80,9 +80,10 @@ tell_outcome dispatcher::send(key_endpoint& to, letter_ptr& item) {
 }
 
 bool dispatcher::has_room(const state& locked, std::string_view key, std::size_t size_bytes) const {
-  // An entity's own messages count twice, so one that is stuck leaves half of the room to the others.
-  const auto own = locked.waiting.find(key);
-  const std::size_t extra = setup_.kind == layout::entities && own != locked.waiting.end() ? own->second.size() : 0;
+  // The messages that already wait for this entity count twice. So a stuck entity can fill only half of the queue.
+  const auto own_queue = locked.waiting.find(key);
+  const std::size_t extra =
+      setup_.kind == layout::entities && own_queue != locked.waiting.end() ? own_queue->second.size() : 0;
   return locked.waiting_count + extra < setup_.options.waiting_max &&
          locked.waiting_bytes + size_bytes <= setup_.options.waiting_bytes_max;
 }
@@ -161,7 +162,7 @@ void dispatcher::set_routes(const slot_set& local, remote_slots remote) {
 slot_set dispatcher::vacate(const slot_set& slots) {
   slot_set empty;
   if (slots.none()) return empty;
-  // Senders get the lock between the slots.
+  // Lock once for each slot, so that senders can run in between.
   for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
     if (!slots[slot]) continue;
     state_.with([&](state& locked) {
@@ -183,7 +184,7 @@ void dispatcher::handle_ended(const actor_ended& notice) {
 }
 
 void dispatcher::stop_idle() {
-  // Senders get the lock between the slots.
+  // Lock once for each slot, so that senders can run in between.
   for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
     state_.with([&](state& locked) { locked.actors->stop_idle(slot); });
   }

@@ -17,20 +17,21 @@
 namespace muster::placement {
 
 /// Passes each message to the local actor of its key, to the node that owns its slot, or to a bounded queue. This
-/// happens on the sender's thread, with no actor in between. Messages from other nodes come in through the mount.
+/// happens on the sender's thread, with no actor in between. Messages from other nodes reach it because it is the
+/// `mount` for the region's path.
 ///
 /// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
 /// more. No user code runs under that lock, not even the destructor of a message.
 class dispatcher final : public actor_kernel::mount, public std::enable_shared_from_this<dispatcher> {
  public:
-  explicit dispatcher(region_setup fixed) : setup_{std::move(fixed)} {}
+  explicit dispatcher(region_setup fixed_setup) : setup_{std::move(fixed_setup)} {}
 
   // --- from any thread ---
 
   [[nodiscard]] const region_setup& setup() const noexcept { return setup_; }
-  /// Null for an invalid key.
+  /// Returns the endpoint for a key, or null if the key is invalid.
   [[nodiscard]] actor_kernel::endpoint_ptr find(std::string_view key) override;
-  /// May take the letter, but only if it is accepted.
+  /// Routes a letter. It may take ownership of `item` if the outcome is `accepted`, and never does otherwise.
   [[nodiscard]] actor_kernel::tell_outcome send(key_endpoint& to, letter_ptr& item);
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
@@ -39,18 +40,18 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   // --- from the region's actor ---
 
   void host(actor_factory factory, actor_ref<actor_ended> region);
-  /// Ends local delivery until the next `set_routes`.
+  /// Sets the lease for future actors, and suspends local delivery until the next `set_routes`.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease);
   void set_routes(const slot_set& local, remote_slots remote);
-  /// Stops the actors of these slots, and returns the slots that have none left.
+  /// Stops the actors of these slots, and returns the slots that have no actor left.
   [[nodiscard]] slot_set vacate(const slot_set& slots);
-  /// Returns the new actor, or null if none is needed here.
+  /// Returns the new actor, or null if the singleton already runs or may not run on this node.
   [[nodiscard]] any_ref start_singleton();
   void handle_ended(const actor_ended& notice);
   void stop_idle();
-  /// Sends the waiting messages that have a route now, and gives up those that have waited too long.
+  /// Sends the waiting messages that have a route now, and turns those that have waited too long into dead letters.
   void flush();
-  /// Gives up all waiting messages, and refuses later ones.
+  /// Stops the local actors and refuses later messages. Waiting messages that still have no route become dead letters.
   void close();
 
  private:
@@ -59,15 +60,15 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     letter_ptr item;
     bytes encoded;
     instant deadline;
-    bool was_local{false};                 ///< its slot was on this node when it came
+    bool was_local{false};                 ///< its slot was on this node when the letter was queued
     actor_kernel::tell_outcome outcome{};  ///< set when it leaves the queue
   };
   using letter_queue = std::list<waiting_letter>;
 
   struct state {
     slot_set local;
-    /// Slots that take no new messages here. Those that already wait for an entity's restart are still delivered,
-    /// because later messages could overtake them on the way to the next owner.
+    /// Slots that are moving away and accept no new messages here. Messages that already wait for an entity's restart
+    /// are still delivered here. If they were forwarded to the next owner, later messages could overtake them.
     slot_set vacating;
     remote_slots remote;
     std::unique_ptr<local_actors> actors;  ///< null unless this node is a host
@@ -80,7 +81,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   };
 
   [[nodiscard]] bool has_room(const state& locked, std::string_view key, std::size_t size_bytes) const;
-  /// Returns nothing if the letter has to wait.
+  /// Returns nullopt if the letter has to wait.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_send(state& locked, const key_endpoint& to,
                                                                    letter_ptr& item, byte_view encoded) const;
   /// Moves the letters that need not wait any longer to `done`.

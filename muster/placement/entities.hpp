@@ -11,14 +11,16 @@
 
 namespace muster {
 
-/// An actor for each key, somewhere in the cluster. It starts at its first message and stops when it is idle. With
-/// `keep_majority` no key has two actors at a time; without it, each side of a partition has its own.
+/// Runs one actor, an *entity*, for each key, on some node of the cluster. An entity starts at its first message and
+/// stops when it is idle. With `keep_majority`, a key never has two actors at the same time. Without it, each side of a
+/// partition may run its own actor for the key.
 ///
 ///     const muster::entities<cart_message> carts{system, cluster, "cart"};   // on each node that sends or hosts
 ///     carts.host<cart>(database);                                            // on each node that runs carts
 ///     carts.tell("4711", add_item{"tea"});
 ///
-/// This is a small handle: copy it, and use it on any thread. Dropping it stops nothing. See docs/guide-entities.md.
+/// This is a small handle: copy it, and use it on any thread. Destroying the handle does not stop any actor. See
+/// docs/guide-entities.md.
 template <typename T>
 class entities {
  public:
@@ -28,7 +30,7 @@ class entities {
       : region_{system, joined, placement::layout::entities, name, options, placement::region::acceptors_for<T>()} {}
 
   /// Lets this node take its share of the keys. Each entity is constructed as `A(key, args...)`, from a `std::string`
-  /// and copies of the arguments. Throws `refused` at a second call.
+  /// and copies of the arguments. A second call throws `refused`.
   template <actor_class A, typename... Args>
   void host(Args... args) const {
     region_.host({placement::factory_of<T, A>([... kept = std::move(args)](const std::string& key) {
@@ -41,7 +43,7 @@ class entities {
   [[nodiscard]] actor_ref<T> ref(std::string_view key) const { return region_.ref<T>(key); }
   void tell(std::string_view key, T content) const { ref(key).tell(std::move(content)); }
 
-  /// The node to which messages for this key go now. Empty while they wait.
+  /// The node that currently gets the messages for this key. It is empty while no node does; messages are queued then.
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const { return region_.node_of(key); }
   /// The number of entities that run on this node.
   [[nodiscard]] std::size_t local_count() const { return region_.actor_count(); }

@@ -86,7 +86,7 @@ TEST_F(an_entity, takes_each_alternative_of_a_variant_and_answers_an_ask) {
   EXPECT_EQ(answer.get().value_or(""), "key and more");
 }
 
-TEST_F(an_entity, gets_all_messages_in_order_while_nodes_come_and_go) {
+TEST_F(an_entity, gets_all_messages_in_order_while_nodes_join_and_leave) {
   start_hosts({"A", "B", "C"});
   std::vector<actor_ref<note>> targets(12);
   for (std::size_t i = 0; i < targets.size(); ++i) targets[i] = carts_.at("B").ref(std::to_string(i));
@@ -129,7 +129,7 @@ TEST_F(an_entity, that_failed_starts_again_at_its_next_message) {
   EXPECT_EQ(histories_["1"].numbers, numbers{1});
 }
 
-TEST_F(an_entity, without_a_host_has_its_messages_wait_within_bounds) {
+TEST_F(an_entity, without_a_host_has_its_messages_queued_up_to_the_limits) {
   options_.waiting_max = 4;
   options_.waiting_bytes_max = 100;
   start_sender("A");
@@ -145,7 +145,7 @@ TEST_F(an_entity, without_a_host_has_its_messages_wait_within_bounds) {
   EXPECT_EQ(histories_["1"].numbers, (numbers{1, 2}));
 }
 
-TEST_F(an_entity, beyond_entities_max_is_a_dead_letter_of_the_sender) {
+TEST_F(an_entity, is_not_started_beyond_entities_max_and_the_sender_logs_a_dead_letter) {
   options_.entities_max = 1;
   start_sender("A");
   start_hosts({"B"});
@@ -166,7 +166,7 @@ TEST_F(an_entity, does_not_deadlock_when_a_message_calls_its_handle) {
   const entities<meddler> there{nodes_.system("B"), nodes_.at("B").handle, "sink", tight};
   meddler::meddle = [&] { EXPECT_LE(here.local_count() + there.local_count(), 1U); };
   here.host<sink>();
-  // In the first round the messages wait. In both, some are refused.
+  // In the first round the messages are queued until the slot opens. In both rounds, some are refused.
   for (int round = 0; round < 2; ++round) {
     for (const auto* from : {&here, &here, &here, &there}) from->tell("1", {});
     nodes_.run(seconds{1});
@@ -176,7 +176,7 @@ TEST_F(an_entity, does_not_deadlock_when_a_message_calls_its_handle) {
   meddler::meddle = nullptr;
 }
 
-TEST_F(an_entity, refuses_bad_arguments_with_a_sentence) {
+TEST_F(an_entity, refuses_bad_arguments_with_an_error_message) {
   start_hosts({"A"});
   const auto refusal_for = [&](std::string_view name, const placement_options& options) {
     return refusal_of([&] { (void)entities<note>{nodes_.system("A"), nodes_.at("A").handle, name, options}; });
@@ -184,8 +184,8 @@ TEST_F(an_entity, refuses_bad_arguments_with_a_sentence) {
   EXPECT_EQ(refusal_for("cart", {}), "an actor already exists at /system/entities/cart");
   EXPECT_TRUE(refusal_for("a/b", {}).starts_with("the name of entities"));
   EXPECT_EQ(refusal_for("b", {.idle_timeout = {}}), "placement_options::idle_timeout must be above 0");
-  EXPECT_EQ(refusal_of([&] { carts_.at("A").tell("", {}); }), "a key of 'cart' has 0 bytes; allowed are 1 to 255");
-  EXPECT_EQ(refusal_of([&] { host("A"); }), "this node hosts 'notes' already");
+  EXPECT_EQ(refusal_of([&] { carts_.at("A").tell("", {}); }), "a key of 'cart' has 0 bytes; it must have 1 to 255");
+  EXPECT_EQ(refusal_of([&] { host("A"); }), "this node already hosts 'notes'");
 }
 
 }  // namespace

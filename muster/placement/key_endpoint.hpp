@@ -13,10 +13,10 @@ namespace muster::placement {
 
 class dispatcher;
 
-/// The target of a ref to a key. It stands for whichever actor has the key, so it never stops.
+/// The target of a ref to a key. It represents the key and not one particular actor, so it never stops.
 class key_endpoint final : public actor_kernel::endpoint {
  public:
-  /// An instance of `actor_kernel::acceptor_among`.
+  /// A pointer to an instantiation of `actor_kernel::acceptor_among`.
   using acceptor_finder = actor_kernel::erased_acceptor (*)(const actor_kernel::message_type&) noexcept;
 
   key_endpoint(std::shared_ptr<dispatcher> owner, std::string_view key);
@@ -47,7 +47,7 @@ class key_endpoint final : public actor_kernel::endpoint {
   [[nodiscard]] actor_kernel::tell_outcome send(letter_ptr& item, actor_kernel::on_refusal otherwise);
 
   const std::shared_ptr<dispatcher> dispatcher_;
-  const std::string_view key_;  // the end of the path
+  const std::string_view key_;  // points to the last part of the path
   const std::size_t slot_;
 };
 

@@ -10,15 +10,16 @@
 
 namespace muster::placement {
 
-/// A user's message without its type, so that the code that routes it is compiled only once. It is its own envelope, so
-/// it enters a queue or a mailbox without a call of the message's constructors or destructor.
+/// A type-erased user message, so that the routing code is compiled only once. A letter is also an envelope, so it can
+/// enter a queue or a mailbox without running the message's constructors or destructor.
 class letter : public actor_kernel::envelope {
  public:
-  /// An instance of `open_letter`.
+  /// A pointer to an instantiation of `open_letter`.
   using opener = void (*)(letter& item, actor_kernel::cell& receiver);
 
   virtual void write(byte_writer& into) const = 0;
-  /// Call it before the letter enters a mailbox. The sender does not know the type of the actor.
+  /// Sets the function that passes the message to the actor. Call it before the letter enters a mailbox. The sender
+  /// cannot set it, because the sender does not know the actor's type.
   void set_opener(opener open) noexcept { open_ = open; }
   void deliver(actor_kernel::cell& to) final { open_(*this, to); }
 

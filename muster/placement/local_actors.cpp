@@ -21,7 +21,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   auto& actors = by_slot_[to.slot()];
   auto found = actors.find(to.key());
   if (found == actors.end()) {
-    if (setup_.kind == layout::singleton) return std::nullopt;  // the region starts and registers it
+    if (setup_.kind == layout::singleton) return std::nullopt;  // only the region's actor starts a singleton
     if (size_ >= setup_.options.entities_max) return actor_kernel::tell_outcome::full;
     if (!start(to.slot(), to.key())) return actor_kernel::tell_outcome::stopped;
     found = actors.find(to.key());
@@ -39,7 +39,7 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   if (by_slot_[slot].contains(key)) return nullptr;
   auto args = actor_kernel::prepare({.kernel = setup_.kernel}, setup_.options.actors, {}, true);
   if (!args) return nullptr;
-  // The generated name makes the path unique. The rest is for readers of the log.
+  // The generated name makes the path unique. The region's name and the key are appended to make the log readable.
   args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);
   args->runs_under = lease_;
   const auto made = factory_.make_cell(*std::move(args), key, region_);
@@ -54,7 +54,7 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
 void local_actors::handle_ended(const actor_ended& notice) {
   auto& actors = by_slot_[slot_of(setup_.kind, notice.key)];
   const auto found = actors.find(notice.key);
-  // An actor that could not start reports its end, too.
+  // An actor that could not start also sends `actor_ended`, but it has no entry here.
   if (found == actors.end() || found->second.actor->incarnation() != notice.incarnation) return;
   actors.erase(found);
   --size_;

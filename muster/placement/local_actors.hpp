@@ -18,7 +18,7 @@ namespace muster::placement {
 /// under the dispatcher's lock.
 class local_actors {
  public:
-  /// `stop_idle` is to be called so many times in each `idle_timeout`.
+  /// The number of times that `stop_idle` must be called in each `idle_timeout`.
   static constexpr std::uint8_t sweeps_per_timeout = 4;
 
   local_actors(const region_setup& setup, actor_factory factory, actor_ref<actor_ended> region);
@@ -26,9 +26,10 @@ class local_actors {
   /// Sets the lease of future actors.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease) noexcept { lease_ = std::move(lease); }
 
-  /// Starts an entity if necessary. Takes the letter if it is accepted, and returns nothing if it has to wait.
+  /// Passes the letter to the key's actor, and starts an entity if necessary. Takes ownership of the letter if it is
+  /// accepted. Returns nullopt if the letter has to wait.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, letter_ptr& item);
-  /// Returns the new actor, or null if the key has one or none can start now.
+  /// Returns the new actor, or null if the key already has an actor or no actor can start now.
   [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key);
   void handle_ended(const actor_ended& notice);
 
@@ -52,8 +53,8 @@ class local_actors {
   const actor_factory factory_;
   const actor_ref<actor_ended> region_;
   std::shared_ptr<const actor_kernel::lease> lease_;
-  std::vector<std::map<std::string_view, entry>> by_slot_;  // the keys view the actors' paths
-  slot_set all_stopping_;                                   // saves `stop_all` from visiting each actor again
+  std::vector<std::map<std::string_view, entry>> by_slot_;  // the keys point into the actors' paths
+  slot_set all_stopping_;                                   // slots whose actors were all asked to stop
   std::size_t size_{0};
 };
 

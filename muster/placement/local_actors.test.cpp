@@ -13,9 +13,9 @@ class busy_parent final : public actor<int> {
   explicit busy_parent(int& turns) : turns_{turns} {}
 
   void on_start(context& self) override {
-    const auto child = self.spawn<int>("child", [this](context& own, int) {
+    const auto child = self.spawn<int>("child", [this](context& child_self, int) {
       ++turns_;
-      own.after(std::chrono::seconds{2}, 0);
+      child_self.after(std::chrono::seconds{2}, 0);
     });
     self.ask<int>(
         child, [](const auto&) { return 0; }, std::chrono::seconds{3}, [this](const auto&) { ++turns_; });
@@ -28,7 +28,7 @@ class busy_parent final : public actor<int> {
   int& turns_;
 };
 
-TEST(an_expired_lease, stops_children_timers_and_answers_before_anybody_is_told) {
+TEST(an_expired_lease, stops_children_timers_and_answers_without_a_stop_request) {
   int turns = 0;
   muster::testing::test_system process;
   region_setup setup;

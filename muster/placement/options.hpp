@@ -12,20 +12,21 @@ namespace muster {
 
 /// The options of a `cluster::singleton` or of `entities` on one node. Counts and times must be above zero.
 struct placement_options {
-  /// After its start, this node runs no actor until it has met so many members, itself included. A new process cannot
-  /// know that it is cut off from a running cluster. With `keep_majority` it also needs more than half the number of
-  /// its seeds, and at all times. The default is 1.
+  /// After its start, this node runs no actor until it has seen this many members, including itself. The default is 1.
+  /// This matters because a new process cannot know whether it is cut off from a running cluster. With `keep_majority`,
+  /// the reachable members must also be more than half the number of seeds, and that rule applies at all times.
   std::optional<std::size_t> members_min{};
 
-  /// The most messages that wait on this node for their actor to move or start. One entity gets half at most.
+  /// The most messages that wait on this node for their actor to move or start. At most half of them may be for the
+  /// same entity.
   std::size_t waiting_max{10'000};
-  std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};  ///< the same for their encoded size
+  std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};  ///< the limit on their total encoded size
   /// A message that has waited this long becomes a dead letter.
   duration waiting_timeout{std::chrono::seconds{30}};
   /// How long a leaving node waits for its actors to finish their messages.
   duration handover_timeout{std::chrono::seconds{5}};
 
-  /// An entity stops after this time without a message, or up to a quarter later. Not for singletons.
+  /// An entity stops after this time without a message, or up to 25% later. It does not apply to singletons.
   duration idle_timeout{std::chrono::minutes{2}};
   /// The most entities on this node. Messages that would start more are refused.
   std::size_t entities_max{1'000'000};

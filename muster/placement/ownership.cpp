@@ -24,22 +24,23 @@ void ownership::handle_members(const cluster::member_snapshot& snapshot, const s
   }
 }
 
-void ownership::handle_lease(bool has_new_one) {
-  has_lease_ = has_new_one;
+void ownership::handle_lease(bool has_new_lease) {
+  has_lease_ = has_new_lease;
   is_admitted_ = false;
   stopping_ |= std::exchange(open_, {}) | std::exchange(closing_, {});
   claiming_.reset();
-  if (!has_new_one) return;
-  // Others may have acted without this node, so ask them all again.
+  if (!has_new_lease) return;
+  // Other nodes may have taken slots while this node had no lease, so ask all peers again.
   ++version_;
   for (auto& [node, other] : peers_) {
     other.is_absent = false;
-    other.is_due = true;
+    other.needs_status = true;
   }
 }
 
 void ownership::handle_status(const status& received) {
-  // An answer would be a consent that this node does not remember. The sender will repeat its status.
+  // Ignore outdated statuses, and senders that are not peers. Answering such a sender would confirm its claims without
+  // recording them here. The sender will repeat its status.
   const auto found = peers_.find(received.from);
   if (found == peers_.end() || received.version < found->second.version) return;
   peer& sender = found->second;
@@ -47,8 +48,8 @@ void ownership::handle_status(const status& received) {
   sender.version = received.version;
   sender.confirmed = received.confirmed;
   sender.announced = received.announced;
-  // A sender that has seen nothing of ours has just started, or had silenced this node.
-  sender.is_due = sender.is_due || received.wants_answer || received.confirmed == 0;
+  // A sender that has confirmed no version of ours needs our status: it has just started, or it had silenced this node.
+  sender.needs_status = sender.needs_status || received.wants_answer || received.confirmed == 0;
 }
 
 void ownership::handle_absent(const actor_node& node) {
@@ -57,7 +58,7 @@ void ownership::handle_absent(const actor_node& node) {
 }
 
 void ownership::handle_retry() {
-  for (auto& [node, other] : peers_) other.is_due = other.is_due || !other.has_seen(version_);
+  for (auto& [node, other] : peers_) other.needs_status = other.needs_status || !other.has_seen(version_);
 }
 
 // --- decisions ---
@@ -82,7 +83,7 @@ bool ownership::has_enough_members() const noexcept {
 
 void ownership::try_admit() {
   if (is_admitted_ || !has_lease_ || !has_enough_members() || !is_confirmed_by_all(version_)) return;
-  // A newcomer may not know all members yet, and one that it misses may own a slot.
+  // All peers must see the same members. A new node may not know all members yet, and an unknown member may own a slot.
   is_admitted_ = std::ranges::all_of(peers_, [&](const auto& entry) {
     return entry.second.is_absent || entry.second.announced.members_hash == members_hash_;
   });
@@ -112,13 +113,15 @@ void ownership::advance_slots() {
     claiming_ &= contested;
   }
 
-  // A host keeps a slot until its successor asks for it and can get all consents.
+  // A host keeps a slot until the next owner has claimed it and all peers are reachable, so that they can confirm the
+  // claim.
   slot_set to_close = open_ & ~wanted;
   if (is_host()) to_close &= reaches_all() ? contested : slot_set{};
   if (to_close.any()) closed_in_ = version_ + 1;
   open_ &= ~to_close;
   closing_ |= to_close;
-  // A confirmation travels behind its sender's last message for these slots.
+  // A peer's confirmation arrives after its last message for these slots. So when all have confirmed, the actors can
+  // stop without losing a message.
   if (is_confirmed_by_reachable(closed_in_)) stopping_ |= std::exchange(closing_, {});
 }
 
@@ -136,9 +139,9 @@ std::vector<std::string> ownership::awaited() const {
   std::vector<std::string> names;
   if (!is_willing_ || !has_lease_ || (is_admitted_ && claiming_.none())) return names;
   for (const auto& [node, other] : peers_) {
-    const bool objects =
+    const bool is_blocking =
         is_admitted_ ? (other.announced.claimed & claiming_).any() : other.announced.members_hash != members_hash_;
-    if (!other.is_absent && (objects || !other.has_seen(version_))) names.push_back(node.name);
+    if (!other.is_absent && (is_blocking || !other.has_seen(version_))) names.push_back(node.name);
   }
   return names;
 }
@@ -153,7 +156,7 @@ ownership::effects ownership::poll_effects() {
   for (auto& [node, other] : peers_) {
     if (!other.is_reachable) continue;
     if (other.announced.open.any()) out.remote.emplace_back(node, other.announced.open);
-    if (std::exchange(other.is_due, false)) {
+    if (std::exchange(other.needs_status, false)) {
       out.statuses.emplace_back(node, status{self_, version_, other.version, !other.has_seen(version_), announced_});
     }
   }

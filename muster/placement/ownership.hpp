@@ -15,36 +15,39 @@ namespace muster::placement {
 /// The slots for which other nodes take messages.
 using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 
-/// Agrees with the other nodes on who runs which slot of one kind of actors. A sans-IO object owned by one strand;
-/// docs/protocols/placement.md has the rules. On this node, a slot goes through these states:
+/// Agrees with the other nodes on which node runs each slot of one region. It does no I/O, and only the region's actor
+/// uses it. docs/protocols/placement.md has the rules. On this node, a slot goes through these states:
 ///
 ///     free -> claiming -> open -> closing -> stopping -> free
 ///
-/// Invariant: a slot opens only after each member that is not silenced has seen the claim and has none of its own.
+/// The *peers* are the other members, except silenced ones (see `cluster::tenant_news`). Invariant: a slot opens only
+/// when every peer has confirmed this node's claim and does not claim the slot itself.
 class ownership {
  public:
   explicit ownership(layout kind) noexcept : kind_{kind} {}
 
-  /// The node hosts nothing until it has reached so many members, itself included.
+  /// The node hosts nothing until it sees this many members, including itself.
   void set_members_min(std::size_t count) noexcept { members_min_ = count; }
-  /// The same, but only while no peer is a host.
+  /// Like `set_members_min`, but this minimum applies only while no peer is a host.
   void set_founders_min(std::size_t count) noexcept { founders_min_ = count; }
-  /// Other nodes may have founded a second cluster unnoticed, so `founders_min` applies again.
+  /// Makes `founders_min` apply again. Call it when other nodes may have formed a second cluster without this node
+  /// noticing.
   void doubt_cluster() noexcept { trusts_cluster_ = is_admitted_ = false; }
   void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced);
-  /// The former lease has ended, and with it all rights to slots.
-  void handle_lease(bool has_new_one);
+  /// The previous lease has ended, so this node loses all its slots.
+  void handle_lease(bool has_new_lease);
   /// Whether this node wants to run actors.
   void set_willing(bool is_willing) noexcept { is_willing_ = is_willing; }
   void handle_status(const status& received);
-  /// That member does not use this kind of actors, so it claims nothing.
+  /// That member does not have this region, so it claims nothing.
   void handle_absent(const actor_node& node);
-  /// No actor of these stopping slots is left.
+  /// All actors of these stopping slots have ended.
   void handle_stopped(const slot_set& slots) noexcept { stopping_ &= ~slots; }
   /// Repeats the status to the members that have not confirmed it.
   void handle_retry();
 
-  /// Carry these out in the order of the fields: a status promises that messages already take the new routes.
+  /// Carry these out in the order of the fields, because sending a status promises the peers that messages already take
+  /// the new routes.
   struct effects {
     slot_set local;  ///< deliver their messages here
     remote_slots remote;
@@ -65,8 +68,8 @@ class ownership {
   struct peer {
     bool is_reachable{true};
     bool is_absent{false};
-    bool is_due{true};           ///< it gets a status at the next poll
-    std::uint64_t version{0};    ///< of `announced`; 0 before its first status
+    bool needs_status{true};     ///< the next `poll_effects` sends it a status
+    std::uint64_t version{0};    ///< the version of `announced`; 0 before the peer's first status
     std::uint64_t confirmed{0};  ///< the latest of our versions that it has seen
     stance announced{};
 
@@ -86,14 +89,14 @@ class ownership {
   const layout kind_;
   std::size_t members_min_{0};
   std::size_t founders_min_{0};
-  bool was_admitted_{false};    // under any lease; from then on `members_min_` does not apply
-  bool trusts_cluster_{false};  // likewise for `founders_min_`, until `doubt_cluster`
+  bool was_admitted_{false};    // `is_admitted_` was true once, so `members_min_` does not apply
+  bool trusts_cluster_{false};  // `founders_min_` does not apply; `doubt_cluster` resets this
   actor_node self_;
   std::map<actor_node, peer> peers_;  // the other members, except silenced ones
   std::uint64_t members_hash_{0};
   bool has_lease_{false};
   bool is_willing_{false};
-  bool is_admitted_{false};  // under this lease, all peers have answered and named the same members
+  bool is_admitted_{false};  // under this lease, all peers have confirmed and reported the same members
 
   std::vector<actor_node> other_hosts_;
   slot_set share_;  // the slots that belong here while this node is a host

@@ -8,14 +8,14 @@
 namespace muster::placement {
 namespace {
 
-const std::vector<actor_node> five{{"A", node_incarnation{1}},
-                                   {"B", node_incarnation{2}},
-                                   {"C", node_incarnation{3}},
-                                   {"D", node_incarnation{4}},
-                                   {"E", node_incarnation{5}}};
+const std::vector<actor_node> five_nodes{{"A", node_incarnation{1}},
+                                         {"B", node_incarnation{2}},
+                                         {"C", node_incarnation{3}},
+                                         {"D", node_incarnation{4}},
+                                         {"E", node_incarnation{5}}};
 
 slot_set share_among(std::size_t count, std::size_t host) {
-  return share_of(layout::entities, five[host], std::span{five}.first(count));
+  return share_of(layout::entities, five_nodes[host], std::span{five_nodes}.first(count));
 }
 
 TEST(slots, are_spread_evenly_and_move_only_to_a_new_host) {
@@ -36,25 +36,26 @@ TEST(slots, are_the_same_in_every_build) {
 }
 
 TEST(a_status, has_the_golden_bytes) {
-  const status sample{five[0], 2, 3, true, {true, 4, slot_set{5}.set(64), slot_set{1}}};
+  const status sample{five_nodes[0], 2, 3, true, {true, 4, slot_set{5}.set(64), slot_set{1}}};
   const bytes content = tests::golden("placement-1").at("status");
   EXPECT_EQ(tests::as_hex(message::testing::content_of(sample)), tests::as_hex(content));
   EXPECT_EQ(message::testing::message_of<status>(content), sample);
 }
 
-/// A wants the singleton; B only answers.
+/// Node A wants to host the singleton. Node B only answers A's statuses.
 class a_claim : public ::testing::Test {
  protected:
   a_claim() {
-    show(a_, 0, 2);
-    show(b_, 1, 2);
+    set_members(a_, 0, 2);
+    set_members(b_, 1, 2);
     a_.handle_lease(true);
     a_.set_willing(true);
   }
-  static void show(ownership& to, std::size_t self, std::size_t count, const std::set<actor_node>& silenced = {}) {
+  static void set_members(ownership& to, std::size_t self, std::size_t count,
+                          const std::set<actor_node>& silenced = {}) {
     cluster::member_snapshot snapshot;
-    snapshot.self = five[self];
-    for (std::size_t i = 0; i < count; ++i) snapshot.members.emplace_back().node = five[i];
+    snapshot.self = five_nodes[self];
+    for (std::size_t i = 0; i < count; ++i) snapshot.members.emplace_back().node = five_nodes[i];
     to.handle_members(snapshot, silenced);
   }
   bool succeeds() {
@@ -62,7 +63,7 @@ class a_claim : public ::testing::Test {
       a_.handle_retry();
       for (const auto& [to, sent] : a_.poll_effects().statuses) b_.handle_status(sent);
       for (const auto& [to, sent] : b_.poll_effects().statuses) {
-        if (to == five[0]) a_.handle_status(sent);
+        if (to == five_nodes[0]) a_.handle_status(sent);
       }
     }
     return a_.poll_effects().local.any();
@@ -73,19 +74,19 @@ class a_claim : public ::testing::Test {
 };
 
 TEST_F(a_claim, waits_while_a_peer_knows_more_members) {
-  show(b_, 1, 3);
+  set_members(b_, 1, 3);
   EXPECT_FALSE(succeeds());
-  show(b_, 1, 2);
+  set_members(b_, 1, 2);
   EXPECT_TRUE(succeeds());
 }
 
-TEST_F(a_claim, gets_no_consent_from_a_peer_that_has_silenced_the_claimer) {
-  show(b_, 1, 2, {five[0]});
+TEST_F(a_claim, is_not_confirmed_by_a_peer_that_has_silenced_the_claimer) {
+  set_members(b_, 1, 2, {five_nodes[0]});
   EXPECT_FALSE(succeeds());
 }
 
 TEST_F(a_claim, under_a_new_lease_asks_an_absent_member_again) {
-  a_.handle_absent(five[1]);
+  a_.handle_absent(five_nodes[1]);
   ASSERT_TRUE(a_.poll_effects().local.any());
   a_.handle_lease(true);
   a_.handle_stopped(a_.poll_effects().stopping);

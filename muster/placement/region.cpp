@@ -25,7 +25,8 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& joine
   throw_if_failed(actor_kernel::prepare(system.here(), options.actors, {}, true));
   options.actors.name.clear();
   if (joined == nullptr || joined->members()->phase == cluster::phase::ended) {
-    throw refused{{errc::unavailable, fmt::format("'{}' needs a node of a cluster; call cluster::join first", name)}};
+    throw refused{
+        {errc::unavailable, fmt::format("'{}' needs a running cluster node; call cluster::join first", name)}};
   }
 
   const std::string actor_name = fmt::format("{}/{}", is_singleton ? "singleton" : "entities", name);
@@ -39,14 +40,14 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& joine
 
 void region::host(host_request request) const {
   if (is_host_->exchange(true)) {
-    throw refused{{errc::already_exists, fmt::format("this node hosts '{}' already", dispatcher_->setup().name)}};
+    throw refused{{errc::already_exists, fmt::format("this node already hosts '{}'", dispatcher_->setup().name)}};
   }
   throw_if_failed(actor_.try_tell(std::move(request)));
 }
 
 actor_kernel::endpoint_ptr region::endpoint_of(std::string_view key) const {
   if (auto found = dispatcher_->find(key)) return found;
-  throw refused{{errc::invalid_argument, fmt::format("a key of '{}' has {} bytes; allowed are 1 to {}",
+  throw refused{{errc::invalid_argument, fmt::format("a key of '{}' has {} bytes; it must have 1 to {}",
                                                      dispatcher_->setup().name, key.size(), key_bytes_max)}};
 }
 

@@ -15,20 +15,20 @@
 
 namespace muster::placement {
 
-/// Makes a region run actors.
+/// Asks a region to host actors on this node.
 struct host_request {
   actor_factory factory;
   std::function<void(const any_ref&)> on_singleton_start{};
 };
 
-/// A handle to one node's part in one singleton or one kind of entities, without the message type. The region lives as
-/// long as the actor system. Any thread; errors are thrown as `refused`.
+/// A *region* is one node's part of one singleton or of one kind of entities. This class is an untyped handle to it.
+/// The region lives as long as the actor system. Any thread may use the handle. Errors are thrown as `refused`.
 class region {
  public:
   region(actor_system& system, const std::shared_ptr<cluster::node>& joined, layout kind, std::string_view name,
          placement_options options, key_endpoint::acceptor_finder find_acceptor);
 
-  /// The last argument of the constructor, for messages of type T.
+  /// Returns the constructor's `find_acceptor` argument for messages of type T.
   template <typename T>
   [[nodiscard]] static key_endpoint::acceptor_finder acceptors_for() noexcept {
     message::require_sendable<T>();

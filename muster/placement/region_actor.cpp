@@ -9,9 +9,10 @@
 namespace muster::placement {
 namespace {
 
-/// For statuses that are not confirmed, and for messages that wait.
+/// The interval at which unconfirmed statuses and waiting messages are retried.
 constexpr std::chrono::milliseconds retry_interval{200};
-/// The least time from the start of a singleton to its restart. Otherwise one that fails at its start would spin.
+/// The minimum time between two starts of a singleton. Without it, a singleton that fails at its start would restart in
+/// a tight loop.
 constexpr std::chrono::seconds restart_interval{1};
 constexpr duration stall_warning_delay = 25 * retry_interval;
 constexpr duration sweep_interval_min = std::chrono::milliseconds{1};
@@ -60,9 +61,10 @@ void region_actor::wait_for_members(context& self, const cluster::tenant_news& n
   if (is_first ? !has_enough : had_quorum && !has_quorum_ && !is_leaving_) {
     self.write(event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed));
   }
-  // New processes know nothing of a node that is cut off, and that still serves with the votes of their predecessors.
-  // So they start a cluster without all seeds only when those votes have expired. A node that has lost its lease may
-  // have missed such a start, and waits likewise.
+  // A node that is cut off may still serve, using votes from processes that have since restarted. The new processes do
+  // not know about that node. So unless they find a host or reach as many members as there are seeds, they wait until
+  // those votes have expired before they host anything. A node that has lost its lease waits in the same way, because
+  // other nodes may have started hosting meanwhile.
   const bool keeps_lease = news.lease != nullptr && news.lease == lease_;
   if (quorum > 1 && !keeps_lease) core_.doubt_cluster();
   if (has_enough && keeps_lease && founding_timer_) return;
@@ -109,7 +111,7 @@ void region_actor::handle(context& self, region_timer timer) {
 // --- effects ---
 
 void region_actor::on_drained(context& self) {
-  // Without a quorum the lease will expire. Until then the actors can still stop in order.
+  // Without a quorum the lease will expire. Give up the slots now, while the actors can still stop gracefully.
   core_.set_willing(has_factory_ && !is_leaving_ && has_quorum_);
   while (apply(self, core_.poll_effects())) {
   }
@@ -122,9 +124,10 @@ bool region_actor::apply(context& self, ownership::effects effects) {
   if (setup_.kind == layout::singleton && effects.local.any()) start_singleton(self);
   dispatcher_->flush();
   const slot_set stopped = dispatcher_->vacate(effects.stopping);
-  for (auto& [node, own] : effects.statuses) {
-    // A status that cannot be sent now is repeated.
-    (void)message::remote_ref_of<status>(setup_.kernel, {node, setup_.path, any_incarnation}).try_tell(std::move(own));
+  for (auto& [node, own_status] : effects.statuses) {
+    // A failed send can be ignored, because the status is repeated.
+    (void)message::remote_ref_of<status>(setup_.kernel, {node, setup_.path, any_incarnation})
+        .try_tell(std::move(own_status));
   }
   core_.handle_stopped(stopped);
   return stopped.any();

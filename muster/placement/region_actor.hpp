@@ -35,7 +35,7 @@ class region_actor final : public actor<region_message> {
   void handle(context& self, region_timer timer);
 
   void wait_for_members(context& self, const cluster::tenant_news& news);
-  /// Returns true if the core has new input.
+  /// Returns true if this gave `core_` new input, so that the caller must poll its effects again.
   bool apply(context& self, ownership::effects effects);
   void warn_if_stalled(context& self);
   void start_singleton(context& self);
@@ -48,7 +48,7 @@ class region_actor final : public actor<region_message> {
   std::function<void(const any_ref&)> on_singleton_start_;
   duration stalled_for_{0};
   bool has_news_{false};
-  bool has_quorum_{true};  // more than half the number of seeds are reachable
+  bool has_quorum_{true};  // the reachable members are more than half the number of seeds
   bool has_factory_{false};
   bool has_just_started_singleton_{false};
   bool is_leaving_{false};

@@ -19,7 +19,7 @@ struct region_setup {
   std::shared_ptr<actor_kernel::kernel_state> kernel;
   layout kind{};
   std::string name;
-  std::string path;  ///< of the region's actor, the same on all nodes
+  std::string path;  ///< the path of the region's actor, which is the same on all nodes
   placement_options options;
   key_endpoint::acceptor_finder find_acceptor{nullptr};
 };

@@ -10,19 +10,21 @@
 
 namespace muster::cluster {
 
-/// One actor in the cluster, on the oldest node that hosts it. With `keep_majority` there are never two at a time;
-/// without it, each side of a partition has one. The running actor is registered under the key.
+/// Runs one actor in the whole cluster, on the oldest node that has called `host`. With `keep_majority` there are never
+/// two such actors at the same time. Without it, each side of a partition runs one. The running actor is registered
+/// under the key.
 ///
 ///     const muster::cluster::singleton tickets{system, cluster, services, ticket_key};   // where it is used or hosted
 ///     tickets.host<ticket_office>(database);                                             // where it may run
 ///     tickets.tell(ticket_request{reply_to});
 ///
-/// This is a small handle: copy it, and use it on any thread. Dropping it stops nothing. See docs/guide-singleton.md.
+/// This is a small handle: copy it, and use it on any thread. Destroying the handle does not stop the actor. See
+/// docs/guide-singleton.md.
 template <typename T>
 class singleton {
  public:
-  /// Throws `refused` for an invalid option, for a key that is no valid name of an actor, or if the system has a
-  /// singleton with this key already.
+  /// Throws `refused` for an invalid option, for a key that is not a valid actor name, or if the system has a singleton
+  /// with this key already.
   singleton(actor_system& system, const std::shared_ptr<node>& joined, receptionist::handle services,
             const service_key<T>& key, const placement_options& options = {})
       : region_{system, joined, placement::layout::singleton, key.id(), options, placement::region::acceptors_for<T>()},
@@ -31,7 +33,7 @@ class singleton {
         ref_{region_.ref<T>(placement::singleton_key)} {}
 
   /// Lets the singleton run on this node. At each start it is constructed as `A(args...)`, from copies of the
-  /// arguments. Throws `refused` at a second call.
+  /// arguments. A second call throws `refused`.
   template <actor_class A, typename... Args>
   void host(Args... args) const {
     auto make = [... kept = std::move(args)](const std::string&) {
@@ -50,7 +52,7 @@ class singleton {
   [[nodiscard]] const actor_ref<T>& ref() const noexcept { return ref_; }
   void tell(T content) const { ref_.tell(std::move(content)); }
 
-  /// The node to which messages go now. Empty while they wait.
+  /// The node that currently gets the messages. It is empty while no node does; messages are queued then.
   [[nodiscard]] std::optional<actor_node> location() const { return region_.node_of(placement::singleton_key); }
 
  private:

@@ -17,7 +17,7 @@ TEST_F(a_singleton, runs_on_the_oldest_host_and_is_listed_everywhere) {
   }
 }
 
-TEST_F(a_singleton, needs_nothing_of_a_member_that_does_not_use_it) {
+TEST_F(a_singleton, does_not_wait_for_a_member_that_does_not_use_it) {
   nodes_.start("A");
   start_hosts({"B"});
   EXPECT_EQ(singleton_.running_on, names{"B"});
@@ -35,7 +35,7 @@ TEST_F(a_singleton, gets_all_messages_in_order_while_its_node_leaves) {
   EXPECT_EQ(nodes_.at("A").last_phase, cluster::phase::ended);
 }
 
-TEST_F(a_singleton, gets_the_messages_of_its_own_node_while_that_shuts_down) {
+TEST_F(a_singleton, gets_all_messages_from_its_own_node_during_the_shutdown_of_that_node) {
   start_hosts({"A", "B"});
   const auto sent = stream({singletons_.at("A").ref()}, [&] { nodes_.system("A").begin_shutdown(); });
   EXPECT_EQ(singleton_.numbers, sent);
@@ -43,7 +43,7 @@ TEST_F(a_singleton, gets_the_messages_of_its_own_node_while_that_shuts_down) {
   EXPECT_EQ(singletons_.at("A").ref().try_tell({}).error().code, errc::unavailable);
 }
 
-TEST_F(a_singleton, starts_anew_within_100_ms_after_its_node_is_killed) {
+TEST_F(a_singleton, restarts_within_100_ms_after_its_node_is_killed) {
   nodes_.settings.membership.keep_majority = true;
   start_hosts({"A", "B", "C"});
   nodes_.network.kill("at-A");
@@ -60,7 +60,7 @@ TEST_F(a_singleton, stops_in_the_minority_before_the_majority_starts_it) {
   EXPECT_EQ(singleton_.orderly_stops, 0U) << "on_stop could overwrite the successor's data";
 }
 
-TEST_F(a_singleton, runs_on_both_sides_without_keep_majority_until_they_meet_again) {
+TEST_F(a_singleton, runs_on_both_sides_without_keep_majority_until_the_partition_heals) {
   start_hosts({"A", "B", "C"});
   nodes_.split({"A"});
   ASSERT_TRUE(nodes_.run_until([&] { return singleton_.running_on == names{"A", "B"}; }, seconds{10}));
@@ -122,7 +122,7 @@ TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a
   EXPECT_EQ(singleton_.most_at_once, 1U);
 }
 
-TEST_F(a_singleton, waits_for_no_missing_seed_on_a_node_that_meets_a_host) {
+TEST_F(a_singleton, does_not_wait_for_missing_seeds_if_another_node_is_already_a_host) {
   nodes_.settings.membership.keep_majority = true;
   seeds_ = {"A", "B", "C", "D", "E"};
   start_hosts({"A", "B", "C"});

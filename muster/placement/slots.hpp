@@ -8,8 +8,8 @@
 
 #include "muster/actor/actor_address.hpp"
 
-/// Keys are grouped into slots, and slots are assigned to nodes. All nodes must compute the same, so these functions
-/// are a part of the protocol.
+/// Keys are grouped into slots, and slots are assigned to nodes. All nodes must compute the same results, so these
+/// functions are part of the protocol.
 namespace muster::placement {
 
 inline constexpr std::size_t slots_max = 1024;

@@ -11,15 +11,15 @@ namespace muster::placement {
 /// What a node announces about itself.
 struct stance {
   bool is_host{false};
-  std::uint64_t members_hash{0};  ///< of the members that it has not silenced, itself included
-  slot_set claimed{};             ///< it runs actors for these slots, or wants to
-  slot_set open{};                ///< it takes messages for these
+  std::uint64_t members_hash{0};  ///< a hash of the node itself and of its peers
+  slot_set claimed{};             ///< the node runs actors for these slots, or wants to
+  slot_set open{};                ///< the node accepts messages for these slots
 
   friend bool operator==(const stance&, const stance&) = default;
 };
 
-/// The only message of the protocol (docs/protocols/placement.md). It holds the sender's whole state, so a later one
-/// makes up for any loss.
+/// The only message of the protocol (docs/protocols/placement.md). It holds the sender's whole state, so a later status
+/// replaces a lost one.
 struct status {
   static constexpr std::string_view message_name = "muster.placement.status";
   static constexpr bool dies_with_actor = true;

@@ -27,7 +27,7 @@ struct note {
 };
 inline const service_key<note> note_key{"notes"};
 
-/// What the actors of one key have done, on all nodes.
+/// Records the actions of all actors of one key, on all nodes.
 struct history {
   names running_on;
   std::size_t most_at_once{0};
@@ -39,8 +39,8 @@ struct history {
 
 class recorder final : public actor<note> {
  public:
-  recorder(const std::string& key, std::string node, std::map<std::string, history>* all)
-      : node_{std::move(node)}, history_{(*all)[key]} {
+  recorder(const std::string& key, std::string node, std::map<std::string, history>* histories)
+      : node_{std::move(node)}, history_{(*histories)[key]} {
     ++history_.starts;
     history_.running_on.insert(node_);
     history_.most_at_once = std::max(history_.most_at_once, history_.running_on.size());
@@ -80,9 +80,9 @@ class hosts : public ::testing::Test {
     singletons_.at(name).host<recorder>(std::string{"singleton"}, name, &histories_);
     carts_.at(name).host<recorder>(name, &histories_);
   }
-  /// Starts hosts in this order of age, and lets them settle.
-  void start_hosts(const std::vector<std::string>& all) {
-    for (const std::string& name : all) {
+  /// Starts the hosts one after another, so that the first is the oldest. Then runs until the cluster has settled.
+  void start_hosts(const std::vector<std::string>& host_names) {
+    for (const std::string& name : host_names) {
       start_sender(name);
       host(name);
       nodes_.run(seconds{1});
