@@ -23,11 +23,11 @@ const joining_process reader{.system = "shop", .node = "a", .host = "web", .uniq
 
 /// A row of the table of settings.
 struct row {
-  std::string fallback;  ///< without backticks; empty if the default is described in words
+  std::string default_value;  ///< without backticks; empty if the default is described in words
   std::string allowed;
 };
 
-/// By the setting's name.
+/// Returns the rows of the table, by the name of the setting.
 std::map<std::string, row> documented() {
   std::ifstream file{MUSTER_DOCS "/configuration.md"};
   std::map<std::string, row> out;
@@ -52,15 +52,16 @@ std::map<std::string, row> documented() {
 }
 
 /// The names that the error for an unknown property lists.
-std::set<std::string> offered(const std::string& objection, std::string_view before, const std::string& prefix) {
+std::set<std::string> names_in_error(const std::string& error_text, std::string_view before,
+                                     const std::string& prefix) {
   std::set<std::string> out;
-  std::string list = objection.substr(objection.find(before) + before.size());
+  std::string list = error_text.substr(error_text.find(before) + before.size());
   for (std::size_t at; (at = list.find(" and ")) != std::string::npos;) list.replace(at, 5, ", ");
   std::istringstream names{list};
-  for (std::string one; std::getline(names, one, ',');) {
-    one.erase(0, one.find_first_not_of(' '));
-    one.erase(std::min(one.find(' '), one.size()));
-    if (one != "receptionist.") out.insert(prefix + one);
+  for (std::string name; std::getline(names, name, ',');) {
+    name.erase(0, name.find_first_not_of(' '));
+    name.erase(std::min(name.find(' '), name.size()));
+    if (name != "receptionist.*") out.insert(prefix + name);
   }
   return out;
 }
@@ -69,13 +70,14 @@ std::string settings_of(const config::property_map& properties) {
   const auto plan = plan_join({.properties = properties}, reader);
   if (!plan) return plan.error().message;
   const auto& node = plan->node;
-  const auto& of = node.membership;
+  const auto& timing = node.membership;
   return fmt::format("{} {} {} | {} {} {} {} {} {} {} {} {} {} | {} {} | {} {} | {} {} {} | {}", plan->wire.listen,
-                     node.cluster, node.seeds.size(), of.probe_interval, of.probe_timeout, of.suspicion_time,
-                     of.removal_timeout, of.removed_horizon, of.heal_interval, of.join_retry_min, of.join_retry_max,
-                     of.leave_timeout, node.drain_timeout, of.keep_majority, of.majority_delay, node.frame_bytes_max,
-                     plan->wire.in_flight_bytes_max, plan->wire.connect_timeout, plan->wire.stop_timeout,
-                     plan->wire.silence_timeout, node.gossip.taken_from == gossip::news_source::origin_only);
+                     node.cluster, node.seeds.size(), timing.probe_interval, timing.probe_timeout,
+                     timing.suspicion_time, timing.removal_timeout, timing.removed_horizon, timing.heal_interval,
+                     timing.join_retry_min, timing.join_retry_max, timing.leave_timeout, node.drain_timeout,
+                     timing.keep_majority, timing.majority_delay, node.frame_bytes_max, plan->wire.in_flight_bytes_max,
+                     plan->wire.connect_timeout, plan->wire.stop_timeout, plan->wire.silence_timeout,
+                     node.gossip.taken_from == gossip::news_source::origin_only);
 }
 
 std::string receptionist_settings_of(const config::property_map& properties) {
@@ -86,18 +88,18 @@ std::string receptionist_settings_of(const config::property_map& properties) {
 }
 
 TEST(configuration_page, has_a_row_for_each_setting_and_for_nothing_else) {
-  auto known = offered(settings_of({{"cluster.no-such", "1"}}), "only ", "cluster.");
-  known.merge(
-      offered(receptionist_settings_of({{"cluster.receptionist.no-such", "1"}}), "only ", "cluster.receptionist."));
+  auto known = names_in_error(settings_of({{"cluster.no-such", "1"}}), "' are ", "cluster.");
+  known.merge(names_in_error(receptionist_settings_of({{"cluster.receptionist.no-such", "1"}}), "only ",
+                             "cluster.receptionist."));
   std::set<std::string> rows;
-  for (const auto& [name, said] : documented()) rows.insert(name);
+  for (const auto& [name, documented_row] : documented()) rows.insert(name);
   EXPECT_EQ(rows, known);
 }
 
-TEST(configuration_page, names_the_defaults_that_hold) {
+TEST(configuration_page, gives_the_actual_defaults) {
   std::size_t compared = 0;
-  for (const auto& [name, said] : documented()) {
-    const std::string& value = said.fallback;
+  for (const auto& [name, documented_row] : documented()) {
+    const std::string& value = documented_row.default_value;
     if (value.empty()) continue;  // a sentence instead of a value
     if (name.starts_with("cluster.receptionist.")) {
       EXPECT_EQ(receptionist_settings_of({{name, value}}), receptionist_settings_of({})) << name;
@@ -109,8 +111,8 @@ TEST(configuration_page, names_the_defaults_that_hold) {
   EXPECT_GE(compared, 20U);
 }
 
-/// The sentence that refuses these settings, or nothing.
-std::string objection_to(const config::property_map& properties) {
+/// Returns the error message for these settings, or an empty string if they are valid.
+std::string validation_error(const config::property_map& properties) {
   const auto plan = plan_join({.properties = properties}, reader);
   if (!plan) return plan.error().message;
   membership::options whole = plan->node.membership;
@@ -118,26 +120,26 @@ std::string objection_to(const config::property_map& properties) {
   whole.cluster = plan->node.cluster;
   whole.address = "somewhere";
   whole.incarnation = membership::incarnation{1};
-  if (const auto sound = validate(plan->node); !sound) return sound.error().message;
-  if (const auto sound = membership::validate(whole); !sound) return sound.error().message;
+  if (const auto valid = validate(plan->node); !valid) return valid.error().message;
+  if (const auto valid = membership::validate(whole); !valid) return valid.error().message;
   const auto read = receptionist::options{}.configuration(properties).resolve(receptionist::settings{}.gossip_interval);
   return read ? std::string{} : read.error().message;
 }
 
-TEST(configuration_page, says_what_is_allowed) {
+TEST(configuration_page, gives_the_actual_ranges) {
   const std::regex range{"^`([^`]+)` (to `([^`]+)`|or more).*"};
   std::size_t compared = 0;
-  for (const auto& [name, said] : documented()) {
-    const bool is_time = said.allowed.starts_with("a time");
+  for (const auto& [name, documented_row] : documented()) {
+    const bool is_time = documented_row.allowed.starts_with("a time");
     std::smatch bounds;
-    if (!is_time && !std::regex_match(said.allowed, bounds, range)) continue;  // a word or a sentence
+    if (!is_time && !std::regex_match(documented_row.allowed, bounds, range)) continue;  // a word or a sentence
     const std::string least = is_time ? "1ms" : bounds.str(1);
     const std::string most = is_time ? "24h" : bounds.str(3);
-    const auto takes = [&name = name](const std::string& value) {
-      config::property_map all{{name, value}};
-      if (name == "cluster.join-retry-min") all.emplace("cluster.join-retry-max", "24h");
-      if (name == "cluster.join-retry-max") all.emplace("cluster.join-retry-min", "1ms");
-      return objection_to(all);
+    const auto error_with = [&name = name](const std::string& value) {
+      config::property_map properties{{name, value}};
+      if (name == "cluster.join-retry-min") properties.emplace("cluster.join-retry-max", "24h");
+      if (name == "cluster.join-retry-max") properties.emplace("cluster.join-retry-min", "1ms");
+      return validation_error(properties);
     };
     const auto beyond = [](const std::string& bound, int by) {
       const bool is_number = bound.find_first_not_of("0123456789") == std::string::npos;
@@ -147,11 +149,11 @@ TEST(configuration_page, says_what_is_allowed) {
                        "{}us",
                        std::chrono::duration_cast<std::chrono::microseconds>(*parse_duration(bound)).count() + by);
     };
-    EXPECT_EQ(takes(least), "") << name;
-    EXPECT_TRUE(takes(beyond(least, -1)).starts_with(name + " is '")) << takes(beyond(least, -1));
+    EXPECT_EQ(error_with(least), "") << name;
+    EXPECT_TRUE(error_with(beyond(least, -1)).starts_with(name + " is '")) << error_with(beyond(least, -1));
     if (!most.empty()) {
-      EXPECT_EQ(takes(most), "") << name;
-      EXPECT_TRUE(takes(beyond(most, 1)).starts_with(name + " is '")) << name << takes(beyond(most, 1));
+      EXPECT_EQ(error_with(most), "") << name;
+      EXPECT_TRUE(error_with(beyond(most, 1)).starts_with(name + " is '")) << name << error_with(beyond(most, 1));
     }
     ++compared;
   }

@@ -26,8 +26,8 @@ struct join_options {
   std::string name{};
   /// The cluster's name (`name`); by default that of the actor system. Nodes of other clusters are refused.
   std::string cluster{};
-  /// Ice endpoints, such as "tcp -h 10.0.0.1 -p 4070" or "ssl -p 4070" (`listen`). Empty: any free port of the
-  /// loopback address.
+  /// Ice endpoints, such as "tcp -h 10.0.0.1 -p 4070" or "ssl -p 4070" (`listen`). If it is empty, the node uses any
+  /// free port of the loopback address.
   std::string listen{};
   /// The endpoints at which other nodes reach this one, if they differ from `listen` (`published`).
   std::string published{};
@@ -40,15 +40,15 @@ struct join_options {
   /// proxies in messages. All others are ignored.
   config::property_map properties{};
   bytes meta{};  ///< shown to all members; 256 bytes at most
-  /// What this node is for, such as "worker" (`roles`, comma-separated). They count towards the size of `meta`.
+  /// What this node is for, such as "worker" (`roles`, comma-separated). The roles count towards the size of `meta`.
   std::vector<std::string> roles{};
 
   std::optional<duration> probe_interval{};   ///< `probe-interval`
   std::optional<duration> removal_timeout{};  ///< `removal-timeout`: how long a node may be unreachable
-  /// `keep-majority`: after a split only the side with the majority of the members stays.
+  /// `keep-majority`: after a partition, only the side with the majority of the members keeps serving.
   std::optional<bool> keep_majority{};
-  /// `only-from-origin`: accept a node's registrations only from that node, so that no member can speak for another.
-  /// The default is true with TLS and false without.
+  /// `only-from-origin`: accept a node's registrations only from that node, so that no member can forge the
+  /// registrations of another. The default is true with TLS and false without.
   std::optional<bool> only_from_origin{};
   /// All other node settings. Properties and the options above override them.
   options more{};
@@ -59,7 +59,8 @@ struct join_options {
 };
 
 /// Makes the system a cluster node, over Ice. Call it once per system. It returns as soon as the node listens, and the
-/// node is usable from then on. Joining continues in the background until it succeeds; `node::subscribe` reports that.
+/// node is usable from then on. Joining continues in the background until it succeeds; `node::subscribe` reports the
+/// success.
 ///
 /// The node lives as long as the system, even if the handle is dropped. Fails with `invalid_argument` for a bad option
 /// or property, `already_exists` if the system is already a node or the port is in use, or `not_found` for a missing

@@ -20,7 +20,7 @@ struct order {
 
 const service_key<order> order_key{"orders"};
 
-/// Keeps texts; any thread may look.
+/// Records texts. Any thread may use it.
 class text_recorder {
  public:
   void write(std::string text) {
@@ -42,7 +42,8 @@ actor_ref<std::string> spawn_recorder(actor_system& system, text_recorder& into)
 }
 
 actor_ref<order> spawn_kitchen(actor_system& system, const std::string& name) {
-  return system.spawn<order>(name, [name](const order& one) { one.answer_to.tell(one.product + " from " + name); });
+  return system.spawn<order>(
+      name, [name](const order& request) { request.answer_to.tell(request.product + " from " + name); });
 }
 
 /// Records when a watched actor stops.
@@ -70,13 +71,13 @@ TEST(join, two_programs_become_one_cluster_whose_actors_find_and_tell_each_other
   const auto kitchen = spawn_kitchen(*a.system, "kitchen");
   a.services->tell(receptionist::register_{order_key, kitchen});
   ASSERT_TRUE(eventually([&] { return b.services->lookup(order_key).refs.size() == 1; }));
-  const auto far = b.services->lookup(order_key).refs[0];
-  EXPECT_TRUE(far.is_remote());
+  const auto remote_kitchen = b.services->lookup(order_key).refs[0];
+  EXPECT_TRUE(remote_kitchen.is_remote());
 
   text_recorder answers;
-  const auto me = spawn_recorder(*b.system, answers);
+  const auto answer_to = spawn_recorder(*b.system, answers);
   constexpr std::size_t orders = 200;
-  for (std::size_t i = 0; i < orders; ++i) far.tell({std::to_string(i), me});
+  for (std::size_t i = 0; i < orders; ++i) remote_kitchen.tell({std::to_string(i), answer_to});
   ASSERT_TRUE(eventually([&] { return answers.texts().size() == orders; }));
   for (std::size_t i = 0; i < orders; ++i) EXPECT_EQ(answers.texts()[i], fmt::format("{} from kitchen", i));
 
@@ -84,11 +85,11 @@ TEST(join, two_programs_become_one_cluster_whose_actors_find_and_tell_each_other
   EXPECT_TRUE(eventually([&] { return b.services->lookup(order_key).refs.empty(); }));
 }
 
-TEST(join, three_programs_that_start_at_once_with_the_same_seeds_become_one_cluster) {
+TEST(join, three_programs_that_start_together_with_the_same_seeds_become_one_cluster) {
   std::vector<std::string> seeds;
   for (int i = 0; i < 3; ++i) seeds.push_back(fmt::format("tcp -h 127.0.0.1 -p {}", free_port()));
-  const auto start = [&](const std::string& name, std::size_t place) {
-    return std::make_unique<program>(name, join_options{.listen = seeds[place], .seeds = seeds});
+  const auto start = [&](const std::string& name, std::size_t index) {
+    return std::make_unique<program>(name, join_options{.listen = seeds[index], .seeds = seeds});
   };
   const auto a = start("a", 0);
   const auto b = start("b", 1);
@@ -125,7 +126,7 @@ TEST(join, reads_seeds_from_a_file_and_from_properties) {
   EXPECT_TRUE(are_one_cluster(a, b, c));
 }
 
-TEST(join, the_end_of_an_actor_elsewhere_is_told_once_and_so_is_the_end_of_its_node) {
+TEST(join, a_watcher_is_notified_once_when_a_remote_actor_or_its_node_stops) {
   program a{"a"};
   auto b = std::make_unique<program>("b", join_options{.seeds = {a.node->address()}});
   ASSERT_TRUE(are_one_cluster(a, *b));
@@ -137,7 +138,7 @@ TEST(join, the_end_of_an_actor_elsewhere_is_told_once_and_so_is_the_end_of_its_n
 
   text_recorder ends;
   const auto watcher = a.system->spawn<stop_watcher>("", &ends);
-  for (const auto& one : a.services->lookup(order_key).refs) watcher.tell(one);
+  for (const auto& service : a.services->lookup(order_key).refs) watcher.tell(service);
   ASSERT_TRUE(eventually([&] { return ends.texts().size() == 2; }));
   b->system->stop(first);
   ASSERT_TRUE(eventually([&] { return ends.texts().size() == 3; }));
@@ -148,7 +149,7 @@ TEST(join, the_end_of_an_actor_elsewhere_is_told_once_and_so_is_the_end_of_its_n
   EXPECT_TRUE(eventually([&] { return a.services->lookup(order_key).all_refs.empty(); }));
 }
 
-TEST(join, a_node_that_leaves_is_gone_at_once) {
+TEST(join, a_node_that_leaves_is_removed_immediately) {
   const program a{"a"};
   program b{"b", {.seeds = {a.node->address()}}};
   const program c{"c", {.seeds = {a.node->address()}}};
@@ -160,7 +161,7 @@ TEST(join, a_node_that_leaves_is_gone_at_once) {
   EXPECT_EQ(b.node->members()->phase, phase::ended);
 }
 
-TEST(join, a_program_that_ends_is_gone_at_once) {
+TEST(join, a_program_that_ends_is_removed_immediately) {
   const program a{"a"};
   auto b = std::make_unique<program>("b", join_options{.seeds = {a.node->address()}});
   ASSERT_TRUE(are_one_cluster(a, *b));
@@ -168,7 +169,7 @@ TEST(join, a_program_that_ends_is_gone_at_once) {
   EXPECT_TRUE(eventually([&] { return a.members() == 1; }, 5s));
 }
 
-TEST(join, a_program_that_ends_while_an_actor_is_busy_is_gone_all_the_same) {
+TEST(join, a_program_that_ends_is_removed_even_if_an_actor_is_busy) {
   const program a{"a"};
   auto b = std::make_unique<program>("b", join_options{.seeds = {a.node->address()}});
   ASSERT_TRUE(are_one_cluster(a, *b));
@@ -190,7 +191,7 @@ TEST(join, a_program_that_ends_while_an_actor_is_busy_is_gone_all_the_same) {
             "in the actor system 'shop', 1 of the actors did not stop within 2000 ms: /user/busy");
 }
 
-TEST(join, a_successor_at_the_same_address_takes_its_place_at_once) {
+TEST(join, a_restarted_node_at_the_same_address_replaces_the_old_member) {
   const program a{"a"};
   const std::string address = fmt::format("tcp -h 127.0.0.1 -p {}", free_port());
   auto b = std::make_unique<program>("b", join_options{.listen = address, .seeds = {a.node->address()}});
@@ -203,7 +204,7 @@ TEST(join, a_successor_at_the_same_address_takes_its_place_at_once) {
   EXPECT_TRUE(eventually([&] { return a.node->members()->find(b->node->self()) != nullptr; }));
 }
 
-TEST(join, speaks_over_tls_with_the_names_in_the_certificates) {
+TEST(join, works_over_tls_and_checks_the_names_in_the_certificates) {
   tests::certificate_authority ours{"ours"};
   const auto with = [&](const std::string& name, std::vector<std::string> seeds = {}) {
     return join_options{
@@ -225,14 +226,14 @@ TEST(join, speaks_over_tls_with_the_names_in_the_certificates) {
   EXPECT_EQ(a.members(), 2U);
 }
 
-TEST(join, a_node_of_another_cluster_is_told_so) {
+TEST(join, a_node_of_another_cluster_is_refused_and_logs_both_names) {
   const program a{"a"};
   const program b{"b", {.cluster = "stall", .seeds = {a.node->address()}}};
   EXPECT_TRUE(b.log.wait_for("refused_to_let_join", "'shop'", "'stall'"));
   EXPECT_EQ(a.members(), 1U);
 }
 
-TEST(join, happens_once_for_a_system) {
+TEST(join, fails_if_the_system_is_already_a_node) {
   const program a{"a"};
   const auto again = try_join(*a.system, join_options{.name = "again"});
   ASSERT_FALSE(again);
@@ -252,11 +253,11 @@ TEST(join, a_failed_attempt_leaves_the_system_as_it_was) {
   EXPECT_TRUE(eventually([&] { return a.members() == 2; }));
 }
 
-TEST(join, makes_up_names_where_a_program_has_none) {
-  actor_system one{"shop", {.runs_on = make_pool()}};
-  actor_system two{"shop", {.runs_on = make_pool()}};
-  const auto a = join(one);
-  const auto b = join(two, {.seeds = {a->address()}});
+TEST(join, generates_distinct_node_names_if_none_are_given) {
+  actor_system first_system{"shop", {.runs_on = make_pool()}};
+  actor_system second_system{"shop", {.runs_on = make_pool()}};
+  const auto a = join(first_system);
+  const auto b = join(second_system, {.seeds = {a->address()}});
   EXPECT_TRUE(eventually([&] { return a->members()->members.size() == 2 && b->members()->members.size() == 2; }));
   EXPECT_NE(a->self().name, b->self().name);
 }

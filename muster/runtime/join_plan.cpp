@@ -38,7 +38,7 @@ std::vector<std::string> pieces(std::string_view text, char separator) {
   std::vector<std::string> out;
   while (!text.empty()) {
     const auto end = std::min(text.find(separator), text.size());
-    if (const auto one = trimmed(text.substr(0, end)); !one.empty()) out.emplace_back(one);
+    if (const auto piece = trimmed(text.substr(0, end)); !piece.empty()) out.emplace_back(piece);
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   return out;
@@ -47,7 +47,7 @@ std::vector<std::string> pieces(std::string_view text, char separator) {
 result<std::vector<std::string>> read_seeds_file(const std::string& path) {
   const auto content = os::read_file(path, seeds_file_bytes_max);
   if (!content) {
-    return fail(content.error().code, "the file of seeds (cluster.seeds-file) cannot be read: {}",
+    return fail(content.error().code, "the seeds file (cluster.seeds-file) cannot be read: {}",
                 content.error().message);
   }
   std::vector<std::string> out;
@@ -68,10 +68,12 @@ result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& to)
                 seed, is_encrypted ? "with" : "without", is_encrypted ? "ssl or wss" : "tcp or ws");
   }
   const auto endpoints = config::parse_endpoints(read->text);
-  for (const auto& one : *endpoints) {
-    auto address = ice::with_host(one.transport, *one.host, one.port);
+  for (const auto& endpoint : *endpoints) {
+    auto address = ice::with_host(endpoint.transport, *endpoint.host, endpoint.port);
     if (std::ranges::find(to.node.seeds, address) != to.node.seeds.end()) continue;
-    if (!os::is_numeric_host(*one.host)) to.names.push_back({address, one.transport, *one.host, one.port});
+    if (!os::is_numeric_host(*endpoint.host)) {
+      to.names.push_back({address, endpoint.transport, *endpoint.host, endpoint.port});
+    }
     to.node.seeds.push_back(std::move(address));
   }
   return {};
@@ -99,14 +101,15 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
   // These limits have no property, so raise them to fit one frame.
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, node.frame_bytes_max);
-  // The transport must fit the largest frame that the node sends.
+  // The transport must accept the largest frame that the node sends.
   wire.frame_bytes_max =
       std::max({node.frame_bytes_max, node.gossip.message_bytes_max, membership::any_message_bytes_max}) +
       frame_overhead_bytes_max;
   wire.in_flight_bytes_max = std::max(wire.in_flight_bytes_max, 4 * node.frame_bytes_max);
   const std::size_t two_frames = 2 * wire.frame_bytes_max;
-  from.bytes("in-flight-bytes-max", wire.in_flight_bytes_max, two_frames, std::numeric_limits<std::size_t>::max(),
-             fmt::format("a number of bytes from {} on, which is two frames (cluster.frame-bytes-max)", two_frames));
+  from.bytes(
+      "in-flight-bytes-max", wire.in_flight_bytes_max, two_frames, std::numeric_limits<std::size_t>::max(),
+      fmt::format("a number of bytes of at least {}, enough for two frames (cluster.frame-bytes-max)", two_frames));
   const auto milliseconds = [&](std::string_view leaf, std::chrono::milliseconds& setting) {
     duration time{setting};
     from.time(leaf, time);
@@ -119,13 +122,14 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
   wire.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
 }
 
-/// Chooses the node's name. The system's name will not do, because all copies of a program share it. With TLS no name
-/// is generated, because it would not match the certificate.
+/// Chooses the node's name. The actor system's name is not used, because all copies of a program share it. With TLS no
+/// name is generated, because it would not match the certificate.
 result<std::string> name_of(std::string given, bool is_encrypted, const joining_process& process) {
   if (!given.empty()) return given;
   if (process.node != process.system) return process.node;
   if (is_encrypted) {
-    return fail(errc::invalid_argument, "cluster.node-name is not set; allowed is the name in this node's certificate");
+    return fail(errc::invalid_argument,
+                "cluster.node-name is not set; with TLS, set it to the name in this node's certificate");
   }
   constexpr std::size_t host_bytes_max = 64;
   std::string host = process.host.substr(0, host_bytes_max);
@@ -156,13 +160,14 @@ result<void> check_together(const options& node) {
   }
   if (membership.join_retry_max < membership.join_retry_min) {
     return fail(errc::invalid_argument,
-                "cluster.join-retry-max is {}; allowed is cluster.join-retry-min, which is {}, or more",
+                "cluster.join-retry-max is {}; it must be at least cluster.join-retry-min, which is {}",
                 to_duration_text(membership.join_retry_max), to_duration_text(membership.join_retry_min));
   }
   if (membership.keep_majority && membership.majority_delay >= membership.removal_timeout) {
     return fail(errc::invalid_argument,
-                "cluster.majority-delay is {}; allowed with cluster.keep-majority is less than "
-                "cluster.removal-timeout, which is {}, because the members before a split are counted",
+                "cluster.majority-delay is {}; with cluster.keep-majority it must be less than "
+                "cluster.removal-timeout, which is {}, because the majority is counted among the members from before a "
+                "partition",
                 to_duration_text(membership.majority_delay), to_duration_text(membership.removal_timeout));
   }
   return {};
@@ -227,18 +232,19 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
     out.node.cluster = process.system;
   }
 
-  std::vector<std::string> all = std::exchange(out.node.seeds, {});
+  std::vector<std::string> all_seeds = std::exchange(out.node.seeds, {});
   // Explicit seeds replace those of the property. Seeds from a file are added.
-  std::ranges::move(settings.seeds.empty() ? pieces(seeds, ',') : std::move(settings.seeds), std::back_inserter(all));
+  std::ranges::move(settings.seeds.empty() ? pieces(seeds, ',') : std::move(settings.seeds),
+                    std::back_inserter(all_seeds));
   if (const auto& file = settings.seeds_file.empty() ? seeds_file : settings.seeds_file; !file.empty()) {
     auto more = read_seeds_file(file);
     if (!more) return fail(std::move(more).error());
-    std::ranges::move(*more, std::back_inserter(all));
+    std::ranges::move(*more, std::back_inserter(all_seeds));
   }
-  for (const auto& one : all) {
-    if (auto added = add_seed(one, is_encrypted, out); !added) return fail(std::move(added).error());
+  for (const auto& seed : all_seeds) {
+    if (auto added = add_seed(seed, is_encrypted, out); !added) return fail(std::move(added).error());
   }
-  if (auto sound = check_together(out.node); !sound) return fail(std::move(sound).error());
+  if (auto valid = check_together(out.node); !valid) return fail(std::move(valid).error());
 
   out.wire.properties = std::move(settings.properties);
   return out;

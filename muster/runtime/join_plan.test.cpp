@@ -14,12 +14,12 @@ using namespace std::chrono_literals;
 
 const joining_process shop{.system = "shop", .node = "shop", .host = "web_7", .unique_suffix = "0a1b2c"};
 
-std::string why_not(join_options settings, const joining_process& process = shop) {
+std::string error_for(join_options settings, const joining_process& process = shop) {
   const auto plan = plan_join(std::move(settings), process);
   return plan ? std::string{} : plan.error().message;
 }
 
-TEST(join_plan, of_nothing_is_a_cluster_of_one_at_the_loopback_address) {
+TEST(join_plan, defaults_to_a_new_cluster_on_the_loopback_address) {
   const auto plan = plan_join({}, shop);
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_EQ(plan->wire.listen, "tcp -h 127.0.0.1");
@@ -29,7 +29,7 @@ TEST(join_plan, of_nothing_is_a_cluster_of_one_at_the_loopback_address) {
   EXPECT_TRUE(validate(plan->node)) << validate(plan->node).error().message;
 }
 
-TEST(join_plan, option_beats_property_beats_default) {
+TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
   join_options settings;
   settings.properties = {{"cluster.node-name", "from-property"},
                          {"cluster.name", "bazaar"},
@@ -84,17 +84,17 @@ TEST(join_plan, accepts_registrations_only_from_their_origin_with_tls_or_on_requ
   EXPECT_EQ(taken_from(plain, "true", {}), news_source::origin_only);
   EXPECT_EQ(taken_from(plain, "true", false), news_source::any_member);
   EXPECT_EQ(taken_from(plain, "", {}, news_source::origin_only), news_source::origin_only);
-  EXPECT_EQ(why_not({.properties = {{"cluster.only-from-origin", "perhaps"}}}),
+  EXPECT_EQ(error_for({.properties = {{"cluster.only-from-origin", "perhaps"}}}),
             "cluster.only-from-origin is 'perhaps'; allowed is true or false");
 }
 
-TEST(join_plan, takes_the_name_that_the_systems_node_was_given) {
+TEST(join_plan, uses_the_node_name_of_the_actor_system) {
   auto named = shop;
   named.node = "till-4";
   EXPECT_EQ(plan_join({}, named)->node.name, "till-4");
 }
 
-TEST(join_plan, takes_seeds_apart_and_keeps_names_to_be_looked_up) {
+TEST(join_plan, splits_seeds_into_endpoints_and_lists_the_host_names_to_resolve) {
   join_options settings;
   settings.seeds = {"tcp -p 4070 -h 10.0.0.1", "tcp -h Seeds.Example -p 4070:tcp -h 10.0.0.1 -p 4070",
                     "tcp -h \"::1\" -p 4071"};
@@ -105,7 +105,7 @@ TEST(join_plan, takes_seeds_apart_and_keeps_names_to_be_looked_up) {
   EXPECT_EQ(plan->names, (std::vector<seed_name>{{"tcp -h seeds.example -p 4070", "tcp", "seeds.example", "4070"}}));
 }
 
-TEST(join_plan, gives_the_transport_room_for_whatever_the_node_sends) {
+TEST(join_plan, raises_the_limits_of_the_transport_to_fit_the_largest_frame) {
   join_options settings;
   settings.more.frame_bytes_max = std::size_t{64} * 1024 * 1024;
   const auto plan = plan_join(settings, shop);
@@ -113,37 +113,38 @@ TEST(join_plan, gives_the_transport_room_for_whatever_the_node_sends) {
   EXPECT_GE(plan->wire.in_flight_bytes_max, 2 * plan->wire.frame_bytes_max);
 }
 
-TEST(join_plan, makes_room_for_large_messages_that_a_property_allows) {
+TEST(join_plan, raises_dependent_limits_when_a_property_raises_the_frame_size) {
   const auto plan = plan_join({.properties = {{"cluster.frame-bytes-max", "268435456"}}}, shop);
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_TRUE(validate(plan->node)) << validate(plan->node).error().message;
   EXPECT_GE(plan->wire.in_flight_bytes_max, 2 * plan->wire.frame_bytes_max);
 }
 
-TEST(join_plan, names_the_property_also_where_two_settings_do_not_go_together) {
-  EXPECT_EQ(why_not({.properties = {{"cluster.join-retry-max", "100ms"}}}),
-            "cluster.join-retry-max is 100ms; allowed is cluster.join-retry-min, which is 500ms, or more");
-  EXPECT_EQ(why_not({.properties = {{"cluster.keep-majority", "yes"}, {"cluster.majority-delay", "1m"}}}),
-            "cluster.majority-delay is 1m; allowed with cluster.keep-majority is less than cluster.removal-timeout, "
-            "which is 1m, because the members before a split are counted");
-  EXPECT_EQ(why_not({.properties = {{"cluster.in-flight-bytes-max", "2000000"}}}),
-            "cluster.in-flight-bytes-max is '2000000'; allowed is a number of bytes from 2097452 on, which is two "
-            "frames (cluster.frame-bytes-max)");
+TEST(join_plan, names_both_properties_when_two_settings_conflict) {
+  EXPECT_EQ(error_for({.properties = {{"cluster.join-retry-max", "100ms"}}}),
+            "cluster.join-retry-max is 100ms; it must be at least cluster.join-retry-min, which is 500ms");
+  EXPECT_EQ(error_for({.properties = {{"cluster.keep-majority", "yes"}, {"cluster.majority-delay", "1m"}}}),
+            "cluster.majority-delay is 1m; with cluster.keep-majority it must be less than cluster.removal-timeout, "
+            "which is 1m, because the majority is counted among the members from before a partition");
+  EXPECT_EQ(
+      error_for({.properties = {{"cluster.in-flight-bytes-max", "2000000"}}}),
+      "cluster.in-flight-bytes-max is '2000000'; allowed is a number of bytes of at least 2097452, enough for two "
+      "frames (cluster.frame-bytes-max)");
 }
 
-TEST(join_plan, has_one_length_for_the_names_of_nodes) {
-  EXPECT_EQ(why_not({.properties = {{"cluster.node-name", std::string(128, 'x')}}}), "");
+TEST(join_plan, limits_the_length_of_names_and_the_number_of_seeds) {
+  EXPECT_EQ(error_for({.properties = {{"cluster.node-name", std::string(128, 'x')}}}), "");
   const std::string sentence = "' must be 1 to 128 letters, digits or any of _-.:@";
-  EXPECT_EQ(why_not({.properties = {{"cluster.node-name", std::string(129, 'x')}}}),
+  EXPECT_EQ(error_for({.properties = {{"cluster.node-name", std::string(129, 'x')}}}),
             "the node's name (cluster.node-name) '" + std::string(128, 'x') + sentence);
   options named;
   named.name = "a b";
   EXPECT_EQ(validate(named).error().message, "the name of a node 'a b" + sentence);
-  EXPECT_EQ(why_not({.properties = {{"cluster.name", std::string(65, 'x')}}}),
+  EXPECT_EQ(error_for({.properties = {{"cluster.name", std::string(65, 'x')}}}),
             "cluster.name is '" + std::string(65, 'x') + "', 65 bytes; allowed is 1 to 64 bytes");
   join_options crowded;
   for (int i = 1; i <= 65; ++i) crowded.seeds.push_back(fmt::format("tcp -h 10.0.0.1 -p {}", i));
-  EXPECT_EQ(why_not(crowded), "cluster.seeds and cluster.seeds-file give 65 addresses; allowed is up to 64");
+  EXPECT_EQ(error_for(crowded), "cluster.seeds and cluster.seeds-file give 65 addresses; allowed is up to 64");
 }
 
 TEST(join_plan, takes_roles_from_the_option_or_else_the_property) {
@@ -154,26 +155,26 @@ TEST(join_plan, takes_roles_from_the_option_or_else_the_property) {
 }
 
 TEST(join_plan, names_the_invalid_setting) {
-  EXPECT_EQ(why_not({.properties = {{"cluster.probe-interval", "soon"}}}),
+  EXPECT_EQ(error_for({.properties = {{"cluster.probe-interval", "soon"}}}),
             "cluster.probe-interval is 'soon'; allowed is a duration from 1ms to 24h, such as 500ms or 3s");
-  EXPECT_EQ(why_not({.properties = {{"cluster.keep-majority", "maybe"}}}),
+  EXPECT_EQ(error_for({.properties = {{"cluster.keep-majority", "maybe"}}}),
             "cluster.keep-majority is 'maybe'; allowed is true or false");
-  EXPECT_EQ(why_not({.properties = {{"cluster.frame-bytes-max", "1M"}}}),
+  EXPECT_EQ(error_for({.properties = {{"cluster.frame-bytes-max", "1M"}}}),
             "cluster.frame-bytes-max is '1M'; allowed is a number of bytes from 4096 to 268435456");
-  EXPECT_NE(why_not({.properties = {{"cluster.lisen", "tcp"}}})
-                .find("cluster.lisen is 'tcp'; allowed is below cluster. "
-                      "only receptionist. and"),
+  EXPECT_NE(error_for({.properties = {{"cluster.lisen", "tcp"}}})
+                .find("cluster.lisen is 'tcp'; allowed is only a known property; "
+                      "the names after 'cluster.' are receptionist.* and"),
             std::string::npos);
-  EXPECT_EQ(why_not({.listen = "carrier-pigeon"}),
+  EXPECT_EQ(error_for({.listen = "carrier-pigeon"}),
             "cluster.listen: carrier-pigeon is no transport; allowed are tcp, ssl, ws and wss");
-  EXPECT_EQ(why_not({.seeds = {"udp -h 10.0.0.1 -p 1"}}),
+  EXPECT_EQ(error_for({.seeds = {"udp -h 10.0.0.1 -p 1"}}),
             "the seed 'udp -h 10.0.0.1 -p 1' is not a valid address: udp cannot be used here; allowed are tcp, ssl, ws "
             "and wss");
-  EXPECT_NE(why_not({.seeds = {"tcp -h 10.0.0.1"}}).find("the seed 'tcp -h 10.0.0.1' names no port"),
+  EXPECT_NE(error_for({.seeds = {"tcp -h 10.0.0.1"}}).find("the seed 'tcp -h 10.0.0.1' names no port"),
             std::string::npos);
-  EXPECT_NE(why_not({.seeds = {"ssl -h 10.0.0.1 -p 1"}}).find("which listens without TLS; allowed is tcp or ws"),
+  EXPECT_NE(error_for({.seeds = {"ssl -h 10.0.0.1 -p 1"}}).find("which listens without TLS; allowed is tcp or ws"),
             std::string::npos);
-  EXPECT_NE(why_not({.listen = "ssl -p 4070"}).find("cluster.node-name is not set"), std::string::npos);
+  EXPECT_NE(error_for({.listen = "ssl -p 4070"}).find("cluster.node-name is not set"), std::string::npos);
   const auto missing = plan_join({.seeds_file = "/nowhere/seeds"}, shop);
   ASSERT_FALSE(missing);
   EXPECT_EQ(missing.error().code, errc::not_found);

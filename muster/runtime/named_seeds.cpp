@@ -9,7 +9,8 @@
 namespace muster::cluster {
 namespace {
 
-/// The most frames queued for a name that is being resolved. Dropping more is safe, because the node retries its join.
+/// The most frames queued for a name that is being resolved. Dropping further frames is safe, because the node retries
+/// its join.
 constexpr std::size_t waiting_max = 8;
 
 }  // namespace
@@ -17,9 +18,9 @@ constexpr std::size_t waiting_max = 8;
 named_seeds::named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transport> over, std::vector<seed_name> names,
                          lookup look_up)
     : log_{std::move(log)}, over_{std::move(over)}, look_up_{std::move(look_up)} {
-  for (auto& one : names) {
-    std::string address = one.address;
-    names_.emplace(std::move(address), name_state{.name = std::move(one)});
+  for (auto& seed : names) {
+    std::string address = seed.address;
+    names_.emplace(std::move(address), name_state{.name = std::move(seed)});
   }
 }
 
@@ -32,18 +33,18 @@ result<std::string> named_seeds::start(std::shared_ptr<transport_receiver> to) {
 void named_seeds::exclude(const std::string& address) {
   const auto endpoints = config::parse_endpoints(address);
   if (!endpoints) return;
-  for (const auto& one : *endpoints) {
+  for (const auto& endpoint : *endpoints) {
     {
       const std::lock_guard lock{mutex_};
-      own_.insert(ice::with_host(one.transport, *one.host, one.port));
+      own_addresses_.insert(ice::with_host(endpoint.transport, *endpoint.host, endpoint.port));
     }
-    if (os::is_numeric_host(*one.host)) continue;
-    look_up_(*one.host, [weak = weak_from_this(), transport = one.transport,
-                         port = one.port](const result<std::vector<std::string>>& hosts) {
+    if (os::is_numeric_host(*endpoint.host)) continue;
+    look_up_(*endpoint.host, [weak = weak_from_this(), transport = endpoint.transport,
+                              port = endpoint.port](const result<std::vector<std::string>>& hosts) {
       const auto self = weak.lock();
       if (!self || !hosts) return;
       const std::lock_guard lock{self->mutex_};
-      for (const auto& host : *hosts) self->own_.insert(ice::with_host(transport, host, port));
+      for (const auto& host : *hosts) self->own_addresses_.insert(ice::with_host(transport, host, port));
     });
   }
 }
@@ -52,13 +53,13 @@ void named_seeds::stop() {
   {
     const std::lock_guard lock{mutex_};
     is_stopped_ = true;
-    for (auto& [address, one] : names_) one.waiting.clear();
+    for (auto& [address, seed] : names_) seed.waiting.clear();
   }
   over_->stop();
 }
 
 send_outcome named_seeds::send(const std::string& address, channel on, const shared_frame& frame) {
-  return take(address, on, frame) ? send_outcome::accepted : over_->send(address, on, frame);
+  return queue_for_lookup(address, on, frame) ? send_outcome::accepted : over_->send(address, on, frame);
 }
 
 bool named_seeds::has_room(const std::string& address, channel on, std::size_t frame_bytes) const {
@@ -73,17 +74,17 @@ void named_seeds::expect(const std::string& address, std::string_view name) {
   over_->expect(address, name);
 }
 
-bool named_seeds::take(const std::string& address, channel on, const shared_frame& frame) {
+bool named_seeds::queue_for_lookup(const std::string& address, channel on, const shared_frame& frame) {
   std::string host;
   {
     const std::lock_guard lock{mutex_};
     const auto known = names_.find(address);
     if (known == names_.end() || known->second.is_member) return false;
-    auto& one = known->second;
+    auto& seed = known->second;
     if (is_stopped_) return true;
-    if (one.waiting.size() < waiting_max) one.waiting.emplace_back(on, frame);
-    if (std::exchange(one.is_resolving, true)) return true;
-    host = one.name.host;
+    if (seed.waiting.size() < waiting_max) seed.waiting.emplace_back(on, frame);
+    if (std::exchange(seed.is_resolving, true)) return true;
+    host = seed.name.host;
   }
   look_up_(host, [weak = weak_from_this(), address](const result<std::vector<std::string>>& hosts) {
     if (const auto self = weak.lock()) self->handle_found(address, hosts);
@@ -97,25 +98,25 @@ void named_seeds::handle_found(const std::string& address, const result<std::vec
   bool must_warn = false;
   {
     const std::lock_guard lock{mutex_};
-    auto& one = names_.at(address);
-    one.is_resolving = false;
-    frames.swap(one.waiting);
-    must_warn = !hosts && !one.has_warned && !is_stopped_;
-    one.has_warned = !hosts;
+    auto& seed = names_.at(address);
+    seed.is_resolving = false;
+    frames.swap(seed.waiting);
+    must_warn = !hosts && !seed.has_warned && !is_stopped_;
+    seed.has_warned = !hosts;
     if (is_stopped_) return;
     if (hosts) {
       for (const auto& host : *hosts) {
-        auto numbered = ice::with_host(one.name.transport, host, one.name.port);
-        if (!own_.contains(numbered)) to.push_back(std::move(numbered));
+        auto numeric_address = ice::with_host(seed.name.transport, host, seed.name.port);
+        if (!own_addresses_.contains(numeric_address)) to.push_back(std::move(numeric_address));
       }
     }
   }
   if (must_warn) {
     log_->write(event{severity::warning, "seed_not_found"}.with("seed", address).with("why", hosts.error().message));
   }
-  for (const auto& one : to) {
+  for (const auto& target : to) {
     // A refused frame may be dropped, because the node retries its join.
-    for (const auto& [on, frame] : frames) (void)over_->send(one, on, frame);
+    for (const auto& [on, frame] : frames) (void)over_->send(target, on, frame);
   }
 }
 

@@ -20,11 +20,11 @@ namespace muster::cluster {
 
 /// Wraps a transport to support host names as seeds. A frame for such a seed goes to all addresses of the host, except
 /// this node's own. The name is resolved in the background for each send, so a new or changed DNS record is picked up.
-/// Other frames pass through. Any thread. Internal to this folder.
+/// Other frames pass through. Any thread may use it. Internal to this folder.
 class named_seeds final : public transport, public std::enable_shared_from_this<named_seeds> {
  public:
   using found = std::function<void(result<std::vector<std::string>>)>;
-  /// Must not block. It may call `then` on any thread, or not at all.
+  /// Resolves a host name, and must not block. It may call `then` on any thread, or not at all.
   using lookup = std::function<void(const std::string& host, found then)>;
 
   named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transport> over, std::vector<seed_name> names,
@@ -48,8 +48,9 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
   };
 
   /// Queues a frame for a named seed. Returns false if the caller should send it directly.
-  [[nodiscard]] bool take(const std::string& address, channel on, const shared_frame& frame);
+  [[nodiscard]] bool queue_for_lookup(const std::string& address, channel on, const shared_frame& frame);
   void handle_found(const std::string& address, const result<std::vector<std::string>>& hosts);
+  /// Records this node's own addresses, so that it sends no frames to itself.
   void exclude(const std::string& address);
 
   const std::shared_ptr<event_log> log_;  // declared first, because the transport writes to it
@@ -57,7 +58,7 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
   const lookup look_up_;
   mutable std::mutex mutex_;  // never held during a call to another object
   std::map<std::string, name_state, std::less<>> names_;
-  std::set<std::string, std::less<>> own_;  // addresses
+  std::set<std::string, std::less<>> own_addresses_;
   bool is_stopped_{false};
 };
 

@@ -51,8 +51,8 @@ class program {
 
   [[nodiscard]] std::size_t members() const { return node->members()->members.size(); }
   [[nodiscard]] bool sees(const std::string& name) const {
-    for (const auto& one : node->members()->members) {
-      if (one.node.name == name) return one.is_reachable;
+    for (const auto& peer : node->members()->members) {
+      if (peer.node.name == name) return peer.is_reachable;
     }
     return false;
   }
@@ -63,11 +63,12 @@ class program {
   std::unique_ptr<receptionist::handle> services;
 };
 
-/// All programs see each other.
+/// Waits until all programs have joined and see each other.
 template <typename... Programs>
-[[nodiscard]] bool are_one_cluster(const Programs&... all) {
+[[nodiscard]] bool are_one_cluster(const Programs&... programs) {
   return eventually([&] {
-    return ((all.members() == sizeof...(all)) && ...) && ((all.node->members()->phase == phase::joined) && ...);
+    return ((programs.members() == sizeof...(programs)) && ...) &&
+           ((programs.node->members()->phase == phase::joined) && ...);
   });
 }
 

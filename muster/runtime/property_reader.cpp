@@ -61,20 +61,26 @@ void property_reader::bytes(std::string_view leaf, std::size_t& setting, std::si
 }
 
 void property_reader::refuse_unknown() {
-  for (auto one = all_.lower_bound(prefix); one != all_.end() && one->first.starts_with(prefix); ++one) {
-    if (one->second.empty() || one->first.starts_with(receptionist_prefix) || asked_.contains(one->first)) continue;
+  for (auto entry = properties_.lower_bound(prefix); entry != properties_.end() && entry->first.starts_with(prefix);
+       ++entry) {
+    if (entry->second.empty() || entry->first.starts_with(receptionist_prefix) || known_names_.contains(entry->first)) {
+      continue;
+    }
     std::string known;
-    for (const auto& name : asked_) known += fmt::format("{}{}", known.empty() ? "" : ", ", name.substr(prefix.size()));
-    reject(one->first, one->second, fmt::format("below cluster. only receptionist. and {}", known));
+    for (const auto& name : known_names_) {
+      known += fmt::format("{}{}", known.empty() ? "" : ", ", name.substr(prefix.size()));
+    }
+    reject(entry->first, entry->second,
+           fmt::format("only a known property; the names after 'cluster.' are receptionist.* and {}", known));
   }
 }
 
 const std::string* property_reader::find(std::string_view leaf) {
   auto name = fmt::format("{}{}", prefix, leaf);
-  const auto found = all_.find(name);
-  asked_.insert(std::move(name));
-  // As in Ice, an empty value is none.
-  return found == all_.end() || found->second.empty() ? nullptr : &found->second;
+  const auto found = properties_.find(name);
+  known_names_.insert(std::move(name));
+  // As in Ice, a property with an empty value counts as not set.
+  return found == properties_.end() || found->second.empty() ? nullptr : &found->second;
 }
 
 void property_reader::reject(std::string_view name, std::string_view value, std::string_view allowed) {

@@ -16,9 +16,10 @@ namespace muster::cluster {
 /// Reads the `cluster.*` properties into settings, and keeps the first error. Internal to this folder.
 class property_reader {
  public:
-  explicit property_reader(const config::property_map& all) : all_{all} {}
+  explicit property_reader(const config::property_map& properties) : properties_{properties} {}
 
-  /// These functions leave the setting unchanged if the property is not set.
+  /// These functions leave the setting unchanged if the property is not set. `leaf` is the property's name without the
+  /// prefix `cluster.`.
   void text(std::string_view leaf, std::string& setting);
   void time(std::string_view leaf, duration& setting, duration least = std::chrono::milliseconds{1},
             std::chrono::hours most = std::chrono::hours{24});
@@ -36,8 +37,8 @@ class property_reader {
   [[nodiscard]] const std::string* find(std::string_view leaf);
   void reject(std::string_view name, std::string_view value, std::string_view allowed);
 
-  const config::property_map& all_;
-  std::set<std::string, std::less<>> asked_;
+  const config::property_map& properties_;
+  std::set<std::string, std::less<>> known_names_;
   result<void> outcome_;
 };
 

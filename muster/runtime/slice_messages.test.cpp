@@ -1,4 +1,4 @@
-// Proxies and instances of Slice classes in messages between programs.
+// Tests messages between programs that contain proxies and instances of Slice classes.
 
 #include <MusterTest/parts.h>
 
@@ -74,7 +74,7 @@ class visits : public ::testing::Test {
   program b_{"b", {.seeds = {a_.node->address()}}};
 };
 
-TEST_F(visits, bring_a_proxy_that_can_be_called_and_instances_that_hold_each_other) {
+TEST_F(visits, carry_a_callable_proxy_and_a_cyclic_graph_of_instances) {
   EXPECT_EQ(visit_from_b(), result<std::string>{"open, hall, room, a hall, the same room, round"});
   EXPECT_EQ(gates_.opened(), 1);
   EXPECT_EQ(visit_from_b(), result<std::string>{"open, hall, room, a hall, the same room, round"});

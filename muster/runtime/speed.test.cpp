@@ -23,7 +23,7 @@ double median_us(std::vector<duration>& times) {
   return std::chrono::duration<double, std::micro>{*middle}.count();
 }
 
-/// Echoes each frame, or signals its arrival.
+/// Sends each frame on to `to`. If `to` is empty, it records and signals the frame's arrival instead.
 class echo final : public transport_receiver {
  public:
   void handle_frame(bytes frame, std::string_view) override {
@@ -75,7 +75,7 @@ double one_way_us() {
   return median_us(times);
 }
 
-/// From telling one node's receptionist of an actor to the listing at another node's subscriber.
+/// The median time from a registration on one node until a subscriber on another node gets the listing.
 double register_to_listing_us() {
   std::atomic<instant> arrived{};
   std::atomic<std::size_t> wanted{0};
