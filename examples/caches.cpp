@@ -1,7 +1,7 @@
-// caches: each node with the role "cache" remembers lengths of words. A path router sends each word to the same cache
-// from every client, and a topic tells all caches to forget.
+// caches: each node with the role "cache" caches the lengths of words. A path router sends a given word to the same
+// cache, whichever client asks. A message on a topic clears all caches.
 //
-//   example-caches serve --name anna             as many of these as you like, until Ctrl-D
+//   example-caches serve --name anna             start any number of these; Ctrl-D stops one
 //   example-caches use --name bert --seed ...    reads words; "!" clears the caches, and "?" counts them
 #include <chrono>
 #include <iostream>
@@ -76,16 +76,16 @@ void use(muster::actor_system& system, const std::shared_ptr<muster::cluster::no
   }
 }
 
-int run(const arguments& read) {
-  const bool is_cache = !read.words.empty() && read.words.front() == "serve";
+int run(const arguments& args) {
+  const bool is_cache = !args.words.empty() && args.words.front() == "serve";
   muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
   const auto node = muster::cluster::join(
       system,
-      {.name = read.name, .listen = read.listen, .seeds = read.seeds, .roles = {is_cache ? "cache" : "client"}});
+      {.name = args.name, .listen = args.listen, .seeds = args.seeds, .roles = {is_cache ? "cache" : "client"}});
   const muster::topic<clear> clearings{muster::receptionist::start(system, node), "clearings"};
-  say("{} listens: {}", read.name, node->address());
+  say("{} listens: {}", args.name, node->address());
   if (is_cache) {
-    system.spawn<cache>("cache", clearings);  // its path is all that routers need
+    system.spawn<cache>("cache", clearings);  // no registration is needed: routers find it by its path
     wait_for_end_of_input();
   } else {
     use(system, node, clearings);

@@ -1,7 +1,7 @@
-// carts: an actor for each shopping cart, spread over the nodes. A cart stores its items in SQLite, so it survives its
-// node. All nodes use one file, so they must run on one machine.
+// carts: an actor for each shopping cart, spread over the nodes. A cart stores its items in SQLite, so they are not
+// lost when its node fails. All nodes use one file, so they must run on one machine.
 //
-//   example-carts carts.db --name anna           two or three of them; type "CART ITEM", such as "4711 tea"
+//   example-carts carts.db --name anna           start two or three; type "CART ITEM", such as "4711 tea"
 #include <sqlite3.h>
 
 #include <chrono>
@@ -33,10 +33,11 @@ class database {
 
   // Returns the first column of each row.
   std::vector<std::string> query(const char* sql, std::initializer_list<std::string> values) {
-    // While another thread reads on this connection, SQLite would fail a write instead of waiting for other nodes.
-    const std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> turn{sqlite3_db_mutex(connection_.get()),
+    // Run one statement at a time. If another thread were reading on this connection, SQLite would fail a write instead
+    // of waiting for the lock of another node.
+    const std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> lock{sqlite3_db_mutex(connection_.get()),
                                                                         sqlite3_mutex_leave};
-    sqlite3_mutex_enter(turn.get());
+    sqlite3_mutex_enter(lock.get());
     sqlite3_stmt* statement = nullptr;
     check(sqlite3_prepare_v2(connection_.get(), sql, -1, &statement, nullptr));
     int index = 0;
@@ -71,7 +72,8 @@ class cart : public muster::actor<add_item> {
         items_{store_.query("SELECT name FROM items WHERE cart = ? ORDER BY position", {key_})} {}
 
   void receive(context& self, add_item message) override {
-    // Store first, then answer. If this actor is outdated, the primary key refuses the row and the actor fails.
+    // Store first, then answer. If another actor has added to this cart meanwhile, the insert violates the primary key
+    // and this actor fails.
     store_.query("INSERT INTO items VALUES (?, ?, ?)", {key_, std::to_string(items_.size()), message.name});
     items_.push_back(std::move(message.name));
     message.reply_to.tell(fmt::format("{} (on {})", fmt::join(items_, ", "), self.self().address().node.name));
@@ -83,15 +85,15 @@ class cart : public muster::actor<add_item> {
   std::vector<std::string> items_;
 };
 
-void run(const arguments& read) {
-  const database store{read.words.empty() ? "carts.db" : read.words[0]};
+void run(const arguments& args) {
+  const database store{args.words.empty() ? "carts.db" : args.words[0]};
   muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
   const auto cluster = muster::cluster::join(
-      system, {.name = read.name, .listen = read.listen, .seeds = read.seeds, .keep_majority = true});
+      system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .keep_majority = true});
   const muster::entities<add_item> carts{
       system, cluster, "cart", {.members_min = 2, .actors = {.threads = muster::actor_threads::blocking}}};
   carts.host<cart>(store);
-  say("{} listens: {}", read.name, cluster->address());
+  say("{} listens: {}", args.name, cluster->address());
 
   for (std::string key, item; std::cin >> key >> item;) {
     const auto request = [&](auto reply_to) { return add_item{item, reply_to}; };

@@ -1,7 +1,7 @@
 // coordinator: one actor in the cluster hands out tickets. When its node leaves or fails, the next oldest node takes
 // over, and clients keep using the same ref.
 //
-//   example-coordinator --name anna                           two or three of them, until Ctrl-D; kill -9 the oldest
+//   example-coordinator --name anna      start two or three, then kill -9 the oldest; Ctrl-D stops one
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -16,8 +16,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Hands out numbers above all those that its clients have seen. A coordinator's state is lost with its node, so the
-// successor must recover it from the clients or from a store.
+// Hands out numbers that are higher than any number that its clients have reported. A coordinator's state is lost with
+// its node, so the successor must recover it from the clients or from a store.
 class coordinator : public muster::actor<ticket_request> {
  public:
   explicit coordinator(std::string name) : name_{std::move(name)} { say("{} coordinates", name_); }
@@ -43,11 +43,11 @@ class client : public muster::actor<tick> {
 
   void receive(context& self, tick) override {
     const auto request = [this](auto reply_to) { return ticket_request{last_, reply_to}; };
-    self.ask<ticket>(tickets_, request, 2s, [this, &self](const muster::result<ticket>& got) {
+    self.ask<ticket>(tickets_, request, 2s, [this, &self](const muster::result<ticket>& answer) {
       self.after(100ms, {});
-      if (!got) return;  // the request may have been lost with the coordinator's node
-      last_ = got->number;
-      say("ticket {} from {}", got->number, got->by);
+      if (!answer) return;  // the request may have been lost with the coordinator's node
+      last_ = answer->number;
+      say("ticket {} from {}", answer->number, answer->by);
     });
   }
 
@@ -56,16 +56,16 @@ class client : public muster::actor<tick> {
   std::int64_t last_{0};
 };
 
-void run(const arguments& read) {
+void run(const arguments& args) {
   muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
   const auto cluster = muster::cluster::join(
-      system, {.name = read.name, .listen = read.listen, .seeds = read.seeds, .keep_majority = true});
+      system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .keep_majority = true});
   const auto services = muster::receptionist::start(system, cluster);
-  say("{} listens: {}", read.name, cluster->address());
+  say("{} listens: {}", args.name, cluster->address());
 
-  // Two of three: a node that starts alone must not make a second coordinator.
+  // Wait for two of the three nodes, so that a node that starts alone does not run a second coordinator.
   const muster::cluster::singleton tickets{system, cluster, services, coordinator_key, {.members_min = 2}};
-  tickets.host<coordinator>(read.name);
+  tickets.host<coordinator>(args.name);
   system.spawn<client>("client", tickets.ref());
   wait_for_end_of_input();
 }

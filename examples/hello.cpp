@@ -1,4 +1,5 @@
-// hello: a node offers a service under a key; another finds it there, without knowing names, paths or addresses.
+// hello: one node registers a service under a key. Another node finds it by that key, without knowing names, paths or
+// addresses.
 //
 //   example-hello offer --name anna                           prints where it listens, and serves until Ctrl-D
 //   example-hello ask --name bert --seed "tcp -h 127.0.0.1 -p PORT"
@@ -69,7 +70,7 @@ class consumer : public muster::actor<std::variant<muster::listing<hello>, greet
 };
 
 int ask(muster::actor_system& system, const receptionist::handle& services, const std::string& name) {
-  // A find returns this node's current view. That may be empty, because the node has only begun to join.
+  // A find returns this node's current view. That view may be empty, because the node is still joining the cluster.
   const auto found = system
                          .ask<muster::listing<hello>>(
                              services.ref(),
@@ -87,15 +88,15 @@ int ask(muster::actor_system& system, const receptionist::handle& services, cons
   return 1;
 }
 
-int run(const arguments& read) {
+int run(const arguments& args) {
   const auto pool = muster::os::actor_pool::make({}).value();
   muster::actor_system system{"examples", {.runs_on = pool}};
-  const auto cluster = muster::cluster::join(system, {.name = read.name, .listen = read.listen, .seeds = read.seeds});
+  const auto cluster = muster::cluster::join(system, {.name = args.name, .listen = args.listen, .seeds = args.seeds});
   const auto services = receptionist::start(system, cluster);
-  say("{} listens: {}", read.name, cluster->address());
+  say("{} listens: {}", args.name, cluster->address());
 
-  if (read.words == std::vector<std::string>{"ask"}) return ask(system, services, read.name);
-  offer(system, services, read.name);
+  if (args.words == std::vector<std::string>{"ask"}) return ask(system, services, args.name);
+  offer(system, services, args.name);
   return 0;
 }
 

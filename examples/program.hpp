@@ -19,36 +19,36 @@ namespace example {
 /// a running node has printed.
 struct arguments {
   std::vector<std::string> words;
-  std::string name;  ///< of this node, unique in the cluster
+  std::string name;  ///< the name of this node, unique in the cluster
   std::string listen{"tcp -h 127.0.0.1"};
   std::vector<std::string> seeds;
 };
 
 [[nodiscard]] inline arguments read_arguments(int argc, char** argv, std::string_view usage) {
-  const auto wrong = [&] {
+  const auto exit_with_usage = [&] {
     fmt::print(stderr, "usage: {} --name NAME [--listen ENDPOINT] [--seed ENDPOINT]...\n", usage);
     std::exit(2);
   };
-  arguments read;
+  arguments args;
   for (int i = 1; i < argc; ++i) {
     const std::string word = argv[i];
     if (!word.starts_with("--")) {
-      read.words.push_back(word);
+      args.words.push_back(word);
       continue;
     }
-    if (++i == argc) wrong();
+    if (++i == argc) exit_with_usage();
     if (word == "--name") {
-      read.name = argv[i];
+      args.name = argv[i];
     } else if (word == "--listen") {
-      read.listen = argv[i];
+      args.listen = argv[i];
     } else if (word == "--seed") {
-      read.seeds.emplace_back(argv[i]);
+      args.seeds.emplace_back(argv[i]);
     } else {
-      wrong();
+      exit_with_usage();
     }
   }
-  if (read.name.empty()) wrong();
-  return read;
+  if (args.name.empty()) exit_with_usage();
+  return args;
 }
 
 /// Prints a line with a single write, because actors print from several threads.

@@ -1,7 +1,7 @@
 // workers: any number of nodes register workers under one key. A boss spreads jobs over them, and gives the jobs of a
 // lost worker to the others.
 //
-//   example-workers work --name anna                          as many of these as you like, until Ctrl-D
+//   example-workers work --name anna                          start any number of these; Ctrl-D stops one
 //   example-workers boss WORKERS JOBS --name bert --seed ...  waits for WORKERS workers, runs JOBS jobs, exits
 #include <chrono>
 #include <future>
@@ -28,7 +28,8 @@ void work(muster::actor_system& system, const receptionist::handle& services, co
   wait_for_end_of_input();
 }
 
-// Waits on listings: only a listing shows that another node's registration has arrived here.
+// Subscribes and waits for a listing with enough workers. Only a listing shows that the registration of another node
+// has reached this node.
 void wait_for_workers(muster::actor_system& system, const receptionist::handle& services, std::size_t wanted) {
   std::promise<void> enough;
   const auto waiting =
@@ -52,10 +53,10 @@ class boss : public muster::actor<assignment> {
       : workers_{std::move(services), worker_key}, jobs_{jobs}, left_{jobs}, done_{std::move(done)} {}
 
   void on_start(context& self) override {
-    for (std::size_t i = 0; i < at_once_max; ++i) begin_next(self.self());
+    for (std::size_t i = 0; i < in_flight_max; ++i) begin_next(self.self());
   }
   void receive(context& self, assignment todo) override {
-    // The router follows the listing, so it never gives a worker whose node cannot be reached.
+    // The router follows the listing, so it never picks a worker whose node cannot be reached.
     const auto worker = workers_.pick(job{});
     if (!worker) {
       self.after(100ms, todo);  // no worker is available; try again later
@@ -68,25 +69,25 @@ class boss : public muster::actor<assignment> {
           return job{todo.number, reply_to};
         },
         1s,
-        [this, todo, me = self.self()](const muster::result<square>& got) {
-          if (got) return finish(todo, *got, me);
-          say("job {} again: {}", todo.number, got.error().message);
-          me.tell(todo);
+        [this, todo, self_ref = self.self()](const muster::result<square>& answer) {
+          if (answer) return finish(todo, *answer, self_ref);
+          say("job {} again: {}", todo.number, answer.error().message);
+          self_ref.tell(todo);
         });
   }
 
  private:
   // Limits the jobs in flight. Otherwise queued jobs would time out, be sent again and delay still more jobs.
-  static constexpr std::size_t at_once_max = 64;
+  static constexpr std::size_t in_flight_max = 64;
 
-  void begin_next(const muster::actor_ref<assignment>& me) {
-    if (begun_ < jobs_) me.tell({static_cast<std::int64_t>(++begun_)});
+  void begin_next(const muster::actor_ref<assignment>& self_ref) {
+    if (begun_ < jobs_) self_ref.tell({static_cast<std::int64_t>(++begun_)});
   }
-  void finish(assignment todo, const square& got, const muster::actor_ref<assignment>& me) {
-    say("job {}: {} by {}", todo.number, got.value, got.by);
-    helped_.insert(got.by);
-    if (--left_ > 0) return begin_next(me);
-    say("all jobs are done, by {} workers", helped_.size());
+  void finish(assignment todo, const square& answer, const muster::actor_ref<assignment>& self_ref) {
+    say("job {}: {} by {}", todo.number, answer.value, answer.by);
+    worker_names_.insert(answer.by);
+    if (--left_ > 0) return begin_next(self_ref);
+    say("all jobs are done, by {} workers", worker_names_.size());
     done_->set_value();
   }
 
@@ -94,23 +95,23 @@ class boss : public muster::actor<assignment> {
   std::size_t jobs_;
   std::size_t begun_{0};
   std::size_t left_;
-  std::set<std::string> helped_;
+  std::set<std::string> worker_names_;
   std::shared_ptr<std::promise<void>> done_;
 };
 
-int run(const arguments& read) {
+int run(const arguments& args) {
   const auto pool = muster::os::actor_pool::make({}).value();
   muster::actor_system system{"examples", {.runs_on = pool}};
-  const auto cluster = muster::cluster::join(system, {.name = read.name, .listen = read.listen, .seeds = read.seeds});
+  const auto cluster = muster::cluster::join(system, {.name = args.name, .listen = args.listen, .seeds = args.seeds});
   const auto services = receptionist::start(system, cluster);
-  say("{} listens: {}", read.name, cluster->address());
+  say("{} listens: {}", args.name, cluster->address());
 
-  if (read.words.size() != 3) {
-    work(system, services, read.name);
+  if (args.words.size() != 3) {
+    work(system, services, args.name);
     return 0;
   }
-  const auto jobs = std::stoull(read.words[2]);
-  wait_for_workers(system, services, std::stoull(read.words[1]));
+  const auto jobs = std::stoull(args.words[2]);
+  wait_for_workers(system, services, std::stoull(args.words[1]));
   const auto done = std::make_shared<std::promise<void>>();
   system.spawn<boss>("boss", services, jobs, done);
   done->get_future().wait();
