@@ -12,6 +12,12 @@ namespace {
 // Older entries can go, because a later confirmation covers them.
 constexpr std::size_t unconfirmed_max = 1024;
 
+bool installs_servers(const by_name<std::vector<server_change>>& changes) {
+  return std::ranges::any_of(changes, [](const auto& of_node) {
+    return std::ranges::any_of(of_node.second, [](const server_change& change) { return change.after != nullptr; });
+  });
+}
+
 }  // namespace
 
 void assignments::subscribe(const std::string& node) {
@@ -33,6 +39,8 @@ void assignments::unsubscribe(const std::string& node) {
 
 void assignments::note_removals(const by_name<std::vector<server_change>>& changes) {
   const auto& state = shared_.replica.contents;
+  const auto serial = shared_.replica.status.at.serial;
+  const bool may_fail = installs_servers(changes);
   for (auto& [node, pending] : removals_) {
     std::erase_if(pending, [&](const auto& removal) { return is_deployed(removal.content, state); });
   }
@@ -48,13 +56,49 @@ void assignments::note_removals(const by_name<std::vector<server_change>>& chang
       } else if (unsent.contains(before->id)) {
         if (after == nullptr) unsent.erase(before->id);
       } else if (has_room && pending.size() < shared_.settings.servers_max) {
-        for (auto& removal : removals_of(*before, state)) pending.push_back({std::move(removal)});
+        for (auto& removal : removals_of(*before, state)) pending.push_back({std::move(removal), serial, may_fail});
       }
     }
     if (pending.empty()) removals_.erase(node);
     if (unsent.empty()) never_sent_.erase(node);
   }
   std::erase_if(removals_, [](const auto& of_node) { return of_node.second.empty(); });
+}
+
+name_set assignments::release_removals(std::uint64_t serial) {
+  name_set receivers;
+  for (auto& [node, pending] : removals_) {
+    for (auto& removal : pending) {
+      if (removal.serial == serial && std::exchange(removal.is_held, false) && is_subscribed(node)) {
+        receivers.insert(node);
+      }
+    }
+  }
+  for (const auto& node : receivers) send(node, {});
+  return receivers;
+}
+
+bool assignments::cancel_removals(std::uint64_t serial) {
+  const auto is_cancelled = [&](const pending_removal& removal) { return removal.serial == serial && removal.is_held; };
+  std::size_t cancelled = 0;
+  for (auto& [node, pending] : removals_) {
+    draft next;
+    for (const auto& removal : pending) {
+      if (is_cancelled(removal) && removal.content.service.empty()) {
+        next.message.dropped.push_back(removal.content.server);
+      }
+    }
+    cancelled += std::erase_if(pending, is_cancelled);
+    if (is_subscribed(node) && !next.message.dropped.empty()) send(node, std::move(next));
+  }
+  std::erase_if(removals_, [](const auto& of_node) { return of_node.second.empty(); });
+  return cancelled != 0;
+}
+
+bool assignments::has_removals(const std::string& node, std::uint64_t serial) const {
+  const auto pending = removals_.find(node);
+  return pending != removals_.end() &&
+         std::ranges::any_of(pending->second, [&](const pending_removal& removal) { return removal.serial == serial; });
 }
 
 bool assignments::handle_changes(const std::string& node, const std::vector<server_change>& changes) {
@@ -115,17 +159,29 @@ void assignments::send(const std::string& node, draft next) {
   auto& message = next.message;
   message.number = ++last_number_;
   message.at = shared_.replica.status.at;
-  if (const auto pending = removals_.find(node); pending != removals_.end()) {
-    for (auto& removal : pending->second) {
-      if (removal.sent_in != 0 && !message.is_complete) continue;
-      removal.sent_in = message.number;
-      message.removed.push_back(removal.content);
-    }
-  }
+  add_removals(node, message);
   auto& sent = subscribers_.at(node);
   if (sent.size() >= unconfirmed_max) sent.pop_front();
   sent.push_back({message.number, {message.at.serial, withheld_.contains(node), std::move(next.failures)}});
   sessions_.send(node, std::move(message));
+}
+
+void assignments::add_removals(const std::string& node, node_protocol::assignment& message) {
+  const auto pending = removals_.find(node);
+  if (pending == removals_.end()) return;
+  const bool drops_servers = message.is_complete || !message.dropped.empty();
+  node_protocol::removal_notice notice;
+  for (auto& removal : pending->second) {
+    if (removal.is_held) {
+      if (drops_servers && removal.content.service.empty()) notice.servers.push_back(removal.content.server);
+    } else if (removal.sent_in == 0 || message.is_complete) {
+      removal.sent_in = message.number;
+      message.removed.push_back(removal.content);
+    }
+  }
+  if (!notice.servers.empty() && sessions_.version_of(node) >= node_protocol::removal_notice::since_version) {
+    sessions_.send(node, std::move(notice));
+  }
 }
 
 std::optional<confirmation> assignments::handle_applied(const std::string& node,

@@ -21,8 +21,11 @@ struct confirmation {
 
 /// Sends subscribed nodes their servers: all at first, then those whose plans change.
 ///
-/// A server that moves is withheld from its new node while it is among `picture::leaving_servers`. Removals wait in
-/// memory until their node confirms them, so a node that was away gets them unless the master has restarted.
+/// A server that moves is withheld from its new node while it is among `picture::leaving_servers`.
+///
+/// A removal makes a node delete data. If its change also installs servers, the removal is held until
+/// `release_removals` or `cancel_removals`, so a failed update deletes nothing. Removals stay in memory until their
+/// node confirms them, so a node that was away gets them unless the master has restarted.
 class assignments {
  public:
   assignments(shared_state& shared, node_sessions& sessions, const picture_builder& pictures)
@@ -33,6 +36,10 @@ class assignments {
 
   /// For changes that this master has committed itself. Call it before `handle_changes`.
   void note_removals(const by_name<std::vector<server_change>>& changes);
+  /// Sends the removals that are held for the change with this serial. Returns the nodes that were sent any.
+  name_set release_removals(std::uint64_t serial);
+  /// Forgets the removals that are held for the change with this serial. Returns whether there were any.
+  bool cancel_removals(std::uint64_t serial);
   void forget_removals() noexcept { removals_.clear(); }
   /// Returns false if the node is known to have nothing to do for these changes.
   [[nodiscard]] bool handle_changes(const std::string& node, const std::vector<server_change>& changes);
@@ -45,6 +52,8 @@ class assignments {
   void review();
 
   [[nodiscard]] bool is_subscribed(const std::string& node) const { return subscribers_.contains(node); }
+  /// True until the node has confirmed the removals of the change with this serial.
+  [[nodiscard]] bool has_removals(const std::string& node, std::uint64_t serial) const;
 
  private:
   struct draft {
@@ -59,12 +68,16 @@ class assignments {
 
   struct pending_removal {
     node_protocol::removal content;
+    std::uint64_t serial{0};  ///< of its change
+    bool is_held{false};
     std::uint64_t sent_in{0};  ///< the number of its assignment; 0 before it is sent
   };
 
   /// Adds the server to the draft, unless it is withheld or its plan equals that of `former`.
   void add(draft& next, const descriptor::server_entry& server, const descriptor::server_entry* former = nullptr);
   void send(const std::string& node, draft next);
+  /// Adds the node's due removals to the message, and sends a `removal_notice` for the held ones.
+  void add_removals(const std::string& node, node_protocol::assignment& message);
 
   shared_state& shared_;
   node_sessions& sessions_;

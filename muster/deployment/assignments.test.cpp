@@ -77,9 +77,50 @@ TEST_F(assignment, has_only_the_plans_that_changed) {
 
 TEST_F(assignment, deletes_the_data_of_a_removed_server_or_service) {
   deploy(application_with_box({"one", "two"}));
-  EXPECT_EQ(received(node), "+box -a !a/");
+  EXPECT_EQ(received(node), "+box -a");
+  confirm(node);
+  EXPECT_EQ(received(node), "!a/");
   deploy(application_with_box({"two"}));
-  EXPECT_EQ(received(node), "+box !box/one");
+  EXPECT_EQ(received(node), "+box");
+  confirm(node);
+  EXPECT_EQ(received(node), "!box/one");
+  deploy(application_with({}));
+  EXPECT_EQ(received(node), "-box !box/") << "nothing is installed, so nothing can fail";
+}
+
+TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_the_same_update) {
+  const auto other = subscribe("m");
+  const auto caller = await(deploy(application_with({{.adapter = "b", .node = "m"}})));
+  EXPECT_EQ(take<wire::removal_notice>(node).at(0).servers, names{"a"});
+  confirm(node);
+  EXPECT_EQ(received(node), "");
+  confirm(other, {"disk full"});
+  EXPECT_TRUE(rolled_out.at(caller).has_kept_data);
+  EXPECT_EQ(received(node), "-a") << "the second drop makes the node warn";
+  EXPECT_TRUE(take<wire::removal_notice>(node).empty());
+  EXPECT_EQ(received(subscribe("n")), "all");
+}
+
+TEST_F(assignment, keeps_a_removal_from_a_node_that_returns_before_the_update_has_succeeded) {
+  const auto other = subscribe("m");
+  disconnect(node);
+  deploy(application_with({{.adapter = "b", .node = "m"}}));
+  node = subscribe("n");
+  EXPECT_EQ(received(node), "all");
+  confirm(other);
+  EXPECT_EQ(received(node), "!a/");
+}
+
+TEST_F(assignment, holds_a_removal_for_a_node_of_version_1_without_sending_it_a_notice) {
+  say(node = ++last_link, wire::hello{.newest_version = 1, .incarnation = uuid{{1}}, .facts = {.name = "n"}});
+  say(node, wire::report{});
+  say(node, wire::subscription{});
+  EXPECT_EQ(take<wire::welcome>(node).at(0).version, 1U);
+  deploy(application_with({{"b"}}));
+  EXPECT_EQ(received(node), "all +a +b -a");
+  EXPECT_TRUE(take<wire::removal_notice>(node).empty());
+  confirm(node);
+  EXPECT_EQ(received(node), "!a/");
 }
 
 TEST_F(assignment, deletes_nothing_on_a_slave_or_across_a_change_of_role_or_term) {
@@ -179,8 +220,21 @@ TEST_F(rollout, waits_for_a_node_that_returns_to_a_restarted_master) {
   const auto caller = await(deploy(application_with({{"b"}})));
   pass(2s);
   EXPECT_FALSE(rolled_out.contains(caller));
-  confirm(subscribe("n"));
+  node = subscribe("n");
+  confirm(node);
+  EXPECT_FALSE(rolled_out.contains(caller)) << "the node still deletes the data of a";
+  confirm(node);
   EXPECT_EQ(rolled_out.at(caller).unconfirmed, names{});
+}
+
+TEST_F(rollout, deletes_data_when_the_installing_node_stays_silent) {
+  paused.insert(subscribe("m"));
+  const auto caller = await(deploy(application_with({{.adapter = "b", .node = "m"}})));
+  confirm(node);
+  pass(4s);
+  EXPECT_EQ(received(node), "!a/");
+  confirm(node);
+  EXPECT_EQ(rolled_out.at(caller).unconfirmed, names{"m"});
 }
 
 }  // namespace

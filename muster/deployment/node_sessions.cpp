@@ -84,9 +84,8 @@ void node_sessions::open(applicant node) {
   const auto name = node.name();
   if (sessions_.empty()) next_ping_ = shared_.now + ping_interval();
   names_[node.link] = name;
-  shared_.send(node.link, node_protocol::welcome{std::min(node.hello.newest_version, node_protocol::version_newest),
-                                                 shared_.settings.replica_name, shared_.settings.session_timeout,
-                                                 shared_.replica.status});
+  shared_.send(node.link, node_protocol::welcome{node.version(), shared_.settings.replica_name,
+                                                 shared_.settings.session_timeout, shared_.replica.status});
   if (shared_.settings.logs_nodes) {
     shared_.log(event{severity::info, "node_up"}.with("node", name).with("address", node.address));
   }

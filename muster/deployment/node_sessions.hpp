@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -17,6 +18,10 @@ struct applicant {
   node_protocol::hello hello;
 
   [[nodiscard]] const std::string& name() const noexcept { return hello.facts.name; }
+  /// The version of the protocol that its session uses.
+  [[nodiscard]] std::uint32_t version() const noexcept {
+    return std::min(hello.newest_version, node_protocol::version_newest);
+  }
 };
 
 /// Admits nodes, pings them, and ends their sessions. A name has at most one session.
@@ -50,6 +55,8 @@ class node_sessions {
 
   /// The node must have a session.
   [[nodiscard]] const descriptor::node_facts& facts_of(const std::string& node) const;
+  /// The node must have a session.
+  [[nodiscard]] std::uint32_t version_of(const std::string& node) const { return sessions_.at(node).node.version(); }
   [[nodiscard]] instant next_deadline() const noexcept;
 
  private:

@@ -13,8 +13,11 @@ constexpr std::size_t remembered_rollouts_max = 256;
 
 void rollouts::begin(std::uint64_t first_serial, name_set nodes) {
   std::erase_if(nodes, [this](const auto& node) { return !pictures_.presence_of(node); });
-  if (!nodes.empty()) {
-    running_.push_back({first_serial, shared_.replica.status.at.serial, shared_.now, std::move(nodes)});
+  const auto last_serial = shared_.replica.status.at.serial;
+  if (nodes.empty()) {
+    assignments_.release_removals(last_serial);
+  } else {
+    running_.push_back({first_serial, last_serial, shared_.now, std::move(nodes)});
   }
 }
 
@@ -33,6 +36,10 @@ void rollouts::await(ticket caller, std::uint64_t serial) {
 void rollouts::handle_confirmation(const std::string& node, const confirmation& confirmed) {
   for (auto& change : running_) {
     if (change.last_serial > confirmed.serial || !change.pending_nodes.contains(node)) continue;
+    if (change.is_deleting) {
+      if (!assignments_.has_removals(node, change.last_serial)) change.pending_nodes.erase(node);
+      continue;
+    }
     std::ranges::copy(confirmed.failures, std::back_inserter(change.outcome.failures));
     if (!confirmed.is_partial) change.pending_nodes.erase(node);
   }
@@ -54,6 +61,7 @@ void rollouts::give_up_all() {
   for (auto& change : running_) {
     std::ranges::copy(change.pending_nodes, std::back_inserter(change.outcome.unconfirmed));
     change.pending_nodes.clear();
+    change.is_deleting = true;  // The sessions are about to end, so no removal can be sent.
   }
   answer_finished();
 }
@@ -66,9 +74,21 @@ duration rollouts::time_for(const std::string& node, const rollout& change) cons
   return shared_.settings.assignment_timeout + change.longest_deactivation;
 }
 
+void rollouts::finish_installing(rollout& change) {
+  change.is_deleting = true;
+  if (!change.outcome.failures.empty()) {
+    change.outcome.has_kept_data = assignments_.cancel_removals(change.last_serial);
+    return;
+  }
+  change.since = shared_.now;
+  change.pending_nodes = assignments_.release_removals(change.last_serial);
+  for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
+}
+
 void rollouts::answer_finished() {
   const auto is_finished = [](const rollout& change) { return change.pending_nodes.empty(); };
-  for (const auto& change : running_) {
+  for (auto& change : running_) {
+    if (is_finished(change) && !change.is_deleting) finish_installing(change);
     if (!is_finished(change)) continue;
     for (const auto caller : change.callers) shared_.out.rollouts.emplace_back(caller, change.outcome);
     if (finished_.size() >= remembered_rollouts_max) finished_.pop_front();

@@ -9,11 +9,14 @@
 
 namespace muster::deployment {
 
-/// Follows each change of applications until the nodes that it concerns have carried it out. It remembers the latest
-/// outcomes, because nodes may be done before the slaves have the change and its caller asks.
+/// Follows each change of applications until the nodes that it concerns have carried it out. First the nodes stop and
+/// install servers. If no installation fails, they then delete the data of removed servers and services.
+///
+/// The latest outcomes are kept, because a caller asks only after the slaves have its change. By then the nodes may
+/// have finished.
 class rollouts {
  public:
-  rollouts(shared_state& shared, const picture_builder& pictures, const assignments& assigned)
+  rollouts(shared_state& shared, const picture_builder& pictures, assignments& assigned)
       : shared_{shared}, pictures_{pictures}, assignments_{assigned} {}
 
   /// Follows the changes from `first_serial` up to the replica's present serial.
@@ -35,14 +38,16 @@ class rollouts {
     rollout_outcome outcome{};
     std::vector<ticket> callers{};
     duration longest_deactivation{};  ///< of the servers on its nodes
+    bool is_deleting{false};          ///< the installations are over, and `pending_nodes` are those that delete data
   };
 
   [[nodiscard]] duration time_for(const std::string& node, const rollout& change) const;
+  void finish_installing(rollout& change);
   void answer_finished();
 
   shared_state& shared_;
   const picture_builder& pictures_;
-  const assignments& assignments_;
+  assignments& assignments_;
   std::vector<rollout> running_;
   std::deque<rollout> finished_;
 };

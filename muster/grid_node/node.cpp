@@ -61,7 +61,12 @@ void node::receive(link_id link, const node_protocol::ping& message) {
   shared_.effects.messages.push_back({link, node_protocol::pong{load_}});
 }
 
+void node::receive(link_id link, const node_protocol::removal_notice& message) {
+  if (sessions_.may_remove(link)) noticed_ = {message.servers.begin(), message.servers.end()};
+}
+
 void node::receive(link_id link, node_protocol::assignment& message) {
+  auto noticed = std::exchange(noticed_, {});
   if (!sessions_.accept(link, message)) return;
   std::set<std::string> changed;
   const auto change = [&](const std::string& id) -> server& {
@@ -72,6 +77,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   auto dropped = std::exchange(found_, {});
   dropped.insert(message.dropped.begin(), message.dropped.end());
   if (message.is_complete) {
+    dropped.merge(undecided_);
     for (const auto& [id, known] : servers_) {
       if (known.life.is_assigned()) dropped.insert(id);
     }
@@ -90,12 +96,17 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   }
   for (const auto& id : dropped) {
     change(id).assign(nullptr);
+    if (noticed.contains(id)) continue;
     shared_.effects.events.push_back(
         event{severity::warning, "server_data_kept"}
             .with("server", id)
             .with("message", "the registry does not place this server here; delete its directory if it is not needed"));
   }
-  for (const auto& id : changed) advance(id);
+  for (const auto& id : changed) {
+    undecided_.erase(id);
+    advance(id);
+  }
+  undecided_.merge(noticed);
   assignments_.push_back({link, {message.number}, std::move(changed)});
 }
 

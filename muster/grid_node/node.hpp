@@ -72,6 +72,7 @@ class node {
   void receive(link_id link, const node_protocol::ping& message);
   void receive(link_id link, node_protocol::assignment& message);
   void receive(link_id link, const node_protocol::request& message);
+  void receive(link_id link, const node_protocol::removal_notice& message);
 
   template <typename Command>
   void execute(const Command& command, const caller& asking);
@@ -94,8 +95,10 @@ class node {
   std::set<std::pair<instant, std::string>> deadlines_;
   std::set<std::string> advanced_;  ///< the servers that may have changed in this turn
   std::vector<unfinished_assignment> assignments_;
-  std::set<std::string> found_;    ///< the servers' directories at the start, until the first assignment
-  std::vector<link_id> informed_;  ///< the links that have had their first report
+  std::set<std::string> found_;      ///< the servers' directories at the start, until the first assignment
+  std::set<std::string> noticed_;    ///< the servers of the last `removal_notice`, until the next assignment
+  std::set<std::string> undecided_;  ///< dropped servers whose removal may still follow
+  std::vector<link_id> informed_;    ///< the links that have had their first report
 
   bool has_servers_{false};
   bool has_stopped_{false};

@@ -32,6 +32,13 @@ std::string_view name_of(node_protocol::server_state state) {
   return {};
 }
 
+/// An empty name stands for the data of the whole server.
+bool uses_data(const descriptor::server_plan& plan, const std::string& service) {
+  return service.empty() || std::ranges::any_of(plan.communicators, [&](const auto& communicator) {
+           return communicator.service == service;
+         });
+}
+
 }  // namespace
 
 server::server(const found_server& found, context& shared)
@@ -63,8 +70,8 @@ void server::assign(shared_plan plan) {
 }
 
 void server::remove_data(std::string service) {
+  if (running_ && uses_data(*running_, service)) is_outdated_ = true;
   removed_data_.insert(std::move(service));
-  if (running_) is_outdated_ = true;
 }
 
 // --- The next step ---

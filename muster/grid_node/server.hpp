@@ -18,7 +18,7 @@ namespace muster::grid_node {
 ///
 ///     stop the process -> erase removed data -> map the user -> install -> start, or deliver properties
 ///
-/// So a server never has two processes, and its data is never erased while it runs. server.cpp has the steps,
+/// So a server never has two processes, and no data is erased while a process uses it. server.cpp has the steps,
 /// server_commands.cpp the requests of replicas.
 class server {
  public:

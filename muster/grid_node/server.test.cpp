@@ -260,6 +260,31 @@ TEST(data, is_erased_only_after_the_removed_server_has_ended) {
   EXPECT_EQ(grid.reported().state, server_state::destroyed);
 }
 
+TEST(data, of_a_service_is_erased_without_a_restart_if_the_process_does_not_have_the_service) {
+  test_node grid;
+  auto plan = test_plan();
+  plan.communicators.push_back({"present"});
+  grid.run(plan);
+  grid.receive(assignment{.removed = {{"s", "former"}}});
+  EXPECT_EQ(grid.steps(), "erase:former install");
+  grid.receive(assignment{.removed = {{"s", "present"}}});
+  EXPECT_EQ(grid.steps(), "shutdown");
+}
+
+TEST(data, is_reported_as_kept_only_once_the_announced_removal_does_not_come) {
+  const std::vector<std::pair<assignment, int>> warnings_after{
+      {{.removed = {{"s"}}}, 0}, {{.dropped = {"s"}}, 1}, {{.is_complete = true}, 1}};
+  for (const auto& [next, warnings] : warnings_after) {
+    test_node grid;
+    grid.assign(test_plan());
+    grid.receive(node_protocol::removal_notice{{"s"}});
+    grid.receive(assignment{.dropped = {"s"}});
+    EXPECT_EQ(std::ranges::count(grid.events, "server_data_kept"), 0);
+    grid.receive(next);
+    EXPECT_EQ(std::ranges::count(grid.events, "server_data_kept"), warnings);
+  }
+}
+
 TEST(registration, of_a_dead_process_does_not_outlast_the_time_for_which_its_server_is_disabled) {
   test_node grid{{.disable_on_failure = 30s}};
   grid.run(test_plan());

@@ -89,6 +89,7 @@ class test_node {
     for (auto& message : effects.messages) messages_.push_back(std::move(message));
     for (auto& opened : effects.new_links) new_links.push_back(std::move(opened));
     for (const auto closed : effects.closed_links) closed_links.push_back(closed);
+    for (const auto& logged : effects.events) events.emplace_back(logged.name);
     for (auto& call : effects.calls) {
       steps_.emplace_back(std::array{"shutdown", "properties", "map"}[call.content.index()]);
       calls.push_back(std::move(call));
@@ -130,6 +131,7 @@ class test_node {
   std::vector<remote_call> calls;
   std::vector<new_link> new_links;
   std::vector<link_id> closed_links;
+  std::vector<std::string> events;  ///< the names of all that were logged
 
  private:
   void perform(const host_action& action) {

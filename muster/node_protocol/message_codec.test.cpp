@@ -64,8 +64,9 @@ std::map<std::string, to_node> messages_to_node() {
 }
 
 template <typename Message>
-void expect_version_1(const std::map<std::string, Message>& messages, result<Message> (*decode)(byte_view)) {
-  auto file = tests::golden("nodes-1");
+void expect_bytes_of(const std::string& golden_file, const std::map<std::string, Message>& messages,
+                     result<Message> (*decode)(byte_view)) {
+  auto file = tests::golden(golden_file);
   for (const auto& [kind, message] : messages) {
     const auto encoded = encode(message);
     EXPECT_TRUE(encoded == file[kind]) << "[" << kind << "] " << tests::as_hex(encoded);
@@ -77,8 +78,12 @@ void expect_version_1(const std::map<std::string, Message>& messages, result<Mes
 }
 
 TEST(wire, each_message_has_the_bytes_of_version_1_and_is_read_only_whole) {
-  expect_version_1(messages_to_replica(), decode_to_replica);
-  expect_version_1(messages_to_node(), decode_to_node);
+  expect_bytes_of("nodes-1", messages_to_replica(), decode_to_replica);
+  expect_bytes_of("nodes-1", messages_to_node(), decode_to_node);
+}
+
+TEST(wire, version_2_adds_the_removal_notice) {
+  expect_bytes_of<to_node>("nodes-2", {{"removal_notice", removal_notice{{"s"}}}}, decode_to_node);
 }
 
 TEST(wire, numbers_that_the_receiver_cannot_compute_with_are_refused) {

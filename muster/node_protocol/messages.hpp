@@ -21,7 +21,7 @@
 namespace muster::node_protocol {
 
 inline constexpr std::uint32_t version_oldest = 1;
-inline constexpr std::uint32_t version_newest = 1;
+inline constexpr std::uint32_t version_newest = 2;
 
 /// One connection, which the node opened. It carries at most one session, and delivers messages in order until it
 /// closes. Each side numbers its own links and never uses a number again.
@@ -167,6 +167,14 @@ struct assignment {
   std::vector<removal> removed{};
 };
 
+/// Sent before the assignment that drops these servers. A later assignment lists them as `removed` if their update
+/// succeeds, or as `dropped` again if it fails. So the node does not yet warn that their data stays.
+struct removal_notice {
+  static constexpr std::uint32_t since_version = 2;
+
+  std::vector<std::string> servers{};
+};
+
 /// Starts the server if its mode allows that. Answered when the adapter has registered. `unavailable`, `timed_out`.
 struct activate_adapter {
   std::string server{};
@@ -228,6 +236,6 @@ struct request {
   command content{};
 };
 
-using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request>;
+using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice>;
 
 }  // namespace muster::node_protocol

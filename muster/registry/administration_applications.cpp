@@ -156,10 +156,13 @@ void administration::roll_out(const std::string& application, replication::seria
     }
     if (outcome.failures.empty()) return answer({});
     // The change is not undone: removing the servers that it added would delete their data.
-    answer(refuse(
-        {errc::conflict,
-         fmt::format("the change of application `{}' is stored, but not all of its servers could be installed:\n{}",
-                     application, join_some(outcome.failures, "\n"))}));
+    auto reason =
+        fmt::format("the change of application `{}' is stored, but not all of its servers could be installed:\n{}",
+                    application, join_some(outcome.failures, "\n"));
+    if (outcome.has_kept_data) {
+      reason += "\nThe data of the servers and services that the change removes stays on their nodes.";
+    }
+    answer(refuse({errc::conflict, std::move(reason)}));
   };
   ports_.service.nodes().await_applied(change, std::move(on_applied));
 }

@@ -56,6 +56,25 @@ class DataTest(NodeTest):
         self.admin.removeApplication("app")
         self.assertEqual(os.listdir(self.node.data / "servers"), ["witness"])
 
+    def test_a_successful_update_restarts_an_icebox_once_and_warns_of_no_kept_data(self) -> None:
+        self.admin.startServer("box")
+        self.sync(server("b"), icebox("box", [service("One")]))
+        self.assertEqual(kept(self.node), {"box/data", "box/data_One"})
+        self.assertEqual(self.ask("box.One"), "box-One")
+        self.assertEqual(self.node.log().count("server_started"), 2)
+        self.assertNotIn("server_data_kept", self.node.log())
+
+    def test_an_update_that_a_node_cannot_install_deletes_nothing(self) -> None:
+        other = self.grid.add_node("node2").start()
+        other.server_directory("b").symlink_to(self.grid.scratch)
+        failing = application(node1=[icebox("box", [service("One")])], node2=[server("b")])
+        with self.assertRaises(IceGrid.DeploymentException) as raised:
+            self.admin.syncApplication(failing)
+        self.assertIn("stays on their nodes", raised.exception.reason)
+        self.node.wait_log("server_data_kept")
+        self.sync(SERVER, BOX)
+        self.check_nothing_is_deleted()
+
     def test_a_removal_follows_no_symbolic_link(self) -> None:
         (self.grid.scratch / "outside").touch()
         (self.node.server_directory("a") / "data/link").symlink_to(self.grid.scratch)
