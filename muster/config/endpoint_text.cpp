@@ -14,7 +14,8 @@
 namespace muster::config {
 namespace {
 
-/// A word of an endpoint or proxy. A quoted "-h" is a value and not an option, so the quotes matter.
+/// A word of an endpoint or proxy. A quoted "-h" is a value and not an option, so the word records whether it was
+/// quoted.
 struct word {
   std::string text;
   bool quoted{};
@@ -70,16 +71,16 @@ class word_reader {
   std::size_t at_{0};
 };
 
-/// Joins at least two words: `tcp, ssl and ws`.
+/// Joins two or more words as in a sentence: `tcp, ssl and ws`.
 std::string enumerated(std::span<const std::string_view> words) {
   return fmt::format("{} and {}", fmt::join(words.first(words.size() - 1), ", "), words.back());
 }
 
 result<void> check_transport(std::string_view name, std::span<const std::string_view> allowed) {
   if (std::ranges::find(allowed, name) != allowed.end()) return {};
-  const bool is_one = std::ranges::find(all_transports, name) != all_transports.end();
+  const bool is_transport = std::ranges::find(all_transports, name) != all_transports.end();
   return fail(errc::invalid_argument, "{} {}; allowed are {}", name.empty() ? "''" : name,
-              is_one ? "cannot be used here" : "is no transport", enumerated(allowed));
+              is_transport ? "cannot be used here" : "is no transport", enumerated(allowed));
 }
 
 result<void> check_timeout(std::string_view value) {
@@ -147,7 +148,8 @@ result<endpoint_text> make_endpoint(std::span<const word> words, std::span<const
   return out;
 }
 
-/// Refuses an endpoint that was cut off at the first colon of an IPv6 address. `rest` begins with that colon.
+/// Refuses an IPv6 address without quotes. Its first colon was read as the end of the endpoint, and `rest` begins with
+/// that colon.
 result<void> check_uncut_address(std::span<const word> words, std::string_view rest) {
   if (words.size() < 2 || words.back().quoted) return {};
   const bool has_start = !words.back().text.starts_with('-');
@@ -186,8 +188,8 @@ result<void> split_identity(std::string_view text, proxy_text& out) {
       part += text[++i];
     } else if (text[i] == '/') {
       if (has_category) {
-        return fail(errc::invalid_argument, "the identity {} has more than one '/'; further ones are written \\/",
-                    text);
+        return fail(errc::invalid_argument,
+                    "the identity {} has more than one '/'; write every '/' after the first as \\/", text);
       }
       has_category = true;
       out.category = std::move(part);

@@ -11,11 +11,11 @@
 
 namespace muster::config {
 
-/// The parts of an endpoint in a property, as far as the settings need them. Only the form is checked here. Whether the
-/// host exists and the port is free shows when Ice opens the endpoint.
+/// The parts of an endpoint that the settings need. Only the syntax is checked here. An unknown host or a port that is
+/// in use is found later, when Ice opens the endpoint.
 struct endpoint_text {
   std::string transport;            ///< tcp, ssl, ws, wss, udp, bt, bts or default
-  std::optional<std::string> host;  ///< -h; without it Ice.Default.Host, or else all interfaces
+  std::optional<std::string> host;  ///< -h; the default is Ice.Default.Host, or else all interfaces
   std::string port;                 ///< -p, as digits; empty if not given
 
   /// Whether the host is a name or address of the loopback interface.
@@ -28,7 +28,7 @@ inline constexpr std::array<std::string_view, 8> all_transports{"tcp", "ssl", "w
 /// The transports for the nodes of a cluster.
 inline constexpr std::array<std::string_view, 4> cluster_transports{"tcp", "ssl", "ws", "wss"};
 
-/// Reads one or more endpoints, such as `tcp -h host -p 4061:ssl -p 4062`, with only the given transports.
+/// Reads one or more endpoints, such as `tcp -h host -p 4061:ssl -p 4062`. Only the given transports are allowed.
 /// `invalid_argument` names the invalid part and says what is allowed.
 [[nodiscard]] result<std::vector<endpoint_text>> parse_endpoints(
     std::string_view text, std::span<const std::string_view> transports = all_transports);

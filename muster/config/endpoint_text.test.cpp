@@ -26,7 +26,7 @@ TEST(endpoint_text, is_split_at_colons_outside_of_quotes) {
   EXPECT_EQ((*endpoints)[2].host, std::nullopt);
 }
 
-TEST(endpoint_text, says_what_is_wrong_with_it) {
+TEST(endpoint_text, errors_name_the_invalid_part) {
   EXPECT_THAT(refusal_of(""), HasSubstr("an endpoint is empty"));
   EXPECT_THAT(refusal_of("tcp -h ::1 -p 1"), HasSubstr("put IPv6 addresses in quotes"));
   EXPECT_THAT(refusal_of("tcp:"), HasSubstr("an endpoint is empty"));
@@ -39,7 +39,7 @@ TEST(endpoint_text, says_what_is_wrong_with_it) {
   EXPECT_THAT(refusal_of("tcp -z 5"), HasSubstr("-z takes no value"));
 }
 
-TEST(endpoint_text, names_the_transports_that_are_allowed_where_it_stands) {
+TEST(endpoint_text, an_error_lists_the_allowed_transports) {
   EXPECT_EQ(refusal_of("tpc -p 1"), "tpc is no transport; allowed are tcp, ssl, ws, wss, udp, bt, bts and default");
   const auto refusal_in_a_cluster = [](std::string_view text) {
     const auto read = parse_endpoints(text, cluster_transports);
@@ -49,7 +49,7 @@ TEST(endpoint_text, names_the_transports_that_are_allowed_where_it_stands) {
   EXPECT_EQ(refusal_in_a_cluster("tcp -p 1:udp -p 1"), "udp cannot be used here; allowed are tcp, ssl, ws and wss");
 }
 
-TEST(endpoint_text, takes_what_ice_takes) {
+TEST(endpoint_text, accepts_the_same_forms_as_ice) {
   for (const char* text :
        {"default", "tcp -h * -p 0", "tcp -t infinite", "udp -h 239.255.0.1 -p 4061 --ttl 1 --interface lo",
         "wss -r \"/a b\" -p 1", "tcp --sourceAddress 10.0.0.1 -p 1", "udp -c -p 3"}) {
@@ -57,7 +57,7 @@ TEST(endpoint_text, takes_what_ice_takes) {
   }
 }
 
-TEST(proxy_text, is_taken_apart) {
+TEST(proxy_text, is_split_into_its_parts) {
   const auto direct = parse_proxy("IceGrid/Locator -t:tcp -p 4061:tcp -p 4062");
   ASSERT_TRUE(direct) << direct.error().message;
   EXPECT_EQ(direct->category, "IceGrid");
@@ -76,7 +76,7 @@ TEST(proxy_text, is_taken_apart) {
   EXPECT_EQ(escaped->name, "na/me");
 }
 
-TEST(proxy_text, says_what_is_wrong_with_it) {
+TEST(proxy_text, errors_name_the_invalid_part) {
   const auto refusal = [](std::string_view text) {
     const auto read = parse_proxy(text);
     return read ? "not refused" : read.error().message;
@@ -90,7 +90,7 @@ TEST(proxy_text, says_what_is_wrong_with_it) {
   EXPECT_THAT(refusal("a:tcp -p x"), HasSubstr("-p x"));
 }
 
-RC_GTEST_PROP(endpoint_text, is_read_or_refused_whatever_it_is, (const std::string& text)) {
+RC_GTEST_PROP(endpoint_text, any_text_is_parsed_or_refused_with_a_message, (const std::string& text)) {
   const auto endpoints = parse_endpoints(text);
   const auto proxy = parse_proxy(text);
   RC_ASSERT((endpoints.has_value() ? !endpoints->empty() : !endpoints.error().message.empty()));

@@ -25,8 +25,9 @@ bool is_number(std::string_view word) noexcept {
          word.find_first_not_of("0123456789.") == std::string_view::npos;
 }
 
-/// Reads the text in one pass. Functions that return a bool return false after an error, which `refusal` describes. The
-/// values are stored under their full names, so an object exists only as a prefix of its members' names.
+/// Reads the text in one pass. Functions that return a bool return false after an error, which `refusal` describes.
+/// Values are stored under their full, dotted names. Objects are not stored: an object's name is only a prefix of its
+/// members' names.
 class hocon_reader {
  public:
   hocon_reader(std::string_view text, const hocon_bounds& bounds) : at_{text}, bounds_{bounds} {}
@@ -66,7 +67,7 @@ class hocon_reader {
     while (at_.peek() == ' ' || at_.peek() == '\t' || at_.peek() == '\r') at_.pass();
     if (at_.peek() == '#' || at_.comes("//")) pass_comment();
   }
-  /// Skips any number of blank lines and comments. True if a line has ended.
+  /// Skips any number of blank lines and comments. Returns true if it skipped a line feed.
   bool pass_blank_lines() {
     bool has_ended = false;
     for (pass_blanks(); at_.peek() == '\n'; pass_blanks()) {
@@ -138,7 +139,7 @@ class hocon_reader {
            after.starts_with("classpath(") || after.starts_with("required(");
   }
 
-  /// Reads a name, with or without dots, appends it and counts its parts.
+  /// Reads a name, with or without dots, and appends it to `name`. Adds the number of its parts to `depth`.
   bool read_name(std::string& name, std::size_t& depth) {
     while (true) {
       if (++depth > bounds_.depth_max) {
@@ -193,7 +194,7 @@ class hocon_reader {
       case '}':
       case '\0':
         if (at_.peek() != '\0' || at_.at_end()) {
-          return refuse(at_.place(), fmt::format("the value of '{}' is missing; \"\" or null stand for none", name));
+          return refuse(at_.place(), fmt::format("the value of '{}' is missing; \"\" or null means no value", name));
         }
         break;
       default: break;
@@ -238,7 +239,7 @@ class hocon_reader {
     if (at_.peek() == '$') return refuse_substitution();
     into = next_word();
     if (into.empty()) return refuse_character();
-    // The sign of an exponent. A '+' is allowed nowhere else in a word.
+    // A word may contain a '+' only as the sign of an exponent.
     if (at_.peek() == '+' && (into.ends_with('e') || into.ends_with('E')) &&
         is_number(std::string_view{into}.substr(0, into.size() - 1))) {
       at_.pass();
@@ -251,7 +252,7 @@ class hocon_reader {
     if (unit.empty()) return true;
     if (!is_duration_unit(unit)) {
       return refuse(began, fmt::format("'{}' follows a number and is no unit of time; allowed are ns, us, ms, s, m, h "
-                                       "and d or their long names, and for a text write quotes",
+                                       "and d or their long names; if you mean a text, put it in quotes",
                                        unit));
     }
     into += ' ' + unit;
@@ -307,10 +308,9 @@ class hocon_reader {
                   "substitutions (${...}) are not supported; write the value itself, or a text with a '$' in quotes");
   }
   bool refuse_character() {
-    return refuse(at_.place(),
-                  fmt::format("{} is not allowed here; a value without quotes is one word of letters, digits and - _ . "
-                              "/ and any other value needs double quotes",
-                              shown_next()));
+    return refuse(at_.place(), fmt::format("{} is not allowed here; a value without quotes is one word of letters, "
+                                           "digits and the characters '-_./', and any other value needs double quotes",
+                                           shown_next()));
   }
   bool refuse_name() {
     if (at_.peek() == '$') return refuse_substitution();

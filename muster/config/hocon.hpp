@@ -11,14 +11,14 @@ namespace muster::config {
 /// The limits for a configuration. A larger text is refused, because it is certainly not a configuration.
 struct hocon_bounds {
   std::size_t text_bytes_max{std::size_t{1024} * 1024};
-  std::size_t depth_max{32};  ///< objects within objects, and parts of a dotted key
+  std::size_t depth_max{32};  ///< levels of nesting; each object and each part of a dotted name is a level
   std::size_t values_max{10'000};
 };
 
-/// Reads a configuration in a subset of HOCON (docs/configuration.md), which includes JSON. Returns the values by their
-/// full names: `cluster { receptionist { gossip-interval = 1s } }` becomes `cluster.receptionist.gossip-interval`.
-/// Objects are merged, and a later value replaces an earlier one with the same name. A list becomes one text, with
-/// commas between the elements. null means no value.
+/// Reads a configuration in a subset of HOCON (docs/configuration.md). This subset includes JSON. Returns the values by
+/// their full names: `cluster { receptionist { gossip-interval = 1s } }` becomes
+/// `cluster.receptionist.gossip-interval`. Objects are merged, and a later value replaces an earlier one with the same
+/// name. A list becomes one text, with commas between the elements. null means no value.
 ///
 /// `source` is the name of the text in messages. `invalid_argument` gives the line and column of the first error, and
 /// says what is allowed there.

@@ -25,7 +25,7 @@ std::string refusal_of(std::string_view text, const hocon_bounds& bounds = {}) {
   return got ? "not refused" : got.error().message;
 }
 
-TEST(hocon, gives_values_by_their_full_names_nested_or_dotted) {
+TEST(hocon, nested_and_dotted_names_give_the_same_full_names) {
   const auto expected = ElementsAre(Pair("cluster.name", "shop"), Pair("cluster.receptionist.gossip-interval", "1s"));
   EXPECT_THAT(read("cluster { name = shop\n receptionist { gossip-interval = 1s } }"), expected);
   EXPECT_THAT(read("cluster.name = shop\ncluster.receptionist.gossip-interval = 1s"), expected);
@@ -33,7 +33,7 @@ TEST(hocon, gives_values_by_their_full_names_nested_or_dotted) {
   EXPECT_THAT(read("{ cluster: { name: shop }\n cluster.receptionist { gossip-interval: 1s } }"), expected);
 }
 
-TEST(hocon, contains_json) {
+TEST(hocon, accepts_json) {
   const auto got = read(R"({
   "cluster" : {
     "name": "sh\u00f6p \ud83d\ude00 \"\\\/\b\f\n\r\t",
@@ -68,7 +68,7 @@ cluster {
                                Pair("cluster.seeds", "tcp -h 10.0.0.1 -p 4070, tcp -h 10.0.0.2 -p 4070")));
 }
 
-TEST(hocon, passes_over_comments_blank_lines_and_a_byte_order_mark) {
+TEST(hocon, skips_comments_blank_lines_and_a_byte_order_mark) {
   EXPECT_THAT(read(""), IsEmpty());
   EXPECT_THAT(read("\xef\xbb\xbf \t\r\n # one\n // two\n"), IsEmpty());
   EXPECT_THAT(read("a = 1 # one\r\nb = 2// two\r\n"), ElementsAre(Pair("a", "1"), Pair("b", "2")));
@@ -81,7 +81,7 @@ TEST(hocon, separates_by_commas_or_lines_and_allows_one_comma_at_the_end) {
   EXPECT_THAT(read("a\n:\n1"), ElementsAre(Pair("a", "1")));
 }
 
-TEST(hocon, lets_the_later_value_count_and_merges_objects) {
+TEST(hocon, a_later_value_wins_and_objects_are_merged) {
   EXPECT_THAT(read("a = 1\na = 2"), ElementsAre(Pair("a", "2")));
   EXPECT_THAT(read("a { b = 1, c = 2 }\na { c = 3 }"), ElementsAre(Pair("a.b", "1"), Pair("a.c", "3")));
   EXPECT_THAT(read("a { b = 1 }\na = 2"), ElementsAre(Pair("a", "2")));
@@ -97,7 +97,7 @@ TEST(hocon, keeps_words_numbers_and_durations_as_they_are_written) {
                           Pair("e", "/var/lib/x-1.log"), Pair("f", "127.0.0.1"), Pair("g", "5")));
 }
 
-TEST(hocon, takes_a_dot_in_a_quoted_name_for_a_dot) {
+TEST(hocon, a_dot_separates_names_inside_quotes_too) {
   EXPECT_THAT(read(R"("a.b" = 1, "c d".e = 2)"), ElementsAre(Pair("a.b", "1"), Pair("c d.e", "2")));
 }
 
@@ -107,7 +107,7 @@ struct refusal {
   const char* sentence;
 };
 
-TEST(hocon, refuses_everything_else_by_line_and_column_and_says_what_is_allowed) {
+TEST(hocon, unsupported_syntax_is_refused_with_line_column_and_advice) {
   const refusal all[] = {
       {"include \"other.conf\"", "line 1, column 1", "'include' is not supported; write everything into one file"},
       {"a = 1\n  include required(file(\"x\"))", "line 2, column 3", "'include' is not supported"},
@@ -179,7 +179,7 @@ TEST(hocon, bounds_the_text_the_depth_and_the_number_of_values) {
   EXPECT_THAT(refusal_of(deep), HasSubstr("more than 32 objects"));
 }
 
-/// Writes names and values in a random one of the allowed forms.
+/// Writes names and values, and chooses among the allowed forms at random.
 class random_writer {
  public:
   std::string write(const property_map& values) {
@@ -192,9 +192,9 @@ class random_writer {
  private:
   static std::string quoted(const std::string& text) {
     std::string out = "\"";
-    for (const char one : text) {
-      if (one == '"' || one == '\\') out += '\\';
-      out += one;
+    for (const char byte : text) {
+      if (byte == '"' || byte == '\\') out += '\\';
+      out += byte;
     }
     return out + '"';
   }
@@ -219,11 +219,11 @@ RC_GTEST_PROP(hocon, reads_the_same_values_in_whatever_way_they_are_written, ())
   for (const auto& name : *rc::gen::container<std::vector<std::vector<std::string>>>(
            rc::gen::nonEmpty(rc::gen::container<std::vector<std::string>>(part)))) {
     std::string joined;
-    for (const auto& one : name) joined += (joined.empty() ? "" : ".") + one;
+    for (const auto& segment : name) joined += (joined.empty() ? "" : ".") + segment;
     // No name is a prefix of another one, so no value replaces another.
     values.insert_or_assign(joined + ".end", *value);
   }
-  std::erase_if(values, [](const auto& one) { return std::count(one.first.begin(), one.first.end(), '.') > 20; });
+  std::erase_if(values, [](const auto& entry) { return std::count(entry.first.begin(), entry.first.end(), '.') > 20; });
   const std::string text = random_writer{}.write(values);
   const auto got = read_hocon(text, "x");
   RC_LOG() << text;
@@ -231,12 +231,12 @@ RC_GTEST_PROP(hocon, reads_the_same_values_in_whatever_way_they_are_written, ())
   RC_ASSERT(*got == values);
 }
 
-RC_GTEST_PROP(hocon, takes_or_refuses_any_text_without_harm, ()) {
+RC_GTEST_PROP(hocon, any_text_is_parsed_or_refused_with_a_position, ()) {
   const auto piece =
       rc::gen::element<std::string>("a", ".", "=", ":", "{", "}", "[", "]", ",", "\n", " ", "\"", "\\", "$", "#", "//",
                                     "+=", "1", "s", "include", "null", "\xc3\xa4", "\xff");
   std::string text;
-  for (const auto& one : *rc::gen::container<std::vector<std::string>>(piece)) text += one;
+  for (const auto& fragment : *rc::gen::container<std::vector<std::string>>(piece)) text += fragment;
   const auto got = read_hocon(text, "x");
   RC_ASSERT((got || got.error().message.starts_with("x, line ")));
 }

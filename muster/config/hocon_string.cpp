@@ -18,12 +18,12 @@ std::optional<std::uint32_t> read_code_unit(text_cursor& at) {
   std::uint32_t value = 0;
   for (int count = 0; count < 4; ++count) {
     const char digit = at.peek();
-    const int worth = digit >= '0' && digit <= '9'   ? digit - '0'
-                      : digit >= 'a' && digit <= 'f' ? digit - 'a' + 10
-                      : digit >= 'A' && digit <= 'F' ? digit - 'A' + 10
-                                                     : -1;
-    if (worth < 0) return std::nullopt;
-    value = value * 16 + static_cast<std::uint32_t>(worth);
+    const int digit_value = digit >= '0' && digit <= '9'   ? digit - '0'
+                            : digit >= 'a' && digit <= 'f' ? digit - 'a' + 10
+                            : digit >= 'A' && digit <= 'F' ? digit - 'A' + 10
+                                                           : -1;
+    if (digit_value < 0) return std::nullopt;
+    value = value * 16 + static_cast<std::uint32_t>(digit_value);
     at.pass();
   }
   return value;
@@ -95,8 +95,8 @@ tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string&
       const auto character = read_character(at);
       if (!character) {
         return refuse(where,
-                      "this escape is no character; allowed is \\u with four hexadecimal digits, not 0000, and two "
-                      "of them for a character beyond U+FFFF");
+                      "this escape is no character; allowed is \\u with four hexadecimal digits, but not 0000; a "
+                      "character beyond U+FFFF needs two such escapes");
       }
       append_utf8(into, *character);
       continue;

@@ -14,8 +14,8 @@ struct text_refusal {
   std::string sentence;
 };
 
-/// Reads a text in double quotes, with the escapes of JSON, and appends it to `into`. The cursor must be before the
-/// first quote, and is after the last one afterwards.
+/// Reads a text in double quotes, with the escapes of JSON, and appends it to `into`. The cursor must be at the opening
+/// quote. On success it ends up after the closing quote.
 [[nodiscard]] tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string& into);
 
 }  // namespace muster::config

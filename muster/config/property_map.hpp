@@ -8,7 +8,7 @@
 namespace muster::config {
 
 /// Properties by name, as returned by `Ice::Properties::getPropertiesForPrefix("")` after Ice has read the
-/// configuration files and the command line. Like in Ice, an empty value means that the property is not set.
+/// configuration files and the command line. As in Ice, an empty value means that the property is not set.
 using property_map = std::map<std::string, std::string, std::less<>>;
 
 /// The value of a property; empty if it is not set.

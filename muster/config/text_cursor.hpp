@@ -11,7 +11,7 @@ struct text_place {
   std::size_t column{1};
 };
 
-/// Reads a UTF-8 text and tracks the line and column. The later bytes of a character do not count as columns.
+/// Reads a UTF-8 text and tracks the line and column. A character of several bytes counts as one column.
 class text_cursor {
  public:
   explicit text_cursor(std::string_view text) noexcept : text_{text} {}
@@ -21,6 +21,7 @@ class text_cursor {
   [[nodiscard]] char peek(std::size_t ahead = 0) const noexcept {
     return at_ + ahead < text_.size() ? text_[at_ + ahead] : '\0';
   }
+  /// Whether the remaining text begins with `text`.
   [[nodiscard]] bool comes(std::string_view text) const noexcept { return rest().starts_with(text); }
   [[nodiscard]] std::string_view rest() const noexcept { return text_.substr(at_); }
   [[nodiscard]] text_place place() const noexcept { return place_; }

@@ -20,9 +20,9 @@ struct app_verb_row {
 };
 
 constexpr auto app_verbs = std::to_array<app_verb_row>({
-    {app_verb::validate, "validate", "FILE", "Check each file by itself, without a registry.", "*.xml"},
+    {app_verb::validate, "validate", "FILE", "Check each file separately, without a registry.", "*.xml"},
     {app_verb::show, "show", "FILE", "Show a file with templates and variables expanded.", "shop.xml debug port=9000"},
-    {app_verb::diff, "diff", "FILE", "Show what sync would add, remove, change, restart and leave alone.",
+    {app_verb::diff, "diff", "FILE", "Show which servers and values sync would change.",
      "shop.xml --Ice.Config=admin.conf"},
     {app_verb::add, "add", "FILE", "Deploy a new application.",
      "shop.xml --locator 'MusterGrid/Locator:tcp -h localhost -p 4061'"},
@@ -33,13 +33,13 @@ constexpr auto app_verbs = std::to_array<app_verb_row>({
     {app_verb::remove, "remove", "NAME", "Remove an application; nodes stop its servers and delete their data.",
      "Shop --dry-run --Ice.Config=admin.conf"},
     {app_verb::list, "list", "", "List the deployed applications.", "--replica Slave1 --Ice.Config=admin.conf"},
-    {app_verb::describe, "describe", "NAME", "Show a deployed application, expanded.",
+    {app_verb::describe, "describe", "NAME", "Show a deployed application with templates and variables expanded.",
      "Shop --json --Ice.Config=admin.conf"},
 });
 
 constexpr std::string_view app_exit_status = R"(
 EXIT STATUS
-  0 done; 1 refused or failed (standard error says why); 2 wrong usage.
+  0 success; 1 refused or failed (standard error says why); 2 wrong usage.
 )";
 
 std::string app_overview() {
@@ -54,7 +54,7 @@ std::string app_overview() {
 
 std::string app_verb_footer(const app_verb_row& row) {
   return fmt::format(
-      "Like other Ice clients it takes properties: --Ice.Config=FILE, --IceSSL.CAs=FILE, ...\n\n"
+      "The command also accepts Ice's properties: --Ice.Config=FILE, --IceSSL.CAs=FILE, ...\n\n"
       "EXAMPLE\n  muster app {} {}\n{}",
       row.name, row.example, app_exit_status);
 }
@@ -64,8 +64,9 @@ void add_verb_options(CLI::App& parser, const app_verb_row& row, app_command_lin
   if (row.operand == "FILE") {
     parser
         .add_option("FILE", line.files,
-                    "An XML file. Of the words after it, NAME=VALUE sets a variable, a word that\n"
-                    "ends in .xml or contains a slash is another file, and any other is a target.")
+                    "An XML file. More words may follow it. NAME=VALUE sets a variable.\n"
+                    "A word that ends in .xml or contains a slash is another file.\n"
+                    "Any other word selects the <target> elements with that name.")
         ->type_name("")
         ->required();
     parser
@@ -80,7 +81,7 @@ void add_verb_options(CLI::App& parser, const app_verb_row& row, app_command_lin
   if (replaces || row.verb == app_verb::diff) {
     parser.add_flag("--no-restart", line.refuses_restarts, "Refuse a change that would stop a server.");
   }
-  parser.add_flag("--json", line.writes_json, "Write one JSON object.");
+  parser.add_flag("--json", line.writes_json, "Write the result as one JSON object.");
 }
 
 void add_connection_options(CLI::App& parser, app_command_line& line) {
@@ -88,13 +89,13 @@ void add_connection_options(CLI::App& parser, app_command_line& line) {
     const auto keep = [&line, property](const std::string& value) { line.properties.emplace_back(property, value); };
     parser.add_option_function<std::string>(option, keep, fmt::format("{} ({}).", meaning, property))->type_name(type);
   };
-  stands_for("--locator", "PROXY", "Ice.Default.Locator", "The registry's locator");
+  stands_for("--locator", "PROXY", "Ice.Default.Locator", "Proxy of the registry's locator");
   stands_for("-r,--replica", "NAME", "IceGridAdmin.Replica", "Ask this replica instead of the master");
-  stands_for("-u,--username", "NAME", "IceGridAdmin.Username", "The administrator");
-  stands_for("-p,--password", "TEXT", "IceGridAdmin.Password", "The password");
+  stands_for("-u,--username", "NAME", "IceGridAdmin.Username", "The administrator's user name");
+  stands_for("-p,--password", "TEXT", "IceGridAdmin.Password", "The administrator's password");
 }
 
-/// Moves the words that are not files out of `files`.
+/// Moves targets and variables from `files` to `targets_and_variables`.
 result<void> separate_targets_and_variables(app_command_line& line) {
   for (std::string& word : std::exchange(line.files, {})) {
     if (word.starts_with('=')) {

@@ -14,16 +14,16 @@ enum class app_verb { help, validate, show, diff, add, sync, update, remove, lis
 /// The parsed command line of `muster app`.
 struct app_command_line {
   app_verb verb{app_verb::help};
-  std::string program{"muster app"};  ///< with the verb, for messages
+  std::string program{"muster app"};  ///< the command including its verb, for messages
   std::string help{};                 ///< the text to print for `app_verb::help`
   std::vector<std::string> files{};
-  std::vector<std::string> targets_and_variables{};  ///< for all files
-  std::vector<std::string> names{};                  ///< of applications
-  std::string default_templates{};                   ///< a file; if empty, the registry has them
+  std::vector<std::string> targets_and_variables{};  ///< they apply to all files
+  std::vector<std::string> names{};                  ///< names of applications
+  std::string default_templates{};                   ///< a file; if empty, the templates come from the registry
   bool writes_json{};
   bool is_dry_run{};  ///< also set for `diff`
   bool refuses_restarts{};
-  /// `--Name=Value` in order, followed by the properties that the options for the connection stand for.
+  /// The `--Name=Value` arguments in order, followed by the properties that options such as `--locator` set.
   std::vector<std::pair<std::string, std::string>> properties{};
 };
 

@@ -19,7 +19,7 @@ std::string app_refusal(const std::vector<std::string>& arguments) {
   return parsed ? "not refused" : parsed.error().message;
 }
 
-TEST(app_command_line, tells_files_from_targets_and_variables) {
+TEST(app_command_line, separates_files_from_targets_and_variables) {
   const auto line = app_line({"add", "first", "debug", "b.xml", "--json", "path=/etc/c.xml", "./d=e", "App.n.trace"});
   EXPECT_THAT(line.files, ElementsAre("first", "b.xml", "./d=e"));
   EXPECT_THAT(line.targets_and_variables, ElementsAre("debug", "path=/etc/c.xml", "App.n.trace"));
@@ -43,7 +43,7 @@ TEST(app_command_line, explains_each_verb_with_an_example) {
   }
 }
 
-TEST(app_command_line, says_what_is_missing_or_too_much) {
+TEST(app_command_line, names_a_missing_or_unexpected_argument) {
   EXPECT_THAT(app_refusal({"deploy"}), HasSubstr("deploy: no such verb"));
   EXPECT_THAT(app_refusal({"add"}), HasSubstr("FILE is required"));
   EXPECT_THAT(app_refusal({"list", "Shop"}), HasSubstr("Shop: this verb takes only options"));

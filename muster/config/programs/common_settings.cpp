@@ -9,7 +9,7 @@
 namespace muster::config {
 namespace {
 
-/// A property of an older version of Ice, and the rest of the warning about it.
+/// A property of an older version of Ice, and the text that follows its name in the warning.
 struct old_name {
   std::string_view name;
   std::string_view advice;
@@ -88,7 +88,7 @@ property_map discovery_plugin_properties(const property_map& properties) {
   for (auto at = properties.lower_bound(prefix); at != properties.end() && at->first.starts_with(prefix); ++at) {
     const auto& [name, value] = *at;
     if (value.empty() || value == "0") continue;
-    // The operator chooses the name in the property, so the name of the factory identifies the plug-in.
+    // The operator may give the plug-in any name, so also look for the name of its factory in the value.
     if (name == "Ice.Plugin.IceLocatorDiscovery" || value.find("IceLocatorDiscovery") != std::string::npos) {
       out.insert(*at);
     }
@@ -111,7 +111,7 @@ result<void> check_default_locator(const locator_settings& locator, bool needs_e
     return fail(errc::invalid_argument, "Ice.Default.Locator={}: {}; allowed is <instance>/Locator:<endpoints>",
                 locator.default_locator, proxy.error().message);
   }
-  // No replica answers to another name.
+  // Replicas serve their locators only under these names.
   if (proxy->name != "Locator" && !proxy->name.starts_with("Locator-")) {
     return fail(errc::invalid_argument,
                 "Ice.Default.Locator={}: the name in its identity is '{}'; allowed is <instance>/Locator:<endpoints>",

@@ -17,8 +17,8 @@ enum class daemon_kind { registry, node };
 
 [[nodiscard]] bool is_node_property(std::string_view name);
 
-/// Checks the names and values of all of the program's properties, even if they are not used later. The properties of
-/// the other program get a warning each.
+/// Checks the names and values of all of the program's properties, including unused ones. Adds a warning for each node
+/// property that a registry is given, and for each registry property that a node is given.
 [[nodiscard]] result<void> check_names(const property_map& properties, daemon_kind program,
                                        std::vector<std::string>& warnings);
 
@@ -30,10 +30,11 @@ enum class daemon_kind { registry, node };
 
 [[nodiscard]] locator_settings read_locator(const property_map& properties);
 
-/// Checks the form of Ice.Default.Locator, which is set.
+/// Checks the syntax of Ice.Default.Locator. Call it only if that property is set.
 [[nodiscard]] result<void> check_default_locator(const locator_settings& locator, bool needs_endpoints);
 
-/// The configured name, else IceLocatorDiscovery.InstanceName, else the category of the locator, else `IceGrid`.
+/// Returns the first name that is not empty: `configured`, IceLocatorDiscovery.InstanceName, the category of the
+/// locator, `IceGrid`.
 [[nodiscard]] std::string instance_name_of(const std::string& configured, const locator_settings& locator);
 
 /// Refuses a name that differs from the category of the default locator. `role` is "slave" or "node".
@@ -42,7 +43,7 @@ enum class daemon_kind { registry, node };
 
 [[nodiscard]] result<void> check_default_protocol(const property_map& properties);
 
-/// The endpoints with the defaults from Ice.Default.Protocol and Ice.Default.Host.
+/// Parses the endpoints, and fills in the defaults from Ice.Default.Protocol and Ice.Default.Host.
 [[nodiscard]] std::vector<endpoint_text> resolved_endpoints(const property_map& properties, std::string_view text);
 
 void warn_of_lost_log(const start_options& start, const log_settings& log, std::vector<std::string>& warnings);

@@ -15,7 +15,7 @@ result<void> check_daemon(const daemon_request& daemon) {
   return fail(errc::invalid_argument, "{}: allowed only together with --daemon", option);
 }
 
-/// CLI11 would take the next option for a missing value.
+/// Refuses an option whose value is missing. Without this check, CLI11 would use the next option as the value.
 result<void> check_values_follow(const CLI::App& app, std::span<const std::string> arguments) {
   for (std::size_t i = 0; i + 1 < arguments.size(); ++i) {
     if (!arguments[i].starts_with("--") || !arguments[i + 1].starts_with("--")) continue;
@@ -38,26 +38,27 @@ daemon_parser::daemon_parser(std::string_view program, const std::string& summar
   app_.add_flag("--list-properties", lists_properties_, "Show the table of all known properties.");
   app_.add_flag("--nowarn", no_warnings_, "Do not warn about settings that allow access without authentication.");
   app_.add_flag("--readonly", line_.start.read_only,
-                "Start the master without accepting changes, to inspect the data of a promoted replica. Slaves "
-                "synchronize with it only after a restart without this option.")
+                "Start the master so that it refuses changes, for example to inspect the data of a promoted replica. "
+                "Slaves do not synchronize with it until it is restarted without this option.")
       ->group(registry_heading);
   app_.add_option("--initdb-from-replica", line_.start.initialise_from_replica,
-                  "Replace the database with a copy of that replica's (master or slave), then start. The replica is "
-                  "found through Ice.Default.Locator.")
+                  "Replace the database with a copy from the replica NAME (master or slave), and then start. The "
+                  "replica is found through Ice.Default.Locator.")
       ->type_name("NAME")
       ->group(registry_heading);
   app_.add_flag("--force", line_.start.force,
                 "Start this master even if another replica is master in a higher term or has more acknowledged "
-                "changes. Changes that only the other replicas have are given up.")
+                "changes. Changes that only the other replicas have are lost.")
       ->group(registry_heading);
-  app_.add_flag("--daemon", line_.daemon.wanted,
-                "Run as a daemon. The command returns once the daemon serves (status 0) or has failed (1).");
+  app_.add_flag(
+      "--daemon", line_.daemon.wanted,
+      "Run as a daemon. The command exits with status 0 when the daemon is ready, or with 1 if the start fails.");
   app_.add_option("--pidfile", line_.daemon.pid_file, "With --daemon: write the process id into FILE.")
       ->type_name("FILE");
   app_.add_flag("--noclose", line_.daemon.keeps_descriptors, "With --daemon: leave file descriptors open.");
   app_.add_flag("--nochdir", line_.daemon.keeps_directory,
-                "With --daemon: stay in the current directory. Without it the daemon changes to /, and relative paths "
-                "begin there.");
+                "With --daemon: stay in the current directory. By default the daemon changes to /, so relative paths "
+                "start there.");
 }
 
 result<registry_command_line> daemon_parser::parse(std::span<const std::string> arguments) {

@@ -13,10 +13,10 @@ namespace muster::config {
 /// Parses the options that a registry and a node have in common. For use inside this folder only.
 class daemon_parser {
  public:
-  /// The help lists the options for the start of a replica under `registry_heading`.
+  /// The help text lists the options that apply only to a replica under the heading `registry_heading`.
   daemon_parser(std::string_view program, const std::string& summary, const std::string& registry_heading);
 
-  /// For adding a program's own options.
+  /// A program adds its own options to this parser.
   [[nodiscard]] CLI::App& app() { return app_; }
 
   [[nodiscard]] result<registry_command_line> parse(std::span<const std::string> arguments);

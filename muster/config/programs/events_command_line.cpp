@@ -16,10 +16,10 @@ constexpr const char* events_footer = R"(EXAMPLES
   muster events --Ice.Config=/etc/muster/master.conf --follow --json
 
 EXIT STATUS
-  0 done; 1 the log could not be read (standard error says why); 2 wrong usage.
+  0 success; 1 the log could not be read (standard error says why); 2 wrong usage.
 )";
 
-/// Whether the text is a date, perhaps with minutes, seconds or milliseconds.
+/// Whether the text is a date, optionally with a time of day in minutes, seconds or milliseconds.
 bool is_utc_time(std::string_view text) {
   constexpr std::string_view shape = "0000-00-00T00:00:00.000";
   if (text.size() != 10 && text.size() != 16 && text.size() != 19 && text.size() != shape.size()) return false;
@@ -39,7 +39,8 @@ result<void> read_since(std::string_view text, events_command_line& line) {
     line.since_time = time;
     return {};
   }
-  // A number alone would mean milliseconds, but its user probably means a serial or a year.
+  // A plain number is refused. As a duration it would mean milliseconds, but the user probably means a serial or a
+  // year.
   if (!parse_integer(text)) line.since_age = parse_duration(text);
   if (line.since_age) return {};
   return fail(errc::invalid_argument,
@@ -53,14 +54,17 @@ result<events_command_line> parse_events_command_line(std::span<const std::strin
   const std::string program = "muster events";
   events_command_line line;
   std::string since;
-  CLI::App parser{"Shows who changed what through one replica, and when. The replica may be running or not.", program};
+  CLI::App parser{"Shows the event log of one replica: who changed what, and when. The replica need not be running.",
+                  program};
   parser.set_help_flag("-h,--help", "Show this text.");
-  parser.add_option("DATABASE", line.database, "Directory of its database (default: IceGrid.Registry.LMDB.Path).")
+  parser
+      .add_option("DATABASE", line.database,
+                  "Directory of the replica's database (default: IceGrid.Registry.LMDB.Path).")
       ->type_name("");
   parser.add_flag("-f,--follow", line.follows, "Keep running, and show new events.");
-  parser.add_option("--since", since, "Leave out older events: 2h, 7d, 2026-01-31 or 2026-01-31T14:30 (UTC).")
+  parser.add_option("--since", since, "Show only events since WHEN: 2h, 7d, 2026-01-31 or 2026-01-31T14:30 (UTC).")
       ->type_name("WHEN");
-  parser.add_flag("--json", line.writes_json, "Write one JSON object a line.");
+  parser.add_flag("--json", line.writes_json, "Write one JSON object per line.");
   if (std::ranges::any_of(arguments, asks_for_help)) {
     return events_command_line{.help = help_text(parser, program, 20, events_footer)};
   }

@@ -14,10 +14,11 @@ namespace muster::config {
 /// The parsed command line of `muster events`.
 struct events_command_line {
   std::string help{};      ///< if not empty, only this text is printed
-  std::string database{};  ///< if empty, the properties name it
+  std::string database{};  ///< if empty, IceGrid.Registry.LMDB.Path is used
   bool follows{};
   bool writes_json{};
-  /// `--since` as a time: a prefix of `2026-01-31T14:30:00.000`, so it compares with the times of events as text.
+  /// `--since` as a time, in the form `2026-01-31T14:30:00.000` or a prefix of it. A string comparison with an event's
+  /// time therefore gives the right order.
   std::string since_time{};
   std::optional<duration> since_age{};  ///< `--since` as a duration
   std::vector<std::pair<std::string, std::string>> properties{};

@@ -21,8 +21,8 @@ result<host_port_text> parse_host_port(std::string_view text) {
   } else if (host.find_first_of(":[]") != std::string_view::npos) {
     return fail(errc::invalid_argument, "write an IPv6 address in brackets");
   }
-  const auto is_odd = [](unsigned char c) { return std::isspace(c) != 0 || std::iscntrl(c) != 0 || c == '/'; };
-  if (std::any_of(host.begin(), host.end(), is_odd)) {
+  const auto is_invalid = [](unsigned char c) { return std::isspace(c) != 0 || std::iscntrl(c) != 0 || c == '/'; };
+  if (std::any_of(host.begin(), host.end(), is_invalid)) {
     return fail(errc::invalid_argument, "the host has an invalid character");
   }
   return host_port_text{host.empty() ? "127.0.0.1" : std::string{host}, static_cast<std::uint16_t>(*number)};

@@ -8,19 +8,20 @@ namespace muster::config {
 namespace {
 
 constexpr const char* node_description =
-    "Runs a node: it starts, watches and stops the servers that applications assign to this machine. It finds the "
-    "replicas of the registry through Ice.Default.Locator (or the plug-in IceLocatorDiscovery).";
+    "Runs a node, which starts, watches and stops the servers that applications assign to this machine. The node finds "
+    "the replicas of the registry through Ice.Default.Locator (or the plug-in IceLocatorDiscovery).";
 
 constexpr const char* collocated_heading = "With IceGrid.Node.CollocateRegistry=1";
 
 constexpr const char* node_footer = R"(
 PROPERTIES
-  Every property of Ice and IceGrid.Node can be given as --Name=Value or in a file named
-  by --Ice.Config=FILE (the environment variable ICE_CONFIG likewise); the command line
-  takes precedence. --list-properties prints all of them, with defaults. Required are:
+  Give any Ice or IceGrid.Node property as --Name=Value, or in a file. Name the file with
+  --Ice.Config=FILE or the environment variable ICE_CONFIG. The command line overrides the
+  file. --list-properties prints all properties with their defaults. These are required:
     IceGrid.Node.Name      the name of this node in descriptors
     IceGrid.Node.Data      directory of the servers' configuration and data
-    Ice.Default.Locator    the replicas, unless they are discovered or collocated
+    Ice.Default.Locator    endpoints of the replicas; not needed with IceLocatorDiscovery
+                           or IceGrid.Node.CollocateRegistry=1
 
 EXAMPLES
   A node of a registry with two replicas:
@@ -31,8 +32,8 @@ EXAMPLES
     {program} --Ice.Config=node.conf --deploy shop.xml debug port=10000
 
 EXIT STATUS
-  0 stopped as asked; 1 an option or the configuration was refused (one line on standard error says
-  which, its value and what is allowed), or the start failed.
+  0 stopped on request; 1 an option or a property is invalid, or the start failed.
+  One line on standard error says why.
 )";
 
 constexpr std::string_view deploy_with_file = "--deploy=";
@@ -70,7 +71,8 @@ result<deploy_request> read_deploy(std::span<const std::string> words) {
 }  // namespace
 
 result<node_command_line> parse_node_command_line(std::string_view program, std::span<const std::string> arguments) {
-  // CLI11 never sees properties, so it could not tell where the values of --deploy end.
+  // --deploy is parsed here and not by CLI11. A property ends the list of its values, but properties are removed before
+  // CLI11 sees the arguments.
   std::vector<std::string> rest{arguments.begin(), arguments.end()};
   std::optional<deploy_request> deploy;
   if (const auto first = std::ranges::find_if(rest, is_deploy_option); first != rest.end()) {
@@ -93,7 +95,8 @@ std::string node_help(std::string_view program) {
   described.app()
       .add_option("--deploy")
       ->description(
-          "Add the application in this XML file, or update it if it exists, with these targets and variables.")
+          "Deploy the application in FILE, or update it if it exists. TARGET selects the <target> elements with that "
+          "name, and NAME=VALUE sets a variable.")
       ->type_name("FILE [TARGET | NAME=VALUE]...");
   return described.help(node_footer);
 }

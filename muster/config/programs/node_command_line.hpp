@@ -14,7 +14,7 @@ namespace muster::config {
 
 /// `--deploy FILE [TARGET | NAME=VALUE]...`
 struct deploy_request {
-  std::string file;  ///< relative to the directory of the command
+  std::string file;  ///< relative to the directory in which the command was started
   std::vector<std::string> targets;
   std::map<std::string, std::string> variables;
 };

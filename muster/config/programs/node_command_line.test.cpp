@@ -19,7 +19,7 @@ std::string line_refusal(const std::vector<std::string>& arguments) {
   return line ? "not refused" : line.error().message;
 }
 
-TEST(node_command_line, keeps_the_option_after_the_targets_of_deploy) {
+TEST(node_command_line, the_values_of_deploy_end_at_the_next_option) {
   const auto line = node_line({"--deploy", "a.xml", "debug", "x=1=2", "ssl", "--nowarn", "--Ice.Config=c"}).value();
   ASSERT_TRUE(line.deploy);
   EXPECT_EQ(line.deploy->file, "a.xml");
@@ -39,7 +39,7 @@ TEST(node_command_line, takes_the_options_of_a_daemon_and_of_a_registry) {
   EXPECT_FALSE(line.deploy);
 }
 
-TEST(node_command_line, swallows_no_argument) {
+TEST(node_command_line, refuses_missing_repeated_and_unknown_arguments) {
   EXPECT_THAT(line_refusal({"--deploy", "--nowarn"}), HasSubstr("FILE is missing"));
   EXPECT_THAT(line_refusal({"--deploy", "a", "--deploy", "b"}), HasSubstr("only once"));
   EXPECT_THAT(line_refusal({"--deploy", "a", "=1"}), HasSubstr("'=1' has no name"));
@@ -48,7 +48,7 @@ TEST(node_command_line, swallows_no_argument) {
   EXPECT_EQ(line_refusal({"--daemon", "--pidfile", "--nochdir"}), "--pidfile: FILE is missing before --nochdir");
 }
 
-TEST(node_command_line, has_help_under_the_name_of_the_program) {
+TEST(node_command_line, the_help_uses_the_name_of_the_program) {
   const std::string help = node_help("icegridnode");
   EXPECT_THAT(help, HasSubstr("--deploy FILE [TARGET | NAME=VALUE]..."));
   EXPECT_THAT(help, HasSubstr("icegridnode --Ice.Config=node.conf"));

@@ -11,7 +11,7 @@ property_map discovery_for_servers(const property_map& properties, const std::st
   property_map out = discovery_plugin_properties(properties);
   if (out.empty()) return out;
   out["IceLocatorDiscovery.InstanceName"] = instance_name;
-  // The endpoints for replies are left out, because two processes cannot share them.
+  // Servers do not inherit the node's reply endpoints, because two processes cannot share them.
   for (const char* suffix : {"Address", "Port", "Interface", "Lookup"}) {
     const auto found = properties.find(fmt::format("IceLocatorDiscovery.{}", suffix));
     if (found != properties.end() && !found->second.empty()) out.insert(*found);
@@ -107,14 +107,14 @@ void warn_of_odd_node_settings(const property_map& properties, const node_settin
 
 result<node_settings_with_warnings> read_node_settings(const property_map& properties, const start_options& start) {
   const bool is_collocated = value_reader{properties}.boolean("IceGrid.Node.CollocateRegistry");
-  property_map of_node;
-  property_map of_registry;
+  property_map node_only;
+  property_map for_registry;
   for (const auto& property : properties) {
-    (is_collocated && !is_node_property(property.first) ? of_registry : of_node).insert(property);
+    (is_collocated && !is_node_property(property.first) ? for_registry : node_only).insert(property);
   }
 
   std::vector<std::string> warnings;
-  if (auto known = check_names(of_node, daemon_kind::node, warnings); !known) return fail(known.error());
+  if (auto known = check_names(node_only, daemon_kind::node, warnings); !known) return fail(known.error());
   auto settings = read_node_values(properties);
   if (!settings) return fail(settings.error());
   if (auto present = require("IceGrid.Node.Name", settings->name); !present) return fail(present.error());
@@ -122,7 +122,7 @@ result<node_settings_with_warnings> read_node_settings(const property_map& prope
   warn_of_odd_node_settings(properties, *settings, start, warnings);
 
   if (is_collocated) {
-    auto registry = read_registry_settings(of_registry, start);
+    auto registry = read_registry_settings(for_registry, start);
     if (!registry) return fail(registry.error());
     settings->registry = std::move(registry->settings);
     warnings.insert(warnings.end(), registry->warnings.begin(), registry->warnings.end());

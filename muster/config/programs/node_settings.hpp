@@ -20,7 +20,7 @@ struct node_trace_settings {
   friend bool operator==(const node_trace_settings&, const node_trace_settings&) = default;
 };
 
-/// All settings of a node: plain values, validated and with defaults. Paths are as configured, so possibly relative.
+/// All settings of a node, validated and with the defaults filled in. Paths are as configured, so they may be relative.
 struct node_settings {
   std::string name;
   std::string instance_name;
@@ -28,28 +28,30 @@ struct node_settings {
   std::string data_directory;
   std::string output_directory;  ///< empty: servers share the node's standard output and error
   bool redirects_error_to_output{};
-  std::chrono::seconds wait_time{};  ///< for servers without an activation or deactivation timeout
-  /// How long a failed server stays disabled. Zero: it is not disabled. Negative: until it is enabled.
+  std::chrono::seconds wait_time{};  ///< default activation and deactivation timeout of servers
+  /// How long a failed server stays disabled. With zero it is never disabled. With a negative value it stays disabled
+  /// until an administrator enables it.
   std::chrono::seconds disable_on_failure{};
   property_map properties_override;
   bool allows_endpoints_override{};  ///< an active server's adapter may register again with other endpoints
   bool allows_root{};                ///< AllowRunningServersAsRoot
-  std::int32_t processor_sockets{};  ///< 0: ask the machine
+  std::int32_t processor_sockets{};  ///< 0: the node counts the machine's sockets
   std::string user_account_mapper;   ///< a proxy; may be empty
   std::string user_accounts;         ///< a file with lines `account user`; empty if there is a `user_account_mapper`
   std::string servers_ready_token;   ///< PrintServersReady: if not empty, the node prints "<token> ready"
-  locator_settings locator;          ///< names a locator or the plug-in, unless there is a `registry`
-  property_map discovery;            ///< with the plug-in: the properties that make a server discover the same replicas
+  locator_settings locator;          ///< may be unset only if `registry` is set
+  /// The IceLocatorDiscovery properties that servers inherit, so that they find the same replicas as the node.
+  property_map discovery;
   node_trace_settings trace;
   log_settings log;
-  std::optional<registry_settings> registry;  ///< with CollocateRegistry
+  std::optional<registry_settings> registry;  ///< set with IceGrid.Node.CollocateRegistry=1
 
   friend bool operator==(const node_settings&, const node_settings&) = default;
 };
 
 struct node_settings_with_warnings {
   node_settings settings;
-  std::vector<std::string> warnings;  ///< one sentence each, including those of a collocated registry
+  std::vector<std::string> warnings;  ///< one sentence each; includes the collocated registry's warnings
 };
 
 /// Validates all properties of a node and of its collocated registry, by the rules of `read_registry_settings`.

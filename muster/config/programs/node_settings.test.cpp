@@ -45,7 +45,7 @@ TEST(node_settings, let_every_property_have_an_effect_or_a_warning) {
   }
 }
 
-TEST(node_settings, know_the_suffixes_of_the_adapter_and_the_mapper) {
+TEST(node_settings, accept_the_suffixes_of_the_adapter_and_the_mapper) {
   EXPECT_TRUE(node_with({{"IceGrid.Node.ThreadPool.Size", "2"},
                          {"IceGrid.Node.Router.Context.a", "b"},
                          {"IceGrid.Node.UserAccountMapper.PreferSecure", "1"}}));
@@ -100,7 +100,7 @@ TEST(node_settings, include_a_registry_only_if_it_is_collocated) {
   EXPECT_THAT(node_refusal(properties), StartsWith("IceGrid.Registry.LMDB.Path is not set"));
 }
 
-TEST(node_settings, tell_a_daemon_where_its_relative_paths_and_its_log_go) {
+TEST(node_settings, warn_about_relative_paths_and_a_lost_log_in_a_daemon) {
   const auto read = node_with({{"IceGrid.Node.Data", "db"}}, {.leaves_directory = true, .closes_descriptors = true});
   EXPECT_THAT(read.value().warnings, ElementsAre(HasSubstr("the directory is /db"), HasSubstr("the log is lost")));
 }

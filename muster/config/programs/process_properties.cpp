@@ -10,29 +10,33 @@ std::span<const property_row> process_properties() {
   using enum value_kind;
   using enum support;
   constexpr std::int64_t most = std::numeric_limits<std::int32_t>::max();
-  constexpr std::string_view elsewhere = "It is for other platforms.";
+  constexpr std::string_view elsewhere = "This property is for other platforms.";
   static constexpr auto process_rows = std::to_array<property_row>({
-      {"Ice.LogFile", path, "", 0, 0, supported, "File of the log, in an existing directory.", ""},
+      {"Ice.LogFile", path, "", 0, 0, supported, "The log file. Its directory must exist.", ""},
       {"Ice.LogFile.SizeMax", value_kind::bytes, "0", -most, std::int64_t{1} << 40U, supported,
-       "At this size name.log is archived as name-YYYYMMDD-HHMMSS.log. 0 or less: never. See also "
-       "Muster.Log.ArchivesMax.",
+       "When the log file name.log reaches this size, it is archived as name-YYYYMMDD-HHMMSS.log. With 0 or less it is "
+       "never archived. See also Muster.Log.ArchivesMax.",
        ""},
       {"Ice.UseSyslog", boolean, "0", 0, most, supported, "Log to syslog, and not to Ice.LogFile.", ""},
-      {"Ice.SyslogFacility", text, "LOG_USER", 0, 0, supported, "Facility, by its name in syslog(3).", ""},
-      {"Ice.UseSystemdJournal", boolean, "0", 0, most, supported, "Log to the journal, and nowhere else.", ""},
-      {"Ice.ProgramName", text, "muster", 0, 0, supported, "Name in syslog and in the journal.", ""},
+      {"Ice.SyslogFacility", text, "LOG_USER", 0, 0, supported, "The syslog facility, named as in syslog(3).", ""},
+      {"Ice.UseSystemdJournal", boolean, "0", 0, most, supported, "Log only to the systemd journal.", ""},
+      {"Ice.ProgramName", text, "muster", 0, 0, supported, "The program's name in syslog and in the journal.", ""},
       {"Ice.StdOut", path, "", 0, 0, supported, "File to which standard output is appended.", ""},
-      {"Ice.StdErr", path, "", 0, 0, supported, "File to which standard error, by default the log, is appended.", ""},
+      {"Ice.StdErr", path, "", 0, 0, supported,
+       "File to which standard error is appended. By default the log goes to standard error.", ""},
       {"Ice.ChangeUser", text, "", 0, 0, passed_on,
-       "Account to which root switches after it has opened log and pid file, and before it opens any data.", ""},
-      {"Ice.Nohup", boolean, "1", 0, most, supported, "Ignore SIGHUP. With 0 it ends the process like SIGTERM.", ""},
+       "A process started as root switches to this account. It does so after it has opened the log and the pid file, "
+       "and before it opens any data.",
+       ""},
+      {"Ice.Nohup", boolean, "1", 0, most, supported, "Ignore SIGHUP. With 0, SIGHUP ends the process as SIGTERM does.",
+       ""},
       {"Ice.PrintProcessId", boolean, "0", 0, most, passed_on, "Print the process id at the start.", ""},
       {"Ice.PrintAdapterReady", boolean, "0", 0, most, passed_on, "Print a line when an adapter opens.", ""},
       {"Ice.PrintStackTraces", boolean, "0", 0, most, passed_on, "Add stack traces to Ice's own warnings.", ""},
       {"Ice.ServerIdleTime", text, "", 0, 0, without_effect, "End an idle server.",
        "A daemon runs until it is stopped."},
       {"Ice.Warn.UnusedProperties", text, "", 0, 0, without_effect, "List unused properties at the end.",
-       "They are always named at the start."},
+       "Muster always warns about unused properties at the start."},
       {"Ice.LogStdErr.Convert", text, "", 0, 0, without_effect, "Use the console's code page.", elsewhere},
       {"Ice.EventLog.Source", text, "", 0, 0, without_effect, "Name in the event log of Windows.", elsewhere},
       {"Ice.UseOSLog", text, "", 0, 0, without_effect, "Use the log of macOS.", elsewhere},
@@ -63,10 +67,10 @@ result<void> check_process_properties(const property_map& properties, const star
     return fail(errc::invalid_argument,
                 "Ice.SyslogFacility={}: allowed is a facility of syslog(3), such as LOG_DAEMON or LOG_LOCAL0", name);
   }
-  const auto needs = [&](std::string_view name, bool is_met, std::string_view otherwise) {
+  const auto needs = [&](std::string_view name, bool is_met, std::string_view reason) {
     const std::string value = value_of(properties, name);
     if (!is_met && !value.empty() && value != "0") {
-      warnings.push_back(fmt::format("{} has no effect, because {}", name, otherwise));
+      warnings.push_back(fmt::format("{} has no effect, because {}", name, reason));
     }
   };
   needs("Ice.LogFile", log->target == log_target::file, "the log goes to syslog or the journal");

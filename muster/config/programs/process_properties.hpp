@@ -14,10 +14,10 @@ namespace muster::config {
 /// Ice's properties for the log, the output and the user of a daemon.
 [[nodiscard]] std::span<const property_row> process_properties();
 
-/// The number of a facility such as `LOG_LOCAL0`.
+/// Returns the number of a syslog facility such as `LOG_LOCAL0`, or nullopt for an unknown name.
 [[nodiscard]] std::optional<int> syslog_facility_named(std::string_view name);
 
-/// Checks these properties against each other, and warns of those that have no effect.
+/// Checks that the process properties are consistent, and adds a warning for each one that has no effect.
 [[nodiscard]] result<void> check_process_properties(const property_map& properties, const start_options& start,
                                                     std::vector<std::string>& warnings);
 

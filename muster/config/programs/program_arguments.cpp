@@ -8,7 +8,7 @@ namespace muster::config {
 
 result<std::vector<std::pair<std::string, std::string>>> parse_arguments(CLI::App& app, std::string_view program,
                                                                          std::span<const std::string> arguments,
-                                                                         std::string_view otherwise) {
+                                                                         std::string_view stray_message) {
   std::vector<std::pair<std::string, std::string>> properties;
   std::vector<std::string> options;
   for (const std::string& argument : arguments) {
@@ -23,10 +23,10 @@ result<std::vector<std::pair<std::string, std::string>>> parse_arguments(CLI::Ap
     app.parse(options);
     return properties;
   } catch (const CLI::ParseError& cause) {
-    // CLI11's messages differ between its versions, so the message names the argument itself.
+    // CLI11's messages differ between its versions, so write our own message if an argument was left over.
     const std::vector<std::string> rest = app.remaining();
     if (rest.empty()) return fail(errc::invalid_argument, "{}; {} --help shows what is allowed", cause.what(), program);
-    if (!rest.front().starts_with("-")) return fail(errc::invalid_argument, "{}: {}", rest.front(), otherwise);
+    if (!rest.front().starts_with("-")) return fail(errc::invalid_argument, "{}: {}", rest.front(), stray_message);
     return fail(errc::invalid_argument, "{}: no such option; {} --help lists the options", rest.front(), program);
   }
 }

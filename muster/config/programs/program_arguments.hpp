@@ -10,14 +10,14 @@
 
 #include "muster/base/result.hpp"
 
-/// Common parts of the command lines of the daemons and `muster receptionist`, which take options and properties.
+/// Parsing and help for the commands that take both options and properties.
 /// For use inside this folder only.
 namespace muster::config {
 
 /// Passes options to `app`, and returns the properties among the arguments, in order. `invalid_argument` names the
-/// first invalid argument. `otherwise` is the message for an argument that is neither an option nor a property.
+/// first invalid argument. `stray_message` is the message for an argument that is neither an option nor a property.
 [[nodiscard]] result<std::vector<std::pair<std::string, std::string>>> parse_arguments(
-    CLI::App& app, std::string_view program, std::span<const std::string> arguments, std::string_view otherwise);
+    CLI::App& app, std::string_view program, std::span<const std::string> arguments, std::string_view stray_message);
 
 [[nodiscard]] inline bool asks_for_help(const std::string& argument) {
   return argument == "-h" || argument == "--help";

@@ -11,8 +11,8 @@ namespace {
 std::string_view words(support supported) {
   switch (supported) {
     case support::supported: return "yes";
-    case support::passed_on: return "by Ice";
-    case support::without_effect: return "no: warned about";
+    case support::passed_on: return "passed to Ice";
+    case support::without_effect: return "no (a warning is logged)";
   }
   return {};
 }
@@ -48,7 +48,7 @@ std::string without_markup(std::string_view text) {
   return out;
 }
 
-bool has_bounds_to_tell(const property_row& row) {
+bool shows_allowed_range(const property_row& row) {
   switch (row.kind) {
     case value_kind::seconds:
     case value_kind::milliseconds:
@@ -64,7 +64,7 @@ void append_table(std::string& out, std::span<const property_row> rows) {
   out += "| property | value | default | supported | meaning |\n| --- | --- | --- | --- | --- |\n";
   for (const property_row& row : rows) {
     std::string meaning = without_markup(row.meaning);
-    if (has_bounds_to_tell(row)) meaning += fmt::format(" Allowed: {}.", allowed_values(row));
+    if (shows_allowed_range(row)) meaning += fmt::format(" Allowed: {}.", allowed_values(row));
     if (!row.otherwise.empty()) meaning += fmt::format(" *{}*", row.otherwise);
     out += fmt::format("| `{}` | {} | {} | {} | {} |\n", row.name, unit(row.kind),
                        row.fallback.empty() ? std::string{} : fmt::format("`{}`", row.fallback), words(row.supported),
@@ -86,26 +86,26 @@ std::string property_reference() {
 `muster registry --list-properties` prints this page; a test compares the two.
 
 Give properties in a file named by `--Ice.Config=FILE` (or the environment variable `ICE_CONFIG`), or on the command
-line as `--Name=Value`, which wins. An empty value counts as unset.
+line as `--Name=Value`. The command line overrides the file. An empty value counts as unset.
 
-All values are checked before anything opens, with the files, certificates and hosts that they name. The first one that
-is not allowed ends the start with exit status 1. One line on standard error names the property, its value and what is
-allowed.
+The registry checks all values before it opens anything. It also checks the files, certificates and hosts that they
+name. At the first invalid value it exits with status 1. One line on standard error then names the property, its value
+and what is allowed.
 
-| property | at the start |
+| property | what happens at the start |
 | --- | --- |
-| an unknown name below `IceGrid.` or `Muster.` | refused, with the nearest known name: it is probably a typo |
+| an unknown name below `IceGrid.` or `Muster.` | refused as a probable typo; the message suggests the most similar known name |
 | a property of Ice 3.7 that is not supported yet | a warning |
-| `IceGrid.Node.…` | without effect; a warning. They are [for nodes](node-properties.md) |
+| `IceGrid.Node.…` | a warning, because these properties are only [for nodes](node-properties.md) |
 | `Ice.…`, `IceSSL.…`, `IceMX.…` | passed on to Ice; a warning if Ice does not know the name |
 | `Glacier2CryptPermissionsVerifier.…` and its plug-in | read as `CryptPasswords` and `AdminCryptPasswords` |
 | any other name, except `IceGridAdmin.…` and those that begin with the name of a loaded plug-in | a warning |
-| a line without `=`, or one that a later line of its file replaces | a warning |
-| a property of a part that is off, or a word such as `true` where Ice reads a number | a warning |
+| a line without `=`, or a line that a later line of the same file overrides | a warning |
+| a property of a disabled feature, or a word such as `true` where Ice expects a number | a warning |
 
 Messages name the file and line of a property. A later file or the command line replaces a value without a warning.
 
-On a slave `Ice.MessageSizeMax` has to be 0 or at least 512 (KB): replicas send each other messages of up to 320 KB.
+On a slave `Ice.MessageSizeMax` must be 0 or at least 512 (KB), because replicas exchange messages of up to 320 KB.
 
 A replica with a name other than `Master` is a slave. It needs `Ice.Default.Locator` with the endpoints of one or more
 replicas, or the plug-in `IceLocatorDiscovery`.
@@ -115,13 +115,15 @@ replicas, or the plug-in `IceLocatorDiscovery`.
 )";
   append_table(out, registry_properties());
   out +=
-      "\n## Log, output and user\n\nThese apply to nodes, too. Relative paths start at the working directory: `/` with "
-      "`--daemon` and without `--nochdir`.\n\n";
+      "\n## Log, output and user\n\nThese properties also apply to nodes. Relative paths start at the working "
+      "directory. With `--daemon` that is `/`,\nunless you also give `--nochdir`.\n\n";
   append_table(out, process_properties());
-  out += "\n## Object adapters\n\nThese adapters take the suffixes below:\n\n";
+  out +=
+      "\n## Object adapters\n\nTo configure one of these adapters, append a dot and a suffix from the table to its "
+      "name:\n\n";
   append_names(out, registry_adapters());
   append_table(out, adapter_suffixes());
-  out += "\n`Locator` and `Router` take the suffixes of proxies in turn.\n\n";
+  out += "\n`Locator` and `Router` hold proxies, so they also take the suffixes of the next section.\n\n";
   out += "## Proxies\n\nThese properties hold a proxy and take the suffixes below:\n\n";
   append_names(out, registry_proxies());
   append_table(out, proxy_suffixes());
@@ -134,26 +136,26 @@ std::string node_property_reference() {
 
 `muster node --list-properties` prints this page; a test compares the two.
 
-Properties are given and checked like [those of the registry](properties.md). A value that is not allowed, or an unknown
-name below `IceGrid.` or `Muster.`, ends the start with exit status 1 and one line on standard error. The registry's own
-properties have an effect only with `IceGrid.Node.CollocateRegistry`.
+A node reads and checks its properties [as the registry does](properties.md). If a value is invalid, or a name below
+`IceGrid.` or `Muster.` is unknown, the node prints one line on standard error and exits with status 1. The registry's
+properties have an effect on a node only with `IceGrid.Node.CollocateRegistry`.
 
 A node finds the replicas in one of three ways, and configures its servers to find the same ones:
 
-| the node has | a server without an `Ice.Default.Locator` of its own gets |
+| if the node has | then a server that sets no `Ice.Default.Locator` gets |
 | --- | --- |
 | `Ice.Default.Locator` | the same value |
-| the plug-in `IceLocatorDiscovery` | the plug-in, its `InstanceName`, `Address`, `Port`, `Interface` and `Lookup` |
+| the plug-in `IceLocatorDiscovery` | the plug-in, with the node's `InstanceName`, `Address`, `Port`, `Interface` and `Lookup` |
 | only a collocated registry | the locator of that registry |
 
-`IceGrid.InstanceName`, `Muster.Log.Level` and the target of the log work as on a slave replica.
+`IceGrid.InstanceName`, `Muster.Log.Level` and the log's destination work as on a slave replica.
 
 ## The node
 
 )";
   append_table(out, node_properties());
   out += fmt::format("\n`{}` takes the suffixes of [object adapters](properties.md#object-adapters).\n", node_adapter);
-  out += fmt::format("`{}` takes those of [proxies](properties.md#proxies).\n", node_proxy);
+  out += fmt::format("`{}` takes the suffixes of [proxies](properties.md#proxies).\n", node_proxy);
   return out;
 }
 

@@ -8,7 +8,7 @@ namespace muster::config {
 /// it.
 [[nodiscard]] std::string property_reference();
 
-/// The same for a node, and docs/node-properties.md.
+/// The reference of a node's properties. docs/node-properties.md contains it.
 [[nodiscard]] std::string node_property_reference();
 
 }  // namespace muster::config

@@ -20,7 +20,7 @@ void expect_page(const std::string& path, const std::string& generated) {
   EXPECT_EQ(text.str(), generated) << "rewrite " << path << " with the output of --list-properties";
 }
 
-TEST(property_reference, is_what_the_documentation_holds) {
+TEST(property_reference, equals_the_pages_in_docs) {
   expect_page(MUSTER_DOCS "/properties.md", property_reference());
   expect_page(MUSTER_DOCS "/node-properties.md", node_property_reference());
 }
@@ -32,11 +32,12 @@ TEST(property_reference, has_one_row_for_each_name) {
     EXPECT_EQ(find_property(row.name), &row) << row.name;
     EXPECT_FALSE(row.meaning.empty()) << row.name;
     const bool is_missing = row.supported == support::without_effect;
-    EXPECT_EQ(is_missing, !row.otherwise.empty()) << row.name << ": what happens has to be said";
+    EXPECT_EQ(is_missing, !row.otherwise.empty())
+        << row.name << ": exactly the properties without effect must say what happens instead";
   }
 }
 
-TEST(property_table, knows_the_suffixes_of_each_adapter_and_proxy) {
+TEST(property_table, finds_the_suffixes_of_each_adapter_and_proxy) {
   EXPECT_NE(find_property("IceGrid.Registry.Discovery.ThreadPool.SizeMax"), nullptr);
   EXPECT_NE(find_property("IceGrid.Registry.AdminSSLPermissionsVerifier.Context.user"), nullptr);
   EXPECT_EQ(find_property("IceGrid.Registry.AdminSSLPermissionsVerifier.Context."), nullptr);

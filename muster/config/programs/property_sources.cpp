@@ -14,7 +14,7 @@ namespace {
 
 struct property_line {
   std::string name;
-  std::optional<std::string> value;  ///< nothing without `=`
+  std::optional<std::string> value;  ///< nullopt if the line has no `=`
 };
 
 std::string without_margins(const std::string& text) {
@@ -45,7 +45,7 @@ bool is_quoted(std::string_view value) {
          value.find(value.front(), 1) == value.size() - 1;
 }
 
-/// Quotes are part of the syntax of some values, such as the identity in a proxy.
+/// Whether the value is in quotes by mistake. Some values may be quoted, such as the identity in a proxy.
 bool has_stray_quotes(std::string_view name, std::string_view value) {
   if (!is_quoted(value)) return false;
   const property_row* row = find_property(name);
@@ -55,7 +55,8 @@ bool has_stray_quotes(std::string_view name, std::string_view value) {
 }
 
 bool has_reader(const property_map& properties, const std::string& name) {
-  // icegridadmin often shares the file, and a node logs in with its properties for --deploy.
+  // IceGridAdmin is listed because icegridadmin often shares the file, and because a node uses these properties to log
+  // in for --deploy.
   constexpr auto readers = std::to_array<std::string_view>(
       {"Ice", "IceSSL", "IceMX", "IceGrid", "IceGridAdmin", "IceLocatorDiscovery", "Muster"});
   const std::string prefix = name.substr(0, name.find('.'));
@@ -64,7 +65,8 @@ bool has_reader(const property_map& properties, const std::string& name) {
          properties.contains("Ice.Plugin." + prefix + ".cpp");
 }
 
-/// Whether Ice reads the property as a number. It warns of another value only on standard error, without the place.
+/// Whether Ice reads the property as a number. If the value is not a number, Ice warns only on standard error, and does
+/// not name the file and line.
 bool is_number_of_ice(std::string_view name) {
   constexpr auto beginnings = std::to_array<std::string_view>({"Ice.ACM",
                                                                "Ice.Admin.ACM",
@@ -107,8 +109,8 @@ bool is_whole_number(std::string_view value) {
   return number && std::in_range<std::int32_t>(*number);
 }
 
-/// Why a known property with a valid value has no effect; empty if it has one.
-std::string why_idle(const property_map& properties, std::string_view name, std::string_view value) {
+/// Returns why a known property with a valid value has no effect, or an empty string if it has an effect.
+std::string why_no_effect(const property_map& properties, std::string_view name, std::string_view value) {
   if (name == "Ice.ACM.Server.Close" && value != "3" && properties.contains("IceGrid.Registry.LMDB.Path")) {
     return "a registry always uses 3";
   }
@@ -127,8 +129,9 @@ std::string why_idle(const property_map& properties, std::string_view name, std:
   }
   for (const char* session : {"IceGrid.Registry.Session", "IceGrid.Registry.AdminSession"}) {
     const std::string manager = fmt::format("{}Manager.", session);
-    const bool needs_it = name.starts_with(manager) || (name == fmt::format("{}Filters", session) && value != "0");
-    if (needs_it && !properties.contains(manager + "Endpoints")) return manager + "Endpoints is not set";
+    const bool needs_endpoints =
+        name.starts_with(manager) || (name == fmt::format("{}Filters", session) && value != "0");
+    if (needs_endpoints && !properties.contains(manager + "Endpoints")) return manager + "Endpoints is not set";
   }
   return {};
 }
@@ -144,7 +147,7 @@ void property_sources::add_file(std::string_view file, std::string_view text) {
     if (name.empty() && !value) continue;
     const std::string place = fmt::format("{} line {}", file, number);
     if (!value) {
-      // The rest of the line may be a password.
+      // Quote only the first word, because the rest of the line may be a password.
       warnings_.push_back(fmt::format("{}: the line that begins with '{}' has no effect, because it has no '='", place,
                                       leading_name(name)));
       places_without_value_[leading_name(name)] = place;
@@ -164,7 +167,7 @@ void property_sources::add_file(std::string_view file, std::string_view text) {
 }
 
 std::string property_sources::explain(std::string sentence, const property_map& properties) const {
-  // A name may contain blanks, as after "export".
+  // A name may contain blanks, for example if the line begins with the shell's "export".
   std::string name = sentence.substr(0, sentence.find(" has no effect"));
   if (!places_.contains(name)) name = leading_name(sentence);
   if (is_quoted(value_of(properties, name))) sentence += "; Ice takes the quotes literally, so remove them";
@@ -181,7 +184,7 @@ void warn_of_stray_properties(const property_map& properties, std::vector<std::s
     if (has_stray_quotes(name, value)) warnings.push_back(fmt::format("{}={} is in quotes", name, value));
     if (is_number_of_ice(name) && !is_whole_number(value)) {
       warnings.push_back(fmt::format("{}={} has no effect, because it is not a whole number", name, value));
-    } else if (const std::string cause = why_idle(properties, name, value); !cause.empty()) {
+    } else if (const std::string cause = why_no_effect(properties, name, value); !cause.empty()) {
       warnings.push_back(fmt::format("{} has no effect, because {}", name, cause));
     }
     if (has_reader(properties, name)) continue;

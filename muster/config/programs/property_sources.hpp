@@ -9,19 +9,20 @@
 
 namespace muster::config {
 
-/// Knows the file and line of each property, for messages. Ice reads the values, but does not keep their places.
+/// Records the file and line of each property, for messages. Ice reads the values, but does not record where they are
+/// written.
 class property_sources {
  public:
-  /// Adds a file in Ice's format, which overrides earlier ones.
+  /// Adds a file in Ice's format. Its properties override those of earlier files.
   void add_file(std::string_view file, std::string_view text);
-  /// The command line overrides the files.
+  /// Records that the command line sets this property, so messages name no file for it.
   void add_argument(const std::string& name) { places_.erase(name); }
 
-  /// A sentence for each line that sets nothing, or that a later line of its file replaces.
+  /// One warning for each line that sets nothing, or that a later line of the same file overrides.
   [[nodiscard]] const std::vector<std::string>& warnings() const noexcept { return warnings_; }
 
-  /// Completes a sentence that begins with the name of a property: with its place, and with quotes around its value or
-  /// a missing `=` as the likely cause.
+  /// Takes a message that begins with the name of a property, and appends the property's file and line. If the value is
+  /// in quotes or the line lacks `=`, it also names that as the likely cause.
   [[nodiscard]] std::string explain(std::string sentence, const property_map& properties) const;
 
  private:
@@ -30,8 +31,8 @@ class property_sources {
   std::vector<std::string> warnings_;
 };
 
-/// Warns of names that belong to no part of a daemon or to one that is off, of values that are not used, and of names
-/// and paths in quotes.
+/// Adds warnings about properties that nothing reads, properties of disabled features, values that are ignored, and
+/// names or paths in quotes.
 void warn_of_stray_properties(const property_map& properties, std::vector<std::string>& warnings);
 
 }  // namespace muster::config

@@ -22,7 +22,7 @@ std::optional<std::string_view> suffix_after(std::string_view name, std::string_
   return name.substr(prefix.size() + 1);
 }
 
-bool names(const property_row& row, std::string_view name) {
+bool matches_name(const property_row& row, std::string_view name) {
   if (row.name.ends_with(".*")) {
     const std::string_view fixed = row.name.substr(0, row.name.size() - 1);
     return name.size() > fixed.size() && name.starts_with(fixed);
@@ -31,7 +31,8 @@ bool names(const property_row& row, std::string_view name) {
 }
 
 const property_row* find_in(std::span<const property_row> rows, std::string_view name) {
-  const auto found = std::find_if(rows.begin(), rows.end(), [&](const property_row& row) { return names(row, name); });
+  const auto found =
+      std::find_if(rows.begin(), rows.end(), [&](const property_row& row) { return matches_name(row, name); });
   return found == rows.end() ? nullptr : &*found;
 }
 
@@ -48,8 +49,8 @@ const property_row* find_adapters_proxy_suffix(std::span<const std::string_view>
   for (const std::string_view adapter : adapters) {
     const auto suffix = suffix_after(name, adapter);
     if (!suffix) continue;
-    for (const std::string_view of : {std::string_view{"Locator"}, std::string_view{"Router"}}) {
-      if (const auto inner = suffix_after(*suffix, of)) return find_in(proxy_suffixes(), *inner);
+    for (const std::string_view proxy_name : {std::string_view{"Locator"}, std::string_view{"Router"}}) {
+      if (const auto inner = suffix_after(*suffix, proxy_name)) return find_in(proxy_suffixes(), *inner);
     }
   }
   return nullptr;
@@ -161,8 +162,8 @@ const property_row* find_property(std::string_view name) {
 }
 
 std::optional<std::string> nearest_property(std::string_view name) {
-  // A name with half of its letters wrong is not a typing error. The limit for the length bounds the time for the
-  // search.
+  // A name that differs in more than about a quarter of its letters does not count as a typo. `length_max` limits the
+  // time that the search takes.
   constexpr std::size_t length_max = 200;
   if (name.size() > length_max) return std::nullopt;
   const std::string wanted = in_lower_case(name);

@@ -13,7 +13,7 @@ namespace muster::config {
 /// The form of a property's value.
 enum class value_kind : std::uint8_t {
   boolean,  ///< 0 is off, a number above 0 is on
-  integer,  ///< from `least` to `most`, like the next five
+  integer,  ///< from `least` to `most`; this range also applies to the next five kinds
   seconds,
   milliseconds,
   mebibytes,
@@ -39,15 +39,15 @@ enum class support : std::uint8_t {
 /// The definition of a property. `value_reader` takes defaults and limits from it, and the documentation is generated
 /// from it.
 struct property_row {
-  std::string_view
-      name;  ///< for a suffix of adapters or proxies: the part after the adapter's or proxy's name and a dot
+  /// The full name. In the tables of suffixes, only the part after the name of the adapter or proxy and a dot.
+  std::string_view name;
   value_kind kind{};
   std::string_view fallback;  ///< the default as text; empty if there is none
-  std::int64_t least{};       ///< for numbers
+  std::int64_t least{};       ///< the smallest allowed number
   std::int64_t most{};
   support supported{};
-  std::string_view meaning;    ///< one or two sentences
-  std::string_view otherwise;  ///< the behaviour if support is partial or missing
+  std::string_view meaning;    ///< the description in the documentation
+  std::string_view otherwise;  ///< for `without_effect`: what Muster does instead
 };
 
 /// Properties with fixed names, in the order of the documentation.
@@ -59,7 +59,7 @@ struct property_row {
 [[nodiscard]] std::span<const property_row> proxy_suffixes();
 [[nodiscard]] std::span<const std::string_view> registry_proxies();
 
-/// The properties of a node, the name of its adapter, and that of its property that holds a proxy.
+/// The properties of a node. `node_adapter` takes the suffixes of adapters, and `node_proxy` takes those of proxies.
 [[nodiscard]] std::span<const property_row> node_properties();
 inline constexpr std::string_view node_adapter = "IceGrid.Node";
 inline constexpr std::string_view node_proxy = "IceGrid.Node.UserAccountMapper";
@@ -67,7 +67,7 @@ inline constexpr std::string_view node_proxy = "IceGrid.Node.UserAccountMapper";
 /// The row for a full name, from any of the tables; null if there is none.
 [[nodiscard]] const property_row* find_property(std::string_view name);
 
-/// The known name that is most similar to a misspelt `name`; nothing if none is similar enough.
+/// The known name that is most similar to a misspelt `name`; nullopt if none is similar enough.
 [[nodiscard]] std::optional<std::string> nearest_property(std::string_view name);
 
 /// Describes the allowed values of this row, for messages.

@@ -10,8 +10,8 @@ namespace {
 constexpr std::string_view log_level = "Muster.Log.Level";
 
 constexpr const char* receptionist_description =
-    "Runs one node of a cluster of receptionists, for manual use and for scripts. It reads commands from standard "
-    "input, and writes events and answers to standard output.";
+    "Runs one cluster node with a receptionist, which lists actors by key. Use it by hand or from scripts. It reads "
+    "commands from standard input, and writes events and answers to standard output.";
 
 constexpr const char* footer = R"(
 COMMANDS, one on each line; put words with blanks in double quotes
@@ -23,7 +23,7 @@ COMMANDS, one on each line; put words with blanks in double quotes
   subscribe KEY [NAME]        show the registered actors now and after each change; with NAME, that actor subscribes
   unsubscribe KEY [NAME]      end the subscription
   send KEY TEXT               send TEXT to all registered and reachable actors of the built-in type
-  watch KEY                   report the end of each actor that is registered now
+  watch KEY                   report when any of the currently registered actors stops
   keys [PREFIX]               show the keys with registered actors
   members                     show the members of the cluster
   stats                       show counters
@@ -32,11 +32,11 @@ COMMANDS, one on each line; put words with blanks in double quotes
   help                        show this list
 
 PROPERTIES
-  Every property of the cluster (docs/configuration.md), of Ice and of IceSSL can be given as --Name=Value, in the
-  file of --config, or in a file of Ice's own form named by --Ice.Config=FILE. The command line wins.
+  Give any property of the cluster (docs/configuration.md), of Ice or of IceSSL as --Name=Value, or in a file.
+  Name the file with --config, or with --Ice.Config=FILE if it has Ice's format. The command line overrides both.
 
 EXAMPLES
-  A cluster of two on this machine, in two terminals:
+  A cluster of two nodes on this machine, in two terminals:
     {program} --name A --listen "tcp -h 127.0.0.1 -p 4070"
     {program} --name B --seed "tcp -h 127.0.0.1 -p 4070"
   then, in A:
@@ -49,8 +49,8 @@ EXAMPLES
     {program} --name B --seed "tcp -h 127.0.0.1 -p 4070" --json
 
 EXIT STATUS
-  0 ended as asked; 1 the configuration was refused or the start failed (one line on standard error says why), or the
-  node had to leave the cluster, or its output was closed.
+  0 stopped on request; 1 the configuration is invalid, the start failed, the node was forced to leave the cluster,
+  or its output was closed. One line on standard error says why.
 )";
 
 /// The parser for the options, with the variables for their values.
@@ -60,14 +60,13 @@ struct parser {
     app.add_flag("-h,--help", help, "Show this text.");
     app.add_flag("-v,--version", version, "Show the version.");
     app.add_option("--name", out.name, "Name of this node, unique in the cluster.")->type_name("NAME");
-    app.add_option(
-           "--listen", out.listen,
-           "Ice endpoints for the other nodes, such as 'tcp -h 127.0.0.1 -p 4070' or 'ssl -p 4070'. Default: any "
-           "free port, on this machine only.")
+    app.add_option("--listen", out.listen,
+                   "Ice endpoints at which other nodes connect to this one, such as 'tcp -h 127.0.0.1 -p 4070' or "
+                   "'ssl -p 4070'. The default is any free port of the loopback address.")
         ->type_name("ENDPOINTS");
-    app.add_option(
-           "--seed", out.seeds,
-           "The endpoint of another node; may be given several times. Without it, the node begins a new cluster.")
+    app.add_option("--seed", out.seeds,
+                   "The endpoint of a node in the cluster to join; may be given several times. Without a seed, this "
+                   "node starts a new cluster.")
         ->type_name("ENDPOINT")
         ->allow_extra_args(false);
     app.add_option("--config", file, "A configuration file (docs/configuration.md).")->type_name("FILE");
@@ -115,7 +114,8 @@ result<property_map> complete_receptionist_properties(property_map from_files, c
     }
     all.insert_or_assign("cluster.seeds", std::move(list));
   }
-  // An unknown property name is probably a typo. Names below these prefixes are checked by the code that reads them.
+  // An unknown property name is probably a typo. Names that begin with "cluster." or "Ice" are checked later, by the
+  // code that reads them.
   for (const auto& [name, value] : all) {
     if (!name.starts_with("cluster.") && !name.starts_with("Ice") && name != log_level && !value.empty()) {
       return fail(errc::invalid_argument,

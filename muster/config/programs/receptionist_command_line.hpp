@@ -22,7 +22,7 @@ struct receptionist_command_line {
   std::vector<std::string> seeds;   ///< --seed, in order
   std::optional<std::string> file;  ///< --config
   bool writes_json{};               ///< --json
-  /// `--Name=Value`, in order. Like in Ice, `--Name` alone means 1.
+  /// `--Name=Value`, in order. As in Ice, `--Name` alone means 1.
   std::vector<std::pair<std::string, std::string>> properties;
 };
 
@@ -31,9 +31,9 @@ struct receptionist_command_line {
 [[nodiscard]] result<receptionist_command_line> parse_receptionist_command_line(std::string_view program,
                                                                                 std::span<const std::string> arguments);
 
-/// Merges the properties from files with the command line, which takes precedence; its options override its properties.
-/// The default log level is `warning`. `invalid_argument` if the node has no name, if a seed is not a single endpoint,
-/// or if a property does not belong to the cluster, to Ice or to the log.
+/// Merges the properties from files with the command line. Options such as `--name` override `--Name=Value` arguments,
+/// and both override the files. The default log level is `warning`. `invalid_argument` if the node has no name, if a
+/// seed is not a single endpoint, or if a property does not belong to the cluster, to Ice or to the log.
 [[nodiscard]] result<property_map> complete_receptionist_properties(property_map from_files,
                                                                     const receptionist_command_line& line);
 

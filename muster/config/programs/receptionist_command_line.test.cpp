@@ -22,7 +22,7 @@ std::string refusal_of(std::vector<std::string> arguments) {
   return parsed ? "not refused" : parsed.error().message;
 }
 
-TEST(receptionist_command_line, takes_name_endpoint_seeds_file_and_form) {
+TEST(receptionist_command_line, parses_all_options) {
   const auto line = parse({"--name", "A", "--listen", "tcp -h 127.0.0.1 -p 4070", "--seed", "tcp -p 1",
                            "--seed=tcp -p 2", "--config", "shop.conf", "--json"});
   EXPECT_EQ(line.requested, action::run);
@@ -33,12 +33,12 @@ TEST(receptionist_command_line, takes_name_endpoint_seeds_file_and_form) {
   EXPECT_TRUE(line.writes_json);
 }
 
-TEST(receptionist_command_line, tells_properties_by_their_dots) {
+TEST(receptionist_command_line, a_name_with_a_dot_is_a_property) {
   EXPECT_THAT(parse({"--name", "A", "--IceSSL.CertFile=x", "--cluster.keep-majority"}).properties,
               ElementsAre(Pair("IceSSL.CertFile", "x"), Pair("cluster.keep-majority", "1")));
 }
 
-TEST(receptionist_command_line, puts_itself_over_what_files_say) {
+TEST(receptionist_command_line, overrides_the_files) {
   const property_map files{{"cluster.node-name", "F"}, {"cluster.seeds", "tcp -p 9"}, {"cluster.name", "shop"}};
   const auto all = complete_receptionist_properties(
       files, parse({"--name", "A", "--seed", "tcp -p 1", "--seed", "tcp -p 2", "--cluster.name=market"}));
@@ -48,7 +48,7 @@ TEST(receptionist_command_line, puts_itself_over_what_files_say) {
   EXPECT_EQ(complete_receptionist_properties(files, parse({})).value().at("cluster.node-name"), "F");
 }
 
-TEST(receptionist_command_line, needs_a_name_from_somewhere) {
+TEST(receptionist_command_line, requires_a_node_name) {
   const auto all = complete_receptionist_properties({}, parse({"--json"}));
   ASSERT_FALSE(all);
   EXPECT_EQ(all.error().message,
@@ -70,13 +70,13 @@ TEST(receptionist_command_line, takes_one_endpoint_for_each_seed) {
   EXPECT_THAT(all.error().message, HasSubstr("give --seed again for another one"));
 }
 
-TEST(receptionist_command_line, says_which_argument_does_not_fit) {
+TEST(receptionist_command_line, names_the_invalid_argument) {
   EXPECT_EQ(refusal_of({"--nme", "A"}), "--nme: no such option; muster receptionist --help lists the options");
   EXPECT_THAT(refusal_of({"register", "a", "b"}), HasSubstr("commands come on standard input"));
   EXPECT_THAT(refusal_of({"--name"}), HasSubstr("muster receptionist --help shows what is allowed"));
 }
 
-TEST(receptionist_command_line, explains_commands_and_how_to_begin) {
+TEST(receptionist_command_line, the_help_lists_commands_and_an_example) {
   EXPECT_EQ(parse({"--help"}).requested, action::show_help);
   EXPECT_EQ(parse({"-v"}).requested, action::show_version);
   const std::string text = receptionist_help("muster receptionist");

@@ -6,16 +6,17 @@ namespace muster::config {
 namespace {
 
 constexpr const char* registry_description =
-    "Runs one replica of the registry: it answers locate requests of Ice clients, takes registrations of Ice servers, "
-    "and keeps both durable and replicated. The replica named Master (the default) is the master; any other name makes "
-    "a slave, which follows the master that it finds through Ice.Default.Locator (or the plug-in IceLocatorDiscovery).";
+    "Runs one replica of the registry. A replica answers the locate requests of Ice clients, and accepts the "
+    "registrations of Ice servers. Its data is stored on disk and replicated. The replica named Master (the default) "
+    "is the master. A replica with any other name is a slave, which finds the master through Ice.Default.Locator (or "
+    "the plug-in IceLocatorDiscovery).";
 
 constexpr const char* registry_footer = R"(
 PROPERTIES
-  Every property of Ice, IceGrid.Registry and Muster.Registry can be given as --Name=Value
-  or in a file named by --Ice.Config=FILE (the environment variable ICE_CONFIG likewise);
-  the command line takes precedence. --list-properties prints all of them, with defaults.
-  Required are the three endpoints and the database:
+  Give any Ice, IceGrid.Registry or Muster.Registry property as --Name=Value, or in a file.
+  Name the file with --Ice.Config=FILE or the environment variable ICE_CONFIG. The command
+  line overrides the file. --list-properties prints all properties with their defaults.
+  These four are required:
     IceGrid.Registry.Client.Endpoints     for clients and admin tools
     IceGrid.Registry.Server.Endpoints     for servers, which register here
     IceGrid.Registry.Internal.Endpoints   for other replicas and nodes
@@ -38,15 +39,15 @@ EXAMPLES
         --IceGrid.Registry.LMDB.Path=replica1
 
   If the master is lost, stop the slave and start it again without ReplicaName. Keep
-  Ice.Default.Locator, so that it can check whether another replica has more changes. It
-  continues as master with all acknowledged changes.
+  Ice.Default.Locator, so that the new master can check whether another replica has more
+  changes. The new master continues with all acknowledged changes.
 
-  A client then needs one line, which names all replicas:
+  A client needs only one property, which lists all replicas:
     Ice.Default.Locator=MusterGrid/Locator:tcp -h localhost -p 4061:tcp -h localhost -p 4062
 
 EXIT STATUS
-  0 stopped as asked; 1 an option or the configuration was refused (one line on standard error says
-  which, its value and what is allowed), or the start, its history or the storage failed.
+  0 stopped on request; 1 an option or a property is invalid, the start failed, the replica's history
+  conflicts with that of another replica, or the storage failed. One line on standard error says why.
 )";
 
 }  // namespace

@@ -11,10 +11,10 @@
 
 namespace muster::config {
 
-/// The options of icegridregistry for a daemon.
+/// The options for running as a daemon. They are the same as those of icegridregistry.
 struct daemon_request {
   bool wanted{};             ///< --daemon
-  std::string pid_file;      ///< --pidfile; relative to the directory of the command
+  std::string pid_file;      ///< --pidfile; relative to the directory in which the command was started
   bool keeps_descriptors{};  ///< --noclose
   bool keeps_directory{};    ///< --nochdir
 };
@@ -24,7 +24,7 @@ struct registry_command_line {
   enum class action { run, show_help, show_version, list_properties };
 
   action requested{action::run};
-  /// `--Name=Value`, in order. Like in Ice, `--Name` alone means 1. These properties take precedence over those in
+  /// `--Name=Value`, in order. As in Ice, `--Name` alone means 1. These properties take precedence over those in
   /// configuration files, which `Ice.Config` may name.
   std::vector<std::pair<std::string, std::string>> properties;
   start_options start;

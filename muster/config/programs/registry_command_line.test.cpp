@@ -50,7 +50,7 @@ TEST(registry_command_line, takes_the_replica_to_copy_from_in_both_forms) {
   EXPECT_THAT(refusal_of({"--initdb-from-replica"}), HasSubstr("--initdb-from-replica"));
 }
 
-TEST(registry_command_line, tells_a_daemon_from_a_process_on_a_terminal) {
+TEST(registry_command_line, daemon_options_need_the_daemon_flag) {
   EXPECT_TRUE(parse({"--daemon"})->start.leaves_directory);
   EXPECT_TRUE(parse({"--daemon"})->start.closes_descriptors);
   EXPECT_EQ(refusal_of({"--pidfile", "x"}), "--pidfile: allowed only together with --daemon");
@@ -58,7 +58,7 @@ TEST(registry_command_line, tells_a_daemon_from_a_process_on_a_terminal) {
   EXPECT_EQ(refusal_of({"--nochdir"}), "--nochdir: allowed only together with --daemon");
 }
 
-TEST(registry_command_line, shows_help_and_version_whatever_else_is_asked) {
+TEST(registry_command_line, help_and_version_take_precedence_over_other_options) {
   EXPECT_EQ(parse({"-h", "--nochdir"})->requested, action::show_help);
   EXPECT_EQ(parse({"--help"})->requested, action::show_help);
   EXPECT_EQ(parse({"-v"})->requested, action::show_version);
@@ -66,14 +66,14 @@ TEST(registry_command_line, shows_help_and_version_whatever_else_is_asked) {
   EXPECT_EQ(parse({"--list-properties"})->requested, action::list_properties);
 }
 
-TEST(registry_command_line, refuses_what_it_does_not_know) {
+TEST(registry_command_line, refuses_unknown_arguments) {
   EXPECT_EQ(refusal_of({"--forse"}), "--forse: no such option; muster registry --help lists the options");
   EXPECT_EQ(refusal_of({"-x"}), "-x: no such option; muster registry --help lists the options");
   EXPECT_THAT(refusal_of({"--Ice.Config", "grid.cfg"}), HasSubstr("grid.cfg: not expected here"));
   EXPECT_THAT(refusal_of({"--nowarn=maybe"}), HasSubstr("muster registry --help shows what is allowed"));
 }
 
-TEST(registry_command_line, helps_with_each_option_and_an_example) {
+TEST(registry_command_line, the_help_lists_each_option_and_an_example) {
   const std::string help = registry_help("icegridregistry");
   for (const char* option : {"--help", "--version", "--nowarn", "--readonly", "--initdb-from-replica NAME", "--force",
                              "--daemon", "--pidfile FILE", "--noclose", "--nochdir", "--Ice.Config=FILE"}) {

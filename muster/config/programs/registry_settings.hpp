@@ -17,7 +17,7 @@ namespace muster::config {
 /// The name of every master. As in IceGrid, a slave cannot have it.
 inline constexpr std::string_view name_of_masters = "Master";
 
-/// Endpoints in Ice's form, which has been checked. An empty endpoint is not opened.
+/// Endpoints in Ice's syntax, already validated. An adapter with an empty string is not opened.
 struct endpoint_settings {
   std::string client;                 ///< IceGrid.Registry.Client.Endpoints; never empty
   std::string server;                 ///< IceGrid.Registry.Server.Endpoints; never empty
@@ -28,20 +28,20 @@ struct endpoint_settings {
 };
 
 struct database_settings {
-  std::string path;  ///< as configured, so possibly relative to the working directory; may not exist yet
+  std::string path;  ///< as configured: it may be relative, and the directory may not exist yet
   std::uint64_t map_bytes{};
   std::uint64_t map_bytes_max{};        ///< the map grows automatically up to this size; at least `map_bytes`
-  unsigned map_warn_percent{};          ///< the used part of `map_bytes_max` that causes a warning
+  unsigned map_warn_percent{};          ///< a warning is logged when this much of the map is used
   std::uint64_t event_log_bytes_max{};  ///< zero: no event log
   friend bool operator==(const database_settings&, const database_settings&) = default;
 };
 
 struct session_settings {
-  std::optional<std::chrono::seconds> session_timeout;  ///< without it, sessions end only with their connection
+  std::optional<std::chrono::seconds> session_timeout;  ///< if unset, sessions end only with their connection
   std::chrono::seconds node_session_timeout{};          ///< zero: sessions end only with their connection
   std::chrono::seconds replica_session_timeout{};
   std::size_t sessions_max{};
-  bool filters_clients{};  ///< at their Glacier2 routers
+  bool filters_clients{};  ///< set filters for client sessions at their Glacier2 routers
   bool filters_administrators{};
   std::size_t observer_queue_max{};
   std::chrono::milliseconds observer_timeout{};
@@ -83,23 +83,23 @@ struct trace_settings {
 struct locator_settings {
   std::string default_locator;   ///< Ice.Default.Locator
   bool uses_discovery_plugin{};  ///< IceLocatorDiscovery is loaded
-  std::string
-      discovery_instance;  ///< IceLocatorDiscovery.InstanceName, else IceGrid.InstanceName, as given; may be empty
+  /// IceLocatorDiscovery.InstanceName, or IceGrid.InstanceName if that is not set. Empty if neither is set.
+  std::string discovery_instance;
   friend bool operator==(const locator_settings&, const locator_settings&) = default;
 };
 
 struct replication_settings {
-  std::chrono::milliseconds acknowledge_timeout{};  ///< a slave that needs longer is no longer active
+  std::chrono::milliseconds acknowledge_timeout{};  ///< a slave that takes longer becomes inactive
   std::chrono::milliseconds heartbeat_interval{};
-  std::chrono::milliseconds
-      master_silence_timeout{};                   ///< a slave gives a silent master up; at most ReplicaSessionTimeout
-  std::chrono::milliseconds discovery_timeout{};  ///< how long a start or a search waits for other replicas
+  /// A slave searches for another master when its master is silent for this time. At most ReplicaSessionTimeout.
+  std::chrono::milliseconds master_silence_timeout{};
+  std::chrono::milliseconds discovery_timeout{};  ///< how long a replica waits for the answers of the others
   std::size_t active_slaves_min{};                ///< the master refuses changes while fewer slaves are active
   std::size_t slaves_max{};
   std::uint64_t log_changes_max{};  ///< changes kept for catch-up
   std::uint64_t log_bytes_max{};
   std::uint64_t snapshot_chunk_bytes{};
-  std::uint64_t in_flight_bytes_max{};  ///< passed to the transport for one peer, but not sent yet
+  std::uint64_t in_flight_bytes_max{};  ///< bytes that may wait to be sent to one peer
   std::size_t batch_changes_max{};      ///< changes in one commit
   friend bool operator==(const replication_settings&, const replication_settings&) = default;
 };
@@ -108,7 +108,7 @@ struct request_settings {
   std::chrono::milliseconds probe_timeout{};     ///< for addObject, which asks the object for its type
   std::chrono::milliseconds verifier_timeout{};  ///< for permissions verifiers that are Ice objects
   std::chrono::milliseconds forward_timeout{};   ///< for registrations that a slave forwards to the master
-  std::size_t changes_waiting_max{};             ///< the registry refuses further changes at once
+  std::size_t changes_waiting_max{};             ///< the registry refuses further changes immediately
   friend bool operator==(const request_settings&, const request_settings&) = default;
 };
 
@@ -127,13 +127,13 @@ struct log_settings {
   std::string program;             ///< Ice.ProgramName, or "muster"
   std::uint64_t file_bytes_max{};  ///< 0: the file is never archived
   std::size_t archives_max{};      ///< 0: all are kept
-  int syslog_facility{1};          ///< the number of RFC 5424
+  int syslog_facility{1};          ///< the facility's number in RFC 5424
   std::string output_file{};       ///< Ice.StdOut
   std::string error_file{};        ///< Ice.StdErr
   friend bool operator==(const log_settings&, const log_settings&) = default;
 };
 
-/// Options of the command line for one start.
+/// Command-line options that affect only this start of the process.
 struct start_options {
   bool warns_of_security{true};  ///< false: --nowarn
   bool read_only{};
@@ -144,7 +144,7 @@ struct start_options {
   friend bool operator==(const start_options&, const start_options&) = default;
 };
 
-/// All settings of a replica: plain values, validated and with defaults.
+/// All settings of a replica, validated and with the defaults filled in.
 struct registry_settings {
   std::string instance_name;
   std::string replica_name;
@@ -172,23 +172,23 @@ struct registry_settings {
   friend bool operator==(const registry_settings&, const registry_settings&) = default;
 };
 
-/// Settings with warnings for the operator that do not prevent the start. Each warning is one sentence, which names the
-/// property and its effect.
+/// The settings, and warnings for the operator. A warning does not prevent the start. Each warning is one sentence,
+/// which names the property and its effect.
 struct settings_with_warnings {
   registry_settings settings;
   std::vector<std::string> warnings;
 };
 
-/// Reads the log settings of any verb, such as Muster.Log.Level and Ice.LogFile. `invalid_argument` as below.
+/// Reads the log settings, such as Muster.Log.Level and Ice.LogFile, for any verb. An invalid value gives the same
+/// error as in `read_registry_settings`.
 [[nodiscard]] result<log_settings> read_log_settings(const property_map& properties);
 
 /// Validates all properties of the registry before anything is opened.
 ///
 /// - An invalid value: `invalid_argument`, with one line that names the property, its value and the allowed values.
-/// - An unknown name below `IceGrid.` or `Muster.`: `invalid_argument`, with the most similar known name. A warning
-/// would
-///   not be enough, because the misspelt property may be one for security.
-/// - A property of Ice 3.7 that is not supported yet: `unsupported` if it would be unsafe to ignore it, else a warning.
+/// - An unknown name below `IceGrid.` or `Muster.`: `invalid_argument`, with the most similar known name.
+///   A warning would not be enough, because the misspelt property may be a security setting.
+/// - A property of Ice 3.7 that has no effect in Muster: a warning.
 /// - Properties of other subsystems (`Ice.`, `IceSSL.`, `IceGrid.Node.` …) are ignored unless the registry needs them.
 [[nodiscard]] result<settings_with_warnings> read_registry_settings(const property_map& properties,
                                                                     const start_options& start = {});

@@ -62,7 +62,7 @@ std::string refusal_of(const property_map& properties, const start_options& star
 
 // The two examples in the chapter "Registry Replication" of Ice's manual, unchanged.
 
-TEST(registry_settings, take_the_manuals_sample_of_a_master) {
+TEST(registry_settings, accept_the_master_example_of_the_ice_manual) {
   const registry_settings settings = settings_of(properties_of(R"(IceGrid.Registry.Client.Endpoints=default -p 12000
 IceGrid.Registry.Server.Endpoints=default
 IceGrid.Registry.Internal.Endpoints=default
@@ -76,7 +76,7 @@ IceGrid.Registry.LMDB.Path=db/master
   EXPECT_EQ(settings.database.path, "db/master");
 }
 
-TEST(registry_settings, take_the_manuals_sample_of_a_slave) {
+TEST(registry_settings, accept_the_slave_example_of_the_ice_manual) {
   const registry_settings settings = settings_of(properties_of(R"(Ice.Default.Locator=IceGrid/Locator:default -p 12000
 IceGrid.Registry.Client.Endpoints=default -p 12001
 IceGrid.Registry.Server.Endpoints=default
@@ -90,7 +90,7 @@ IceGrid.Registry.ReplicaName=Replica1
   EXPECT_EQ(settings.locator.default_locator, "IceGrid/Locator:default -p 12000");
 }
 
-TEST(registry_settings, take_those_samples_with_tcp_and_the_registered_port) {
+TEST(registry_settings, accept_the_examples_with_tcp_and_port_4061) {
   EXPECT_TRUE(settings_of(properties_of(R"(IceGrid.Registry.Client.Endpoints=tcp -p 4061
 IceGrid.Registry.Server.Endpoints=tcp
 IceGrid.Registry.Internal.Endpoints=tcp
@@ -154,7 +154,7 @@ TEST(registry_settings, let_every_supported_property_have_an_effect) {
 
 // Names.
 
-TEST(registry_settings, refuse_a_misspelt_name_and_tell_the_nearest) {
+TEST(registry_settings, refuse_a_misspelt_name_and_suggest_the_nearest) {
   EXPECT_EQ(
       refusal_of(master_with("IceGrid.Registry.DynamicRegistraton=1")),
       "IceGrid.Registry.DynamicRegistraton: no such property; did you mean IceGrid.Registry.DynamicRegistration?");
@@ -166,18 +166,18 @@ TEST(registry_settings, refuse_a_misspelt_name_and_tell_the_nearest) {
             "IceGrid.Registry.Client.Endpoint: no such property; did you mean IceGrid.Registry.Client.Endpoints?");
 }
 
-TEST(registry_settings, refuse_a_name_that_nothing_comes_near) {
+TEST(registry_settings, refuse_an_unknown_name_without_a_similar_one) {
   EXPECT_EQ(refusal_of(master_with("Muster.Xyz=1")),
             "Muster.Xyz: no such property; muster registry --list-properties shows the known ones");
 }
 
-TEST(registry_settings, leave_properties_of_other_subsystems_alone) {
+TEST(registry_settings, ignore_properties_of_other_subsystems) {
   EXPECT_THAT(warnings_of(master_with("IceSSL.Nonsense=1\nIceMX.Metrics.Debug.GroupBy=id\nApp.Level=high\nIceGridAdmin."
                                       "Username=x\nIce.ThreadPool.Server.Size=4")),
               IsEmpty());
 }
 
-TEST(registry_settings, pass_on_what_ice_itself_reads_of_the_registrys_adapters) {
+TEST(registry_settings, accept_the_adapter_properties_that_ice_reads) {
   EXPECT_THAT(warnings_of(master_with("IceGrid.Registry.Client.ThreadPool.Size=2\n"
                                       "IceGrid.Registry.Client.PublishedEndpoints=tcp -h example.org -p 4061\n"
                                       "IceGrid.Registry.Internal.ACM.Timeout=60\n"
@@ -189,7 +189,7 @@ TEST(registry_settings, pass_on_what_ice_itself_reads_of_the_registrys_adapters)
               HasSubstr("IceGrid.Registry.Client.ThreadPool.Size=many: allowed is a whole number"));
 }
 
-TEST(registry_settings, warn_by_name_of_what_has_no_effect) {
+TEST(registry_settings, warn_about_each_property_without_effect) {
   EXPECT_THAT(warnings_of(master_with("IceGrid.Registry.Trace.Patch=1")),
               ElementsAre(HasSubstr("IceGrid.Registry.Trace.Patch=1 has no effect. ")));
   EXPECT_THAT(warnings_of(master_with("IceGrid.Registry.Client.AdapterId=Mine")),
@@ -208,7 +208,7 @@ TEST(registry_settings, name_the_replacement_of_the_obsolete_database_property) 
   EXPECT_THAT(refusal_of(properties), HasSubstr("IceGrid.Registry.Data=/old belongs to Ice before 3.7"));
 }
 
-TEST(registry_settings, take_an_empty_value_for_none) {
+TEST(registry_settings, treat_an_empty_value_as_unset) {
   EXPECT_EQ(settings_of(master_with("IceGrid.Registry.SessionTimeout=")).sessions.session_timeout, 30s);
   EXPECT_THAT(refusal_of(master_with("IceGrid.Registry.LMDB.Path=")),
               HasSubstr("IceGrid.Registry.LMDB.Path is not set"));
@@ -244,18 +244,18 @@ TEST(registry_settings, let_sessions_last_as_long_as_their_connection_when_the_t
   EXPECT_FALSE(settings_of(master_with("IceGrid.Registry.SessionTimeout=-1")).sessions.session_timeout);
 }
 
-TEST(registry_settings, take_a_map_size_that_is_not_above_zero_for_the_default) {
+TEST(registry_settings, use_the_default_map_size_for_zero) {
   EXPECT_EQ(settings_of(master_with("IceGrid.Registry.LMDB.MapSize=0")).database.map_bytes, std::uint64_t{100} << 20U);
 }
 
-TEST(registry_settings, let_the_map_grow_at_least_to_its_first_size) {
+TEST(registry_settings, keep_the_map_limit_at_or_above_the_initial_size) {
   const auto settings = settings_of(master_with("IceGrid.Registry.LMDB.MapSize=20000"));
   EXPECT_EQ(settings.database.map_bytes_max, std::uint64_t{20000} << 20U);
   EXPECT_THAT(refusal_of(master_with("IceGrid.Registry.LMDB.MapSize=200\nMuster.Registry.LMDB.MapSizeMax=100")),
               HasSubstr("Muster.Registry.LMDB.MapSizeMax=100: allowed is a value not below"));
 }
 
-TEST(registry_settings, open_http_on_loopback_unless_told_otherwise) {
+TEST(registry_settings, open_http_on_loopback_by_default) {
   EXPECT_EQ(settings_of(master_with("Muster.Registry.Http.Endpoint=9100")).http->host, "127.0.0.1");
   EXPECT_EQ(settings_of(master_with("Muster.Registry.Http.Endpoint=:9100")).http->host, "127.0.0.1");
   EXPECT_EQ(settings_of(master_with("Muster.Registry.Http.Endpoint=0.0.0.0:9100")).http->host, "0.0.0.0");
@@ -263,7 +263,7 @@ TEST(registry_settings, open_http_on_loopback_unless_told_otherwise) {
   EXPECT_EQ(settings_of(master_with("Muster.Registry.Http.Endpoint=[::1]:9100")).http->port, 9100);
 }
 
-TEST(registry_settings, make_the_discovery_endpoint_of_its_parts) {
+TEST(registry_settings, build_the_discovery_endpoint_from_address_port_and_interface) {
   EXPECT_EQ(
       settings_of(master_with("IceGrid.Registry.Discovery.Port=5000\nIceGrid.Registry.Discovery.Interface=127.0.0.1"))
           .discovery.endpoints,
@@ -283,7 +283,7 @@ TEST(registry_settings, refuse_a_slave_that_cannot_find_a_master) {
   EXPECT_THAT(refusal_of(slave_with("Ice.Default.Locator=IceGrid/Locator:tpc -p 1")), HasSubstr("tpc is no transport"));
 }
 
-TEST(registry_settings, take_a_slave_that_discovers_its_locator) {
+TEST(registry_settings, accept_a_slave_that_discovers_its_locator) {
   const auto settings =
       settings_of(slave_with("Ice.Plugin.IceLocatorDiscovery=IceLocatorDiscovery:createIceLocatorDiscovery\n"
                              "IceLocatorDiscovery.InstanceName=Shop"));
@@ -293,13 +293,13 @@ TEST(registry_settings, take_a_slave_that_discovers_its_locator) {
   EXPECT_THAT(refusal_of(slave_with("Ice.Plugin.IceLocatorDiscovery=0")), HasSubstr("Ice.Default.Locator is not set"));
 }
 
-TEST(registry_settings, know_the_facilities_of_syslog) {
+TEST(registry_settings, translate_syslog_facilities_to_numbers) {
   EXPECT_EQ(settings_of(master_with("Ice.UseSyslog=1")).log.syslog_facility, 1);
   EXPECT_EQ(settings_of(master_with("Ice.SyslogFacility=LOG_DAEMON")).log.syslog_facility, 3);
   EXPECT_EQ(settings_of(master_with("Ice.SyslogFacility=LOG_LOCAL7")).log.syslog_facility, 23);
 }
 
-TEST(registry_settings, take_the_instance_name_from_where_ice_takes_it) {
+TEST(registry_settings, derive_the_instance_name_as_ice_does) {
   const std::string locator = "Ice.Default.Locator=Shop/Locator:tcp -h localhost -p 1\n";
   EXPECT_EQ(settings_of(slave_with(locator)).instance_name, "Shop");
   EXPECT_EQ(settings_of(master_with("IceLocatorDiscovery.InstanceName=A")).instance_name, "A");
@@ -314,7 +314,7 @@ TEST(registry_settings, warn_of_a_slave_that_is_named_almost_like_the_master) {
               ElementsAre(HasSubstr("only the one named exactly Master is the master")));
 }
 
-TEST(registry_settings, look_at_where_ice_lets_its_own_administration_in) {
+TEST(registry_settings, check_ice_admin_endpoints) {
   EXPECT_EQ(refusal_of(master_with("Ice.Admin.Endpoints=tcp -p abc")),
             "Ice.Admin.Endpoints=tcp -p abc: -p abc: allowed is a port from 0 (any free one) to 65535; allowed is Ice "
             "endpoints such as tcp -h host -p 4061, several separated by ':'");
@@ -330,13 +330,13 @@ TEST(registry_settings, refuse_a_locator_identity_that_no_replica_serves) {
   EXPECT_EQ(settings_of(slave_with("Ice.Default.Locator=IceGrid/Locator-Other:tcp -p 1")).replica_name, "Replica1");
 }
 
-TEST(registry_settings, refuse_endpoints_that_can_answer_nothing) {
+TEST(registry_settings, refuse_endpoints_that_are_all_udp) {
   EXPECT_EQ(refusal_of(master_with("IceGrid.Registry.Server.Endpoints=udp -h localhost -p 1")),
             "IceGrid.Registry.Server.Endpoints=udp -h localhost -p 1: udp cannot carry replies; allowed is at least "
             "one endpoint with tcp, ssl, ws or wss");
 }
 
-TEST(registry_settings, refuse_values_of_ice_that_no_endpoint_or_message_can_have) {
+TEST(registry_settings, refuse_an_invalid_protocol_message_size_or_proxy_option) {
   EXPECT_EQ(refusal_of(master_with("Ice.Default.Protocol=tpc")),
             "Ice.Default.Protocol=tpc: allowed are tcp, ssl, ws, wss");
   EXPECT_THAT(
@@ -353,7 +353,7 @@ TEST(registry_settings, refuse_values_of_ice_that_no_endpoint_or_message_can_hav
               HasSubstr("IceGrid.Registry.Client.ProxyOptions=-q: '-q' stands where an option of a proxy is expected"));
 }
 
-TEST(registry_settings, refuse_options_of_a_masters_start_on_a_slave) {
+TEST(registry_settings, refuse_start_options_that_do_not_apply) {
   const property_map slave = slave_with("Ice.Default.Locator=IceGrid/Locator:tcp -h localhost -p 1");
   EXPECT_THAT(refusal_of(slave, {.read_only = true}), HasSubstr("--readonly: replica Replica1 is a slave"));
   EXPECT_THAT(refusal_of(slave, {.force = true}), HasSubstr("--force: replica Replica1 is a slave"));
@@ -362,7 +362,7 @@ TEST(registry_settings, refuse_options_of_a_masters_start_on_a_slave) {
               HasSubstr("Ice.Default.Locator has to be set"));
 }
 
-TEST(registry_settings, refuse_heartbeats_too_rare_for_the_sessions_they_keep) {
+TEST(registry_settings, refuse_a_heartbeat_interval_above_half_the_silence_timeout) {
   EXPECT_THAT(refusal_of(master_with("Muster.Registry.MasterSilenceTimeout=999")),
               HasSubstr("Muster.Registry.HeartbeatInterval=500: allowed is at most half of 999 ms"));
   EXPECT_THAT(
@@ -370,14 +370,14 @@ TEST(registry_settings, refuse_heartbeats_too_rare_for_the_sessions_they_keep) {
       HasSubstr("Muster.Registry.HeartbeatInterval=600: allowed is at most half of 1000 ms"));
 }
 
-TEST(registry_settings, say_where_the_log_goes) {
+TEST(registry_settings, select_the_log_target) {
   EXPECT_EQ(settings_of(master_with("")).log.target, log_target::standard_error);
   EXPECT_EQ(settings_of(master_with("Ice.LogFile=/tmp/x.log")).log.target, log_target::file);
   EXPECT_EQ(settings_of(master_with("Ice.UseSyslog=1")).log.target, log_target::syslog);
   EXPECT_EQ(settings_of(master_with("Ice.UseSystemdJournal=1")).log.target, log_target::journal);
 }
 
-TEST(registry_settings, tell_a_daemon_where_its_relative_paths_and_its_log_go) {
+TEST(registry_settings, warn_about_relative_paths_and_a_lost_log_in_a_daemon) {
   const auto warnings = warnings_of(master_with("IceGrid.Registry.LMDB.Path=db/master"),
                                     {.leaves_directory = true, .closes_descriptors = true});
   EXPECT_THAT(warnings, ElementsAre(HasSubstr("so the database is /db/master"), HasSubstr("the log is lost")));
@@ -393,7 +393,7 @@ TEST(registry_settings, refuse_one_port_for_two_endpoints) {
             "tcp -h b -p 4061");
 }
 
-TEST(registry_settings, warn_of_a_null_verifier_that_another_instance_has) {
+TEST(registry_settings, warn_about_a_null_verifier_of_another_instance) {
   EXPECT_THAT(warnings_of(master_with("IceGrid.InstanceName=H\n"
                                       "IceGrid.Registry.AdminPermissionsVerifier=Foo/NullPermissionsVerifier")),
               Contains(HasSubstr("which has H/NullPermissionsVerifier")));
@@ -401,7 +401,7 @@ TEST(registry_settings, warn_of_a_null_verifier_that_another_instance_has) {
 
 // Access.
 
-TEST(registry_settings, warn_of_endpoints_open_to_strangers_unless_told_not_to) {
+TEST(registry_settings, warn_about_unprotected_endpoints_except_with_nowarn) {
   const property_map open = master_with(R"(IceGrid.Registry.Client.Endpoints=tcp -p 4061
 IceGrid.Registry.Server.Endpoints=tcp
 IceGrid.Registry.Internal.Endpoints=tcp
@@ -423,7 +423,7 @@ TEST(registry_settings, do_not_warn_of_endpoints_that_ice_puts_on_loopback) {
               IsEmpty());
 }
 
-RC_GTEST_PROP(registry_settings, never_break_on_odd_names_and_values,
+RC_GTEST_PROP(registry_settings, any_name_and_value_is_accepted_or_refused_with_a_message,
               (const std::string& name, const std::string& value)) {
   property_map properties = master_with("");
   properties["IceGrid.Registry." + name] = value;

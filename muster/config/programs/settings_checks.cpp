@@ -11,7 +11,8 @@
 namespace muster::config {
 namespace {
 
-/// Configurations for older versions of Ice have the path under another name.
+/// Requires the path of the database. Configurations for older versions of Ice set it under another name, and get a
+/// special message.
 result<void> require_database(const property_map& properties, const registry_settings& settings) {
   if (settings.database.path.empty() && properties.contains("IceGrid.Registry.Data")) {
     return fail(errc::invalid_argument,
@@ -31,8 +32,8 @@ result<void> check_locator(const registry_settings& settings) {
   if (settings.is_master() || has_locator || locator.uses_discovery_plugin) return {};
   return fail(errc::invalid_argument,
               "Ice.Default.Locator is not set: replica {} is a slave (IceGrid.Registry.ReplicaName is not Master) and "
-              "finds its master there; set it to <instance>/Locator:<endpoints of the replicas>, or load the plug-in "
-              "IceLocatorDiscovery",
+              "needs it to find the master; set it to <instance>/Locator:<endpoints of the replicas>, or load the "
+              "plug-in IceLocatorDiscovery",
               settings.replica_name);
 }
 
@@ -70,11 +71,11 @@ result<void> check_numbers(const registry_settings& settings) {
   const auto heartbeat = settings.replication.heartbeat_interval;
   const auto silence = settings.replication.master_silence_timeout;
   if (2 * heartbeat > silence) {
-    return fail(
-        errc::invalid_argument,
-        "Muster.Registry.HeartbeatInterval={}: allowed is at most half of {} ms, after which a silent replica is "
-        "given up (the less of Muster.Registry.MasterSilenceTimeout and IceGrid.Registry.ReplicaSessionTimeout)",
-        heartbeat.count(), silence.count());
+    return fail(errc::invalid_argument,
+                "Muster.Registry.HeartbeatInterval={}: allowed is at most half of {} ms, the time after which a silent "
+                "replica counts as lost (the smaller of Muster.Registry.MasterSilenceTimeout and "
+                "IceGrid.Registry.ReplicaSessionTimeout)",
+                heartbeat.count(), silence.count());
   }
   if (settings.replication.active_slaves_min > settings.replication.slaves_max) {
     return fail(errc::invalid_argument,
@@ -109,20 +110,19 @@ result<void> check_answering(std::string_view name, const std::string& text) {
               text, "tcp, ssl, ws or wss");
 }
 
-/// Checks Ice's own properties: the default protocol of the endpoints, and the message size, which must be large enough
-/// for a replica that copies another one's data.
-result<void> check_of_ice(const property_map& properties, bool copies) {
+/// Checks Ice.Default.Protocol and Ice.MessageSizeMax. The message size has a minimum only if `copies_data` is set,
+/// which means that this replica receives the data of another replica.
+result<void> check_ice_properties(const property_map& properties, bool copies_data) {
   if (auto known = check_default_protocol(properties); !known) return known;
   const std::string largest = value_of(properties, "Ice.MessageSizeMax");
   constexpr std::int64_t least_kb = 512;
   const auto kb = parse_integer(largest);
-  if (copies && kb && *kb > 0 && *kb < least_kb) {
-    return fail(
-        errc::invalid_argument,
-        "Ice.MessageSizeMax={}: replicas send each other messages of up to 320 KB; allowed on a slave, and with "
-        "--initdb-from-replica, is 0 (no bound), or {} and more (of clients alone: "
-        "IceGrid.Registry.Client.MessageSizeMax)",
-        largest, least_kb);
+  if (copies_data && kb && *kb > 0 && *kb < least_kb) {
+    return fail(errc::invalid_argument,
+                "Ice.MessageSizeMax={}: replicas send each other messages of up to 320 KB; allowed on a slave, and "
+                "with --initdb-from-replica, is 0 (no bound), or {} and more (to limit only the messages of clients, "
+                "set IceGrid.Registry.Client.MessageSizeMax)",
+                largest, least_kb);
   }
   return {};
 }
@@ -205,8 +205,8 @@ result<void> check_settings(const property_map& properties, const registry_setti
   if (auto allowed = check_start(settings); !allowed) return allowed;
   if (auto fitting = check_numbers(settings); !fitting) return fitting;
   if (auto readable = check_process_administration(properties); !readable) return readable;
-  const bool copies = !settings.is_master() || settings.start.initialise_from_replica;
-  if (auto usable = check_of_ice(properties, copies); !usable) return usable;
+  const bool copies_data = !settings.is_master() || settings.start.initialise_from_replica;
+  if (auto usable = check_ice_properties(properties, copies_data); !usable) return usable;
   return check_discovery(settings.discovery);
 }
 
@@ -238,8 +238,8 @@ void warn_of_odd_settings(const property_map& properties, const registry_setting
         continue;
       }
       warnings.push_back(
-          fmt::format("the permissions verifier {} is not built into this registry, which has {}/{}: no user gets a "
-                      "session unless a server registers the verifier",
+          fmt::format("the permissions verifier {} is not built into this registry, which has {}/{} instead; no user "
+                      "gets a session unless a server registers the verifier",
                       verifier, settings.instance_name, proxy->name));
     }
   }

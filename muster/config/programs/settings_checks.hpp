@@ -7,12 +7,12 @@
 #include "muster/config/programs/registry_settings.hpp"
 #include "muster/config/property_map.hpp"
 
-// Checks whether the settings are consistent with each other. Parts of read_registry_settings.
+// These functions check that the settings are consistent with each other. read_registry_settings calls them.
 
 namespace muster::config {
 
-/// Sets `instance_name` if no property does: to IceLocatorDiscovery.InstanceName, else to the category of the default
-/// locator, else to `IceGrid`. A slave must have the instance name of its locator, because clients look it up there.
+/// If IceGrid.InstanceName is not set, sets `instance_name` to its default; see `instance_name_of`. On a slave the name
+/// must equal the category of the default locator, because clients look up the slave's objects under that category.
 [[nodiscard]] result<void> complete_instance_name(registry_settings& settings);
 
 /// Refuses missing required values, and values that contradict each other.

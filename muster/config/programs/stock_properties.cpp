@@ -20,7 +20,7 @@ void remove_from_load_order(property_map& properties, std::string_view plugin) {
   }
 }
 
-/// Returns whether the plug-in was there, under any name.
+/// Removes the plug-in Glacier2CryptPermissionsVerifier under any name. Returns whether it was configured.
 bool remove_crypt_plugin(property_map& properties) {
   constexpr std::string_view prefix = "Ice.Plugin.";
   std::vector<std::string> found;
@@ -45,20 +45,21 @@ void replace_crypt_plugin(property_map& properties, std::vector<std::string>& wa
   const auto uses_passwords = [&](const char* kind) {
     return properties.contains(passwords(kind)) && !properties.contains(verifier(kind));
   };
-  // A stock registry also loads the plug-in by itself, for its own password files.
+  // A stock registry loads the plug-in implicitly if it has a password file, so the plug-in's properties apply then
+  // too.
   if (!remove_crypt_plugin(properties) && !uses_passwords("") && !uses_passwords("Admin")) return;
-  const auto drop = [&](const std::string& loser, const std::string& winner) {
-    if (properties.erase(loser) != 0) {
-      warnings.push_back(fmt::format("{} has no effect, because {} is set", loser, winner));
+  const auto drop = [&](const std::string& ignored, const std::string& effective) {
+    if (properties.erase(ignored) != 0) {
+      warnings.push_back(fmt::format("{} has no effect, because {} is set", ignored, effective));
     }
   };
   for (const char* kind : {"", "Admin"}) {
-    const std::string of_plugin = "Glacier2CryptPermissionsVerifier." + verifier(kind);
-    if (uses_passwords(kind)) drop(of_plugin, passwords(kind));
-    const auto file = properties.extract(of_plugin);
+    const std::string plugin_property = "Glacier2CryptPermissionsVerifier." + verifier(kind);
+    if (uses_passwords(kind)) drop(plugin_property, passwords(kind));
+    const auto file = properties.extract(plugin_property);
     if (!file) continue;
-    drop(verifier(kind), of_plugin);
-    drop(passwords(kind), of_plugin);
+    drop(verifier(kind), plugin_property);
+    drop(passwords(kind), plugin_property);
     properties[passwords(kind)] = file.mapped();
   }
 }

@@ -14,11 +14,13 @@ inline constexpr std::string_view default_instance_name = "IceGrid";
 /// Replaces the plug-in Glacier2CryptPermissionsVerifier and its properties by the registry's own password files.
 void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings);
 
-/// The category of the default locator, if the properties are those of a master without an instance name and the
-/// category is not the default name. The database decides between the two.
+/// For a master without an instance name, returns the category of its default locator. Returns nullopt in all other
+/// cases, and if the category is the default name. The caller reads the database to choose between this category and
+/// the default name.
 [[nodiscard]] std::optional<std::string> name_suggested_by_locator(const property_map& properties);
 
-/// Sets the instance name. Verifiers `IceGrid/Null…Verifier` then mean the built-in ones of this instance.
+/// Sets the instance name. Also rewrites proxies of the form `IceGrid/Null…Verifier` to the built-in verifiers of this
+/// instance.
 void set_instance_name(property_map& properties, const std::string& name);
 
 }  // namespace muster::config

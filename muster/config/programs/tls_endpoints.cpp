@@ -10,7 +10,7 @@
 namespace muster::config {
 namespace {
 
-/// Empty if a handshake can succeed.
+/// Returns why no TLS handshake can succeed with these properties, or an empty string if one can.
 std::string_view handshake_obstacle(const property_map& properties) {
   const std::string ciphers = value_of(properties, "IceSSL.Ciphers");
   for (const char* anonymous : {"ADH", "AECDH", "aNULL"}) {

@@ -16,44 +16,44 @@ namespace {
 constexpr const char* overview = R"(muster: a service registry for C++ and Ice systems.
 Usage: muster VERB [ARGUMENTS]
 
-  registry        run one replica: a master, or a slave that follows it
+  registry        run one replica of the registry, as master or as slave
   node            run one node, which starts and watches the servers of applications
   app             check, deploy, compare and show applications
   events          show who changed what, and when
-  receptionist    run one node of a cluster of receptionists, controlled by commands
+  receptionist    run a cluster node that registers and finds actors, controlled from standard input
   db backup       copy a database while its replica runs
   db restore      create a database from a copy
-  db export       write applications, objects and adapters as text
-  db import       fill a database from such a text, or from IceGrid
-  db stat         show position, history and sizes of a database
+  db export       write applications, objects and adapters as JSON
+  db import       fill a database from an export, or from a running IceGrid registry
+  db stat         show the term, the last change and the size of a database
   db check        read a whole database and report whether it is intact
-  db diverged     show, and apply again, changes that only a failed master had
+  db diverged     show or reapply the changes that a failed master did not replicate
   ping            ask whether a replica answers
 
   -h, --help      show this text; muster VERB --help explains a verb, with examples
   -v, --version   show the version
 
 To begin:
-  muster registry --help                     a master and a slave in two commands
+  muster registry --help                     how to start a master and a slave
   muster registry --list-properties          every property, with its default
   muster ping --locator 'MusterGrid/Locator:tcp -h localhost -p 4061'
-  muster receptionist --help                 a cluster of two nodes in two terminals
+  muster receptionist --help                 how to start a cluster of two nodes
 
-Started through a link named icegridregistry or icegridnode, muster behaves like that program.
+If you start muster through a link named icegridregistry or icegridnode, it behaves like that program.
 
 EXIT STATUS
-  0 done; 1 refused or failed (one line on standard error says why); 2 wrong usage. For registry, node and
-  receptionist, wrong usage is an invalid configuration and gives 1.
+  0 success; 1 refused or failed (one line on standard error says why); 2 wrong usage.
+  The verbs registry, node and receptionist exit with 1 on wrong usage.
 )";
 
-// The end of a verb's help text, unless the verb has its own.
+// The default ending of a verb's help text.
 constexpr const char* exit_status = R"(
 EXIT STATUS
-  0 done; 1 it could not be done (one line on standard error says why); 2 wrong usage.
+  0 success; 1 failure (one line on standard error says why); 2 wrong usage.
 )";
 
-/// The parser of one verb, with the variables for its values. The help text comes from CLI11, the error messages from
-/// here.
+/// The parser of one verb, with the variables for its values. CLI11 writes the help text. This class adds the verb and
+/// a hint to CLI11's error messages.
 class verb {
  public:
   verb(std::string name, const char* description) : app_{description, "muster " + name}, name_{std::move(name)} {
@@ -109,14 +109,14 @@ std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::str
 
 result<command> parse_backup(std::span<const std::string> arguments) {
   verb backup{"db backup",
-              "Copies a database into a new or empty folder. The replica may keep running: the copy is one consistent "
-              "state and does not block the replica."};
+              "Copies a database into a new or empty folder. The replica may keep running. The copy is a consistent "
+              "snapshot, and making it does not block the replica."};
   backup.takes("DATABASE", backup.first, "Directory of the database (IceGrid.Registry.LMDB.Path).")
       .takes("FOLDER", backup.second, "Target directory, new or empty.");
   return backup.parse(
       arguments,
-      [](const verb& of) {
-        return command{backup_database{of.first, of.second}};
+      [](const verb& values) {
+        return command{backup_database{values.first, values.second}};
       },
       R"(
 EXAMPLE
@@ -125,15 +125,16 @@ EXAMPLE
 }
 
 result<command> parse_restore(std::span<const std::string> arguments) {
-  verb restore{"db restore",
-               "Creates a database from a copy made by db backup. A replica can continue with it: as a slave it "
-               "catches up; as a master it refuses to start while another replica has more acknowledged changes."};
-  restore.takes("FOLDER", restore.first, "The copy.")
-      .takes("DATABASE", restore.second, "Directory of the new database, new or empty.");
+  verb restore{
+      "db restore",
+      "Creates a database from a copy made by db backup. A slave that starts with this database catches up with the "
+      "master. A master refuses to start with it while another replica has more acknowledged changes."};
+  restore.takes("FOLDER", restore.first, "The folder that db backup has written.")
+      .takes("DATABASE", restore.second, "Directory for the restored database. It must be new or empty.");
   return restore.parse(
       arguments,
-      [](const verb& of) {
-        return command{restore_database{of.first, of.second}};
+      [](const verb& values) {
+        return command{restore_database{values.first, values.second}};
       },
       R"(
 EXAMPLE
@@ -149,8 +150,8 @@ result<command> parse_export(std::span<const std::string> arguments) {
   exporting.app().add_flag("--icegriddb", exporting.flag, "Write the format that IceGrid's icegriddb --import reads.");
   return exporting.parse(
       arguments,
-      [](const verb& of) {
-        return command{export_database{of.first, of.second, of.flag}};
+      [](const verb& values) {
+        return command{export_database{values.first, values.second, values.flag}};
       },
       R"(
 EXAMPLE
@@ -161,20 +162,21 @@ EXAMPLE
 result<command> parse_import(std::span<const std::string> arguments) {
   verb importing{
       "db import",
-      "Validates applications, objects and adapters, and then makes them the content of a database, all at once."};
+      "Validates applications, objects and adapters, and then stores them in a database in one transaction."};
   import_database out;
   auto [properties, rest] = properties_apart(arguments);
   out.properties = std::move(properties);
   std::vector<std::string> paths;
   CLI::App& app = importing.app();
   app.add_option("PATHS", paths,
-                 "FILE DATABASE: a file of muster db export or icegriddb --export (- for standard input), and a new "
-                 "directory or that of a stopped master.")
+                 "FILE DATABASE. FILE was written by muster db export or icegriddb --export; - means standard input. "
+                 "DATABASE is a new directory, or the database of a stopped master.")
       ->type_name("");
   const auto* locator =
-      app.add_option("--from-icegrid", out.source, "Read a running registry in place of FILE.")->type_name("LOCATOR");
-  app.add_flag("--replace", out.replaces, "Drop the data that the database has.");
-  app.add_flag("--skip-invalid", out.skips_invalid, "Leave out invalid entries, and name them.");
+      app.add_option("--from-icegrid", out.source, "Read the data from a running registry instead of FILE.")
+          ->type_name("LOCATOR");
+  app.add_flag("--replace", out.replaces, "Replace the data that is already in the database.");
+  app.add_flag("--skip-invalid", out.skips_invalid, "Skip invalid entries, and list them.");
   auto parsed = importing.parse(
       rest, [](const verb&) { return command{import_database{}}; }, R"(
 EXAMPLES
@@ -196,11 +198,11 @@ EXAMPLES
 
 result<command> parse_stat(std::span<const std::string> arguments) {
   verb stat{"db stat",
-            "Shows the id, role, position, history and size of a database, and how near it is to its maximum size. The "
-            "replica may keep running."};
+            "Shows the id, term, last change and last role of a database, and the sizes of its file, map and tables. "
+            "The replica may keep running."};
   stat.takes("DATABASE", stat.first, "Directory of the database.");
   return stat.parse(
-      arguments, [](const verb& of) { return command{show_database{of.first}}; }, R"(
+      arguments, [](const verb& values) { return command{show_database{values.first}}; }, R"(
 EXAMPLE
   muster db stat /var/lib/muster/master/db
 )");
@@ -208,36 +210,36 @@ EXAMPLE
 
 result<command> parse_check(std::span<const std::string> arguments) {
   verb check{"db check",
-             "Reads every row of a database, as a starting replica does, and reports whether it is intact (exit status "
-             "0) or what is wrong (1). Changes nothing."};
+             "Reads every row of a database, as a starting replica does. Exits with 0 if the database is intact. "
+             "Otherwise it says what is wrong and exits with 1. It changes nothing."};
   check.takes("DATABASE", check.first, "Directory of the database.");
   return check.parse(
-      arguments, [](const verb& of) { return command{check_database{of.first}}; }, R"(
+      arguments, [](const verb& values) { return command{check_database{values.first}}; }, R"(
 EXAMPLE
   muster db check /var/lib/muster/master/db
 )");
 }
 
 result<command> parse_diverged(std::span<const std::string> arguments) {
-  verb diverged{
-      "db diverged",
-      "Shows changes that a failed master had accepted and no other replica had acknowledged. When the master returned "
-      "as a slave, it saved them in a file beside its database, and dropped them. Its log names the file."};
+  verb diverged{"db diverged",
+                "Shows the changes that a failed master had accepted but no other replica had acknowledged. When that "
+                "master returns as a slave, it removes these changes from its database and saves them in a file in the "
+                "database's directory. Its log names the file."};
   auto [properties, rest] = properties_apart(arguments);
-  diverged.takes("FILE", diverged.first, "The file.");
+  diverged.takes("FILE", diverged.first, "The file with the saved changes.");
   diverged.app().add_flag(
       "--apply", diverged.flag,
       "Apply the changes again, one by one, through the master. Shows what each change replaces or removes, and skips "
       "the changes that the master refuses.");
   diverged.app()
-      .add_option("--only", diverged.numbers, "Only the changes with these numbers, separated by commas.")
+      .add_option("--only", diverged.numbers, "Use only the changes with these numbers, separated by commas.")
       ->type_name("N,N,...")
       ->delimiter(',')
       ->allow_extra_args(false);
   auto parsed = diverged.parse(
       rest,
-      [](const verb& of) {
-        return command{show_diverged_tail{of.first, of.flag, of.numbers, {}}};
+      [](const verb& values) {
+        return command{show_diverged_tail{values.first, values.flag, values.numbers, {}}};
       },
       R"(
 EXAMPLES
@@ -248,8 +250,8 @@ EXAMPLES
 )",
       R"(
 EXIT STATUS
-  0 done; 1 a change was refused (its line says why), or none could be tried (one line on standard
-  error says why); 2 wrong usage.
+  0 success; 1 a change was refused (its line of output says why), or no change could be tried
+  (one line on standard error says why); 2 wrong usage.
 )");
   if (parsed) {
     if (auto* shown = std::get_if<show_diverged_tail>(&*parsed)) shown->properties = std::move(properties);
@@ -270,10 +272,10 @@ result<void> check_pinged_locator(const std::string& locator) {
 }
 
 result<command> parse_ping(std::span<const std::string> arguments) {
-  verb ping{
-      "ping",
-      "Checks for each endpoint of a locator whether a replica answers locate requests there, and shows its name. Like "
-      "other Ice clients, it accepts Ice's properties, such as --Ice.Config=FILE, or --IceSSL.CAs=FILE for ssl."};
+  verb ping{"ping",
+            "Checks for each endpoint of a locator whether a replica answers locate requests there, and shows the "
+            "replica's name. Like other Ice clients, it accepts Ice's properties, such as --Ice.Config=FILE, or "
+            "--IceSSL.CAs=FILE for ssl."};
   auto [properties, rest] = properties_apart(arguments);
   ping.seconds = 5;
   ping.app()
@@ -286,9 +288,9 @@ result<command> parse_ping(std::span<const std::string> arguments) {
       ->check(CLI::Range(0.001, 3600.0).description(""));
   auto parsed = ping.parse(
       rest,
-      [](const verb& of) {
-        const auto timeout = std::chrono::duration<double>{of.seconds};
-        return command{ping_replica{of.first, std::chrono::duration_cast<std::chrono::milliseconds>(timeout)}};
+      [](const verb& values) {
+        const auto timeout = std::chrono::duration<double>{values.seconds};
+        return command{ping_replica{values.first, std::chrono::duration_cast<std::chrono::milliseconds>(timeout)}};
       },
       R"(
 EXAMPLES
@@ -299,8 +301,8 @@ EXAMPLES
 )",
       R"(
 EXIT STATUS
-  0 a replica answered at every endpoint; 1 none did at one or more of them (their lines say "no answer"), or
-  the properties were refused; 2 wrong usage.
+  0 a replica answered at every endpoint; 1 at least one endpoint did not answer (its line says "no answer"), or
+  a property is invalid; 2 wrong usage.
 )");
   if (!parsed) return parsed;
   if (auto* asked = std::get_if<ping_replica>(&*parsed)) {
@@ -316,14 +318,14 @@ constexpr const char* db_overview = R"(Usage: muster db VERB [ARGUMENTS]
 
   backup DATABASE FOLDER     copy a database while its replica runs
   restore FOLDER DATABASE    create a database from a copy
-  export DATABASE FILE       write applications, objects and adapters as text
-  import FILE DATABASE       fill a database from such a text, or from IceGrid
-  stat DATABASE              show position, history and sizes
+  export DATABASE FILE       write applications, objects and adapters as JSON
+  import FILE DATABASE       fill a database from an export, or from a running IceGrid registry
+  stat DATABASE              show the term, the last change and the size of a database
   check DATABASE             read the whole database and report whether it is intact
-  diverged [--apply] FILE    show, and apply again, changes that only a failed master had
+  diverged [--apply] FILE    show or reapply the changes that a failed master did not replicate
 
-muster db VERB --help explains a verb, with an example. Exit status: 0 done, 1 it could not be done (one
-line on standard error says why), 2 wrong usage.
+muster db VERB --help explains a verb, with an example.
+Exit status: 0 success; 1 failure (one line on standard error says why); 2 wrong usage.
 )";
 
 result<command> parse_db(std::span<const std::string> arguments) {

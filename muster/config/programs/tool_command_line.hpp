@@ -73,7 +73,7 @@ struct show_diverged_tail {
   std::vector<std::pair<std::string, std::string>> properties;
 };
 struct ping_replica {
-  std::string locator;  ///< a proxy with endpoints; if empty, the properties name it
+  std::string locator;  ///< a proxy with endpoints; if empty, Ice.Default.Locator is used
   std::chrono::milliseconds timeout{};
   std::vector<std::pair<std::string, std::string>> properties{};  ///< Ice's properties for the connection
 };
@@ -84,7 +84,7 @@ using command = std::variant<show_text, show_version, run_registry, run_node, ru
                              check_database, show_diverged_tail, ping_replica>;
 
 /// Parses all arguments after the program's name. Without arguments, and with --help at any place, the result is a text
-/// to show. `invalid_argument` describes the error in one sentence and names the command for help.
+/// to show. `invalid_argument` describes the error in one sentence and says which command shows the help.
 [[nodiscard]] result<command> parse_command_line(std::span<const std::string> arguments);
 
 }  // namespace muster::config

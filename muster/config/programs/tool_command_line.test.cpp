@@ -17,7 +17,7 @@ Command parse(std::vector<std::string> arguments) {
   auto parsed = parse_command_line(arguments);
   EXPECT_TRUE(parsed) << parsed.error().message;
   if (!parsed || !std::holds_alternative<Command>(*parsed)) {
-    ADD_FAILURE() << "another command";
+    ADD_FAILURE() << "the arguments were parsed as a different command";
     return {};
   }
   return std::get<Command>(*parsed);
@@ -28,7 +28,7 @@ std::string refusal_of(std::vector<std::string> arguments) {
   return parsed ? "not refused" : parsed.error().message;
 }
 
-TEST(command_line, shows_an_overview_when_nothing_is_asked) {
+TEST(command_line, shows_an_overview_without_arguments) {
   for (const char* word : {"registry", "receptionist", "db backup", "db diverged", "ping", "--version"}) {
     EXPECT_THAT(parse<show_text>({}).text, HasSubstr(word));
     EXPECT_THAT(parse<show_text>({"--help"}).text, HasSubstr(word));
@@ -37,12 +37,12 @@ TEST(command_line, shows_an_overview_when_nothing_is_asked) {
   (void)parse<show_version>({"-v"});
 }
 
-TEST(command_line, hands_the_registrys_arguments_on_as_they_are) {
+TEST(command_line, passes_the_arguments_of_registry_unchanged) {
   EXPECT_THAT(parse<run_registry>({"registry", "--help", "--Ice.Config=x"}).arguments,
               ElementsAre("--help", "--Ice.Config=x"));
 }
 
-TEST(command_line, hands_the_receptionists_arguments_on_as_they_are) {
+TEST(command_line, passes_the_arguments_of_receptionist_unchanged) {
   EXPECT_THAT(parse<run_receptionist>({"receptionist", "--name", "A"}).arguments, ElementsAre("--name", "A"));
 }
 
@@ -61,15 +61,15 @@ TEST(command_line, takes_the_paths_of_each_database_verb) {
   EXPECT_THAT(applied.properties, ElementsAre(Pair("Ice.Default.Locator", "x")));
 }
 
-TEST(command_line, bounds_a_ping) {
+TEST(command_line, parses_the_timeout_and_locator_of_ping) {
   EXPECT_EQ(parse<ping_replica>({"ping", "--locator", "L:tcp -p 1"}).timeout, 5s);
   EXPECT_EQ(parse<ping_replica>({"ping", "--locator", "L:tcp -p 1", "--timeout", "0.5"}).timeout, 500ms);
   EXPECT_EQ(parse<ping_replica>({"ping", "--locator=L:tcp -p 1"}).locator, "L:tcp -p 1");
-  EXPECT_EQ(parse<ping_replica>({"ping"}).locator, "") << "the properties may have one";
+  EXPECT_EQ(parse<ping_replica>({"ping"}).locator, "") << "the locator may come from the properties";
   EXPECT_THAT(refusal_of({"ping", "--locator", "x", "--timeout", "0"}), HasSubstr("--timeout"));
 }
 
-TEST(command_line, takes_properties_for_a_ping_and_a_locator_that_leads_somewhere) {
+TEST(command_line, ping_takes_properties_and_requires_a_locator_with_endpoints) {
   EXPECT_THAT(parse<ping_replica>({"ping", "--IceSSL.CAs=x", "--locator", "L:ssl -p 1", "--Ice.Config=f"}).properties,
               ElementsAre(Pair("IceSSL.CAs", "x"), Pair("Ice.Config", "f")));
   EXPECT_EQ(refusal_of({"ping", "--locator", "a b"}),
@@ -90,7 +90,7 @@ TEST(command_line, explains_each_verb_with_an_example) {
   }
 }
 
-TEST(command_line, says_what_is_missing_or_too_much) {
+TEST(command_line, names_a_missing_or_unexpected_argument) {
   EXPECT_EQ(refusal_of({"serve"}),
             "muster serve: no such verb; allowed are registry, node, app, events, receptionist, db and ping; see "
             "muster --help");

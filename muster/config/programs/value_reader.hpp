@@ -12,9 +12,9 @@
 
 namespace muster::config {
 
-/// Reads values by name, with the defaults and limits from the property table. After the first invalid value the reader
-/// stays failed and returns defaults, so a caller can read all values and check once. Only names in the table are
-/// allowed.
+/// Reads values by name, with the defaults and limits from the property table. For an invalid value the reader returns
+/// the default and keeps the first such error. So a caller can read all values, and check `outcome` once at the end.
+/// Only names in the table are allowed.
 class value_reader {
  public:
   explicit value_reader(const property_map& properties) : properties_{properties} {}
@@ -32,7 +32,7 @@ class value_reader {
   }
 
   [[nodiscard]] bool is_set(std::string_view name) const { return !raw(name).empty(); }
-  /// The unchecked value of any property, also of another subsystem; empty if it is not set.
+  /// The unchecked value of any property, even one that is not in the table; empty if it is not set.
   [[nodiscard]] std::string_view raw(std::string_view name) const;
 
   [[nodiscard]] result<void> outcome() const;
