@@ -50,10 +50,10 @@ result<std::vector<std::string>> deploy_application_file(const Ice::Communicator
     const auto present = client->application(loaded->descriptor.name);
     if (!present && present.error().code != errc::not_found) return fail(present.error());
     if (present && descriptor::encode(present->descriptor) != encoded) {
-      loaded->warnings.push_back(fmt::format(
-          "{}: not deployed again, because application '{}' has changed since and this file has not; to replace the "
-          "application, run muster app sync",
-          path, loaded->descriptor.name));
+      loaded->warnings.push_back(
+          fmt::format("{}: not deployed again, because application '{}' has changed since the last deployment and this "
+                      "file has not; to replace the application, run muster app sync",
+                      path, loaded->descriptor.name));
     }
     if (present) return std::move(loaded->warnings);
   }

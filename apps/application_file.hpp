@@ -19,12 +19,12 @@ namespace muster::apps {
 /// Reads the file of `IceGrid.Registry.DefaultTemplates`. The result has only its templates and property sets.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> read_default_templates(const std::string& path);
 
-/// Adds the application of a file to the registry, or replaces the application with its name. `words` are targets and
-/// `name=value`. Logs in to the master as `ice::admin_client` does, and blocks. Returns the warnings about the file.
-/// `unavailable` means that the master was not reached, so a later try may succeed.
+/// Adds the application of a file to the registry, or replaces the application that has the same name. `words` are
+/// targets and variables (`name=value`). Logs in to the master as `ice::admin_client` does, and blocks. Returns the
+/// warnings about the file. `unavailable` means that the master was not reached, so a later try may succeed.
 ///
-/// The file `record` remembers the deployed descriptor. The same descriptor does not replace the application a second
-/// time, because that would remove the servers that were added since, with their data.
+/// The file `record` stores the descriptor that was deployed last. If the descriptor has not changed, an existing
+/// application is not replaced. Replacing it would remove the servers that were added in the meantime, and their data.
 [[nodiscard]] result<std::vector<std::string>> deploy_application_file(const Ice::CommunicatorPtr& communicator,
                                                                        const std::string& path,
                                                                        std::span<const std::string> words,

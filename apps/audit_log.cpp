@@ -11,10 +11,10 @@
 namespace muster::apps {
 namespace {
 
-// One client must not push all other records out of the log with a few long names.
+// Texts are cut to this size, so that one client cannot push all other records out of the log with a few long names.
 constexpr std::size_t audit_text_bytes_max = 1024;
 
-// Each change pays for these two functions, so they build no JSON document.
+// These two functions run for every change. For speed they append text directly, and build no JSON document.
 void append_member(std::string& line, std::string_view name, std::string_view text) {
   if (text.empty()) return;
   text = text.substr(0, audit_text_bytes_max);

@@ -12,11 +12,11 @@
 
 namespace muster::apps {
 
-/// Milliseconds since 1970 as `2026-01-31T14:30:00.000Z`.
+/// Formats milliseconds since 1970 as `2026-01-31T14:30:00.000Z`.
 [[nodiscard]] std::string to_event_time(std::int64_t time_ms);
 
-/// Writes a replica's event log, one JSON object a line (docs/events.md). Records that cannot be written are counted
-/// and lost: the replica continues. Owned by the strand.
+/// Writes a replica's event log, one JSON object per line (docs/events.md). If records cannot be written, they are
+/// counted and dropped, and the replica continues. Only the replica's strand uses this object.
 class audit_log {
  public:
   audit_log(os::event_file_writer files, event_log& log, metrics::registry_metrics& metrics)

@@ -16,12 +16,13 @@ namespace {
 
 constexpr std::size_t configuration_bytes_max = std::size_t{16} << 20U;
 
-/// Ice reads each file, and so does the check of its lines. A pipe can be read only once, so both get a copy.
+/// Each configuration file is read twice: by Ice, and by `property_sources`. A pipe can be read only once, so its
+/// content is first copied into a file in memory.
 struct copied_pipes {
   std::vector<os::file_descriptor> copies;
   std::map<std::string, std::string> name_of_copy;
 
-  /// Changes the value of Ice.Config.
+  /// Replaces each pipe in `list`, the value of Ice.Config, with the path of its copy.
   result<void> replace_in(std::string& list) {
     for (const std::string& file : ice::configuration_files({{"Ice.Config", list}})) {
       const auto at = list.find(file);
@@ -63,8 +64,9 @@ result<configuration> load_configuration(property_arguments arguments) {
   return out;
 }
 
-/// A stock master ignores its locator. But a promoted slave, a copy of another replica, and a database of an earlier
-/// version have served under the locator's name, and their clients use it.
+/// Whether a master without IceGrid.InstanceName uses the category of its locator as its instance name. A stock master
+/// never does. But some databases have already been served under that name, and their clients use it: the database of a
+/// promoted slave, a copy from another replica, and a database written by an earlier version.
 result<bool> takes_name_of_locator(const config::property_map& properties, const config::start_options& start) {
   if (start.initialise_from_replica) return true;
   const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");
@@ -88,7 +90,7 @@ result<void> name_master(configuration& loaded, const config::start_options& sta
   return {};
 }
 
-/// The settings check the names below `IceGrid.`.
+/// Skips the names below `IceGrid.`, because they are checked when the settings are read.
 void warn_of_unknown_ice_properties(configuration& loaded) {
   for (const auto& [name, value] : loaded.properties) {
     if (name.starts_with("IceGrid.") || !ice::is_unknown_to_ice(name)) continue;

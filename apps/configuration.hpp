@@ -23,12 +23,14 @@ struct configuration {
   [[nodiscard]] std::string explain(const std::string& sentence) const { return sources.explain(sentence, properties); }
 };
 
-/// Also decides the instance name of a master that has none, for which it may read the database.
+/// Loads and checks the properties of a daemon. If a master has no instance name, this function chooses one, and may
+/// read the database to do so.
 [[nodiscard]] result<configuration> load_daemon_configuration(const property_arguments& arguments,
                                                               config::daemon_kind kind,
                                                               const config::start_options& start);
 
-/// Prints a warning for each line that sets nothing. Tools share files with other programs, so any name is allowed.
+/// Loads the properties of a tool, and prints a warning for each line that has no effect. Tools share files with other
+/// programs, so any name is allowed.
 [[nodiscard]] result<config::property_map> load_tool_properties(std::string_view program,
                                                                 const property_arguments& arguments);
 

@@ -13,8 +13,8 @@
 namespace muster::apps {
 namespace {
 
-// Runs the daemon once the log is open. Failures go to the log, or to standard error, and not only into the exit
-// status.
+// Runs the daemon once the log is open. Returns the exit status, and writes the reason for a failure to the log or to
+// standard error.
 int serve(const daemon_description& described, event_log& log, os::daemon_link* link) {
   lifetime life;
   const configuration& configured = described.configured;
@@ -33,7 +33,7 @@ int serve(const daemon_description& described, event_log& log, os::daemon_link* 
   });
   if (opened && link != nullptr) opened = link->write_pid();
   if (opened) {
-    // A failed start prints a single line, so the warnings come only after everything was opened.
+    // A failed start must print only one line, so the warnings are logged only after everything is open.
     for (const auto* warnings : {&configured.warnings, &described.warnings}) {
       for (const auto& warning : *warnings) {
         shown_log.write(event{severity::warning, "configuration_warning"}.with("message", configured.explain(warning)));
@@ -41,19 +41,19 @@ int serve(const daemon_description& described, event_log& log, os::daemon_link* 
     }
     process->begin();
   }
-  const auto why = configured.explain(opened ? life.wait() : opened.error().message);
+  const auto reason = configured.explain(opened ? life.wait() : opened.error().message);
   os::notify_stopping();
-  if (!why.empty()) {
-    // Standard error gets the reason once, even if it is also the log: for a failed start as an error message like that
-    // of a refused configuration, otherwise as the last line of the log.
+  if (!reason.empty()) {
+    // The reason must appear exactly once on standard error, even if the log goes there too. In that case a failed
+    // start prints a plain error message, and a later failure prints a log line.
     const bool logs_to_standard_error = described.log.target == config::log_target::standard_error;
     const bool writes_to_log = opened || !logs_to_standard_error;
-    if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", why));
-    if (!writes_to_log || !logs_to_standard_error) print_error(described.program, why);
+    if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", reason));
+    if (!writes_to_log || !logs_to_standard_error) print_error(described.program, reason);
   }
   process.reset();
-  if (why.empty()) log.write(event{severity::info, "stopped"}.with(described.kind, described.name));
-  return why.empty() ? 0 : 1;
+  if (reason.empty()) log.write(event{severity::info, "stopped"}.with(described.kind, described.name));
+  return reason.empty() ? 0 : 1;
 }
 
 }  // namespace
@@ -92,7 +92,8 @@ bool lifetime::ends_within(std::chrono::milliseconds limit) {
 }
 
 int run_daemon(const daemon_description& described) {
-  // Threads inherit the blocked signals, and a daemon in the background is a fork of this process.
+  // This must happen before any thread exists: threads inherit the blocked signals, and a fork copies only the calling
+  // thread.
   os::let_writes_fail();
   os::block_signals({SIGINT, SIGTERM, SIGHUP});
   std::optional<os::daemon_link> link;
@@ -111,7 +112,7 @@ int run_daemon(const daemon_description& described) {
   const auto log = redirected.and_then([&] { return os::log::open(described.log); });
   if (!log) print_error(described.program, described.configured.explain(log.error().message));
   const int status = log ? serve(described, **log, link ? &*link : nullptr) : 1;
-  // The reason of a failure is on standard error by now.
+  // At this point the reason for a failure has been written to standard error.
   if (status != 0 && link) {
     const bool is_in_file = redirected && !error_file.empty();
     link->has_reported_failure(is_in_file ? "the start has failed; the reason is in Ice.StdErr=" + error_file : "");

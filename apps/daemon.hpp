@@ -17,22 +17,22 @@
 
 namespace muster::apps {
 
-/// Tells a daemon's main thread how far its start has come, and when to end. Any thread may call it.
+/// Lets a daemon's main thread wait for steps of the start, and for the request to end. Any thread may call it.
 class lifetime {
  public:
-  /// Only `lifetime` reads and writes it.
+  /// A step of the start that the main thread can wait for. Only `lifetime` accesses its member.
   struct milestone {
     bool is_reached{false};
   };
 
-  /// The first reason counts. It is empty for a clean end.
+  /// Asks the daemon to end. Only the reason of the first call is kept. An empty reason means a clean stop.
   void end(std::string reason);
   void reach(milestone& awaited);
 
-  /// Blocks until `end`, and returns its reason.
+  /// Blocks until `end` is called, and returns the reason.
   [[nodiscard]] std::string wait();
-  /// Blocks until the milestone, the end of `limit`, or `end`. True if the milestone is reached and the daemon
-  /// continues.
+  /// Blocks until the milestone is reached, `limit` has passed, or `end` is called. Returns true if the milestone is
+  /// reached and `end` has not been called.
   [[nodiscard]] bool wait(const milestone& awaited, std::optional<std::chrono::milliseconds> limit = {});
   [[nodiscard]] bool ends_within(std::chrono::milliseconds limit);
 
@@ -48,15 +48,15 @@ class daemon_process {
   daemon_process() = default;
   daemon_process(const daemon_process&) = delete;
   daemon_process& operator=(const daemon_process&) = delete;
-  /// Stops cleanly, within a bounded time, and closes all that was opened.
+  /// Stops cleanly, within a bounded time, and closes everything that was opened.
   virtual ~daemon_process() = default;
 
   /// Checks everything that the settings refer to, and locks the data. After an error the process cannot start.
-  /// `on_ready` is called once it serves, on any thread.
+  /// `on_ready` is called when the process begins to serve, on any thread.
   [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;
   /// Starts serving, after `open`.
   virtual void begin() = 0;
-  /// Writes to the log that the process was made with, and shows the events to administrators.
+  /// Returns a log that forwards to the log given at construction, and also shows the events to remote administrators.
   [[nodiscard]] virtual event_log& log() = 0;
 };
 
@@ -71,7 +71,8 @@ struct daemon_description {
   std::function<std::unique_ptr<daemon_process>(event_log&, lifetime&)> make;
 };
 
-/// Runs a daemon until a signal or the daemon itself ends it, and returns the exit code. No other thread may exist yet.
+/// Runs a daemon until a signal or the daemon itself ends it, and returns the exit code. Call it before any other
+/// thread is started.
 [[nodiscard]] int run_daemon(const daemon_description& described);
 
 /// Prints why a daemon does not start, and returns the exit code.

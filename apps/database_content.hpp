@@ -7,7 +7,7 @@
 
 namespace muster::apps {
 
-/// Decodes the records of a database. The changes in its log are only checked.
+/// Decodes the records of a database. The changes in its log are checked, but not kept.
 class database_content final : public replication::load_visitor {
  public:
   result<void> meta(byte_view content) override {

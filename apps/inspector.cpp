@@ -28,7 +28,7 @@ void inspector::inspect_own(const node_protocol::inspection& wanted, const node_
   if (call == nullptr) return files_.read_own(own_streams_, std::get<node_protocol::file_read>(wanted), done);
   const bool is_shutdown = call->facet == "Process" && call->operation == "shutdown";
   ice::call_facet(own_facets_, *call, [this, is_shutdown, done](const result<node_protocol::finding>& outcome) {
-    // The answer goes first, because the end of the process closes the link that carries it.
+    // Send the answer before shutting down, because the shutdown closes the link that carries the answer.
     done(outcome);
     if (outcome && is_shutdown) on_shutdown_();
   });

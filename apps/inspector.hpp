@@ -11,16 +11,18 @@
 
 namespace muster::apps {
 
-/// Answers the inspections of one replica, or of one node and its servers. Any thread may start one; none blocks.
+/// Answers the inspections of one replica, or of one node and its servers. An inspection is an administrator's request
+/// to read a file or to call an admin facet. Any thread may start an inspection, and the call does not block.
 class inspector {
  public:
   explicit inspector(event_log& log) : log_{log} {}
 
   /// The log that the facet `Logger` shows. The communicator must be made with it.
   [[nodiscard]] event_log& log() noexcept { return log_; }
-  /// Once, before the first inspection. `on_shutdown` ends the process.
+  /// Call it once, before the first inspection. `on_shutdown` ends the process.
   void open(Ice::CommunicatorPtr communicator, std::function<void()> on_shutdown);
-  /// Destroys the communicator, which the logger must not outlive, and then waits for the last reads of files.
+  /// Releases Ice's logger, which must not outlive the communicator, and destroys the communicator. Then waits for file
+  /// reads in progress.
   void close();
 
   void inspect_own(const node_protocol::inspection& wanted, const node_protocol::inspection_done& done);
@@ -32,7 +34,9 @@ class inspector {
   Ice::CommunicatorPtr communicator_;
   std::function<void()> on_shutdown_;
   std::shared_ptr<Ice::ObjectPrx> own_facets_;
-  os::file_reader::streams own_streams_;  ///< as at the start: the facet `Properties` must not open other files
+  /// The values of Ice.StdOut and Ice.StdErr at the start. They are not read again, so that a change through the facet
+  /// `Properties` cannot give access to other files.
+  os::file_reader::streams own_streams_;
   os::file_reader files_;
 };
 

@@ -6,7 +6,7 @@
 
 namespace muster::apps {
 
-/// JSON holds only UTF-8, so U+FFFD replaces each other byte.
+/// Replaces each byte that is not valid UTF-8 with U+FFFD, because JSON allows only UTF-8.
 [[nodiscard]] boost::json::string to_json_text(std::string_view text);
 
 }  // namespace muster::apps

@@ -26,7 +26,7 @@ static int run(const config::run_registry& command) { return run_registry("muste
 static int run(const config::run_node& command) { return run_node("muster node", command.arguments); }
 
 static int run_program(const std::string& called_as, const std::vector<std::string>& arguments) {
-  // Through a link with one of these names the program takes the place of the stock one.
+  // When started through a link with one of these names, the program behaves like the stock IceGrid program.
   if (called_as == "icegridregistry") return run_registry(called_as, arguments);
   if (called_as == "icegridnode") return run_node(called_as, arguments);
   const auto command = config::parse_command_line(arguments);

@@ -17,25 +17,27 @@
 
 namespace muster::apps {
 
-/// Runs a node's core on a strand, and connects it to the machine and to Ice. Only the main thread calls it. It must
-/// outlive the communicator.
+/// Runs a node's core (`grid_node::node`) on a strand, and connects the core to the operating system and to Ice. Only
+/// the main thread calls the driver. The driver must outlive the communicator.
 class node_driver {
  public:
   node_driver(const config::node_settings& settings, inspector& inspections, lifetime& life);
 
   /// Locks the data directory.
   [[nodiscard]] result<void> open();
-  /// The communicator has a default locator, which servers get too. `collocated` is another locator to ask, or null.
+  /// The communicator must have a default locator, which the servers also get. `collocated` is the locator of the
+  /// collocated registry, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated,
              ice::server_calls::accounts users);
   /// Blocks until all servers have stopped.
   void stop();
 
-  /// The node has installed the servers that a replica has assigned to it.
+  /// Reached when the node has installed the servers that a replica has assigned to it.
   [[nodiscard]] const lifetime::milestone& has_servers() const noexcept { return has_servers_; }
 
  private:
-  /// A function for any thread that passes its arguments, and the time, to this function of the core.
+  /// Returns a callback that any thread may call. The callback posts to the strand, and there calls the core's member
+  /// function `handle` with its own arguments and the current time.
   template <typename Handle>
   auto input(Handle handle);
   [[nodiscard]] grid_node::options core_options(const Ice::CommunicatorPtr& communicator) const;
@@ -51,7 +53,8 @@ class node_driver {
 
   prng random_;
   std::optional<grid_node::node> core_;
-  std::vector<task> early_inputs_;  ///< an earlier node's servers may end before the core exists
+  /// Inputs that arrive before the core exists, for example when a server of the previous node process ends.
+  std::vector<task> early_inputs_;
   std::optional<ice::replica_connector> links_;
   std::optional<ice::replica_search> search_;
   std::optional<ice::server_calls> calls_;

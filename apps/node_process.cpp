@@ -17,7 +17,7 @@
 namespace muster::apps {
 namespace {
 
-/// A node that reaches no replica counts as started after this time, so that it does not hold up its machine's boot.
+/// A node that reaches no replica counts as started after this time, so that it does not delay the boot of its machine.
 constexpr std::chrono::seconds wait_for_servers{3};
 constexpr std::chrono::seconds deploy_retry_delay{1};
 

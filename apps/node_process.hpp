@@ -13,7 +13,7 @@
 namespace muster::apps {
 
 /// One node as a process. A collocated registry has a communicator and threads of its own, and the node reaches it like
-/// any other replica. It starts before the node and stops after it, so servers can always register.
+/// any other replica. The registry starts before the node and stops after it, so servers can always register.
 class node_process final : public daemon_process {
  public:
   node_process(config::node_settings settings, config::property_map properties,
@@ -28,7 +28,7 @@ class node_process final : public daemon_process {
  private:
   [[nodiscard]] result<void> read_accounts();
   [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> use_collocated_locator();
-  /// Waits for a master if there is none.
+  /// Deploys the file of `--deploy`. Retries until a master is reachable.
   [[nodiscard]] result<void> deploy();
   void say_ready();
 

@@ -13,7 +13,7 @@ void print_diagnostic(std::string_view program, std::string_view severity, std::
   std::string line{sentence};
   // Quoted parts of the message may contain line feeds.
   std::ranges::replace(line, '\n', ' ');
-  // If standard error is closed, only the exit status tells about the failure.
+  // If standard error is closed, only the exit status reports the failure.
   (void)std::fputs(fmt::format("{}: {}: {}\n", program, severity, line).c_str(), stderr);
 }
 

@@ -29,7 +29,7 @@
 namespace muster::apps {
 namespace {
 
-// How long to wait at the end until callers are answered and sessions with other replicas are closed.
+// How long the shutdown waits until callers are answered and sessions with other replicas are closed.
 constexpr std::chrono::seconds stop_timeout{5};
 
 std::string host_name() {
@@ -56,7 +56,7 @@ ice::password_check check_with(os::crypt_password_worker& worker) {
 
 }  // namespace
 
-// Saves diverged tails in the directory of the database.
+// Saves diverged tails (changes that this replica accepted as master but never replicated) in the database's directory.
 class registry_process::tail_directory final : public registry::tail_files {
  public:
   explicit tail_directory(std::filesystem::path path) : path_{std::move(path)} {}
@@ -153,7 +153,7 @@ result<void> registry_process::read_values(ice::registry_host_options& host, ice
   if (!tls) return fail(tls.error());
   tls_trouble_ = *tls;
   if (!tls->empty()) warnings_.push_back(*tls);
-  // Makes the verifiers once now, so that an invalid proxy stops the start and not the first session.
+  // Create the verifiers now as a check, so that an invalid proxy fails the start and not the first session.
   const auto verifiers = ice::make_verifiers(communicator_, settings_, passwords);
   return verifiers ? result<void>{} : fail(verifiers.error());
 }
@@ -265,7 +265,8 @@ std::string registry_process::locator() const {
 
 registry_process::~registry_process() {
   http_.reset();
-  // Closing the connections of holders must not pass their objects on to clients that are about to lose them.
+  // Stop allocating first. Otherwise, closing a client's connection would pass its allocated objects to a waiting
+  // client, whose connection is about to close too.
   if (service_ && begun_) service_->allocated().stop();
   if (host_) host_->close();
   if (service_ && begun_) {
@@ -276,7 +277,7 @@ registry_process::~registry_process() {
       log_.write(event{severity::warning, "stop_overdue"}.with("seconds", stop_timeout.count()));
     }
   }
-  // The run time's callbacks use the service and the strands until the communicator is destroyed.
+  // Ice's callbacks use the service and the strands until the communicator is destroyed.
   if (peers_) peers_->close();
   if (shell_) shell_->stop();
   inspector_.close();  // destroys the communicator

@@ -27,12 +27,12 @@
 
 namespace muster::apps {
 
-/// One replica as a process. It creates everything that the replica needs in the order of the members, and destroys it
-/// in the reverse order.
+/// One replica as a process. It creates the parts of the replica in the order of the members below, and destroys them
+/// in reverse order.
 class registry_process final : public daemon_process {
  public:
   registry_process(config::registry_settings settings, config::property_map properties, event_log& log, lifetime& life);
-  /// First refuses clients, so that they turn to other replicas. Then closes sessions and answers callers.
+  /// First refuses clients, so that they switch to other replicas. Then closes sessions and answers callers.
   ~registry_process() override;
 
   /// Checks password files, certificates and host names before it opens the database and the network.
@@ -40,7 +40,7 @@ class registry_process final : public daemon_process {
   void begin() override;
   [[nodiscard]] event_log& log() override { return log_; }
 
-  /// The proxy of this replica's locator, once it serves.
+  /// Returns the proxy of this replica's locator. Call it only after the replica has begun to serve.
   [[nodiscard]] std::string locator() const;
 
  private:

@@ -22,7 +22,8 @@ namespace {
 constexpr std::size_t import_bytes_max = std::size_t{1} << 30U;
 constexpr std::string_view import_program = "muster db import";
 
-/// It has none of the user's properties, because defaults such as Ice.Default.Host would change proxies.
+/// Creates a communicator that converts proxies to and from text. It gets none of the user's properties, because
+/// defaults such as Ice.Default.Host would change proxies.
 result<Ice::CommunicatorHolder> communicator_for_proxies() {
   auto made = ice::make_client_communicator({{"Ice.Plugin.IceSSL", "1"}}, "");
   if (!made) return fail(made.error());
@@ -60,7 +61,7 @@ result<void> export_data(const config::export_database& command) {
   const auto present = std::filesystem::symlink_status(file, ignored);
   if (std::filesystem::exists(present) && (!std::filesystem::is_regular_file(present) || file.extension() == ".mdb")) {
     return fail(errc::invalid_argument,
-                "'{}' is not replaced; allowed is a plain file that is no database, or - for standard output",
+                "'{}' is not replaced; allowed is a regular file that is not a database, or - for standard output",
                 command.file);
   }
   if (auto saved = os::save_file(file, content); !saved) return saved;
@@ -95,13 +96,14 @@ result<transfer::registry_data> read_source(const config::import_database& comma
   return data;
 }
 
-/// An import counts as changes of a new term that are not in the log, so slaves fetch a whole copy.
+/// Builds the commit that replaces the content of the database. The import begins a new term, and its changes are not
+/// in the log. So slaves cannot catch up from the log, and fetch a snapshot.
 replication::commit replacement_of(replication::durable_meta position, const transfer::validated_data& imported) {
   auto& history = position.history;
   if (!history.has_copy()) history.database = os::random_uuid();
   const auto first = replication::next(history.last);
   history.terms.begin({history.terms.current().number + 1, os::random_uuid()}, first);
-  // Later serials become row keys, so they must be above those of the import.
+  // The serials of later changes become row keys, so they must be above the row keys of the imported rows.
   history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
   position.last_role = replication::role::master;
   position.terms_before.reset();
@@ -125,7 +127,8 @@ result<bool> store_import(const config::import_database& command, const os::data
   database_content stored;
   if (auto read = (*store)->load(stored); !read) return fail(read.error());
   if (stored.position().last_role == replication::role::slave) {
-    return fail(errc::conflict, "'{}' is the database of a slave; import into the master's, and the slaves follow",
+    return fail(errc::conflict,
+                "'{}' is the database of a slave; import into the master's database, and the slaves will copy it",
                 command.database);
   }
   const auto present = stored.take_state();
@@ -163,7 +166,7 @@ result<void> import_data(const config::import_database& command) {
   const bool is_new = !std::filesystem::exists(directory->database_file());
   const auto has_changed = store_import(command, *directory, *imported, holder->communicator());
   if (is_new) os::set_owner(owner, command.database);
-  // Even an existing database may have got new lock files.
+  // The import may have created lock files, even in an existing database.
   os::set_owner_of_files(os::owner_for(directory->database_file()), command.database);
   if (!has_changed) return fail(has_changed.error());
 
@@ -173,7 +176,8 @@ result<void> import_data(const config::import_database& command) {
   fmt::print("{} {} ({})\n", *has_changed ? "imported into" : "the same data is already in", command.database,
              counts_of(imported->state));
   for (const auto& sentence : imported->left_out) fmt::print("left out: {}\n", sentence);
-  fmt::print("left out, as always: the registry's own objects, sessions, allocations, which servers are disabled\n");
+  fmt::print(
+      "left out of every import: the registry's own objects, sessions, allocations, and which servers are disabled\n");
   return {};
 }
 

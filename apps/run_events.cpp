@@ -25,13 +25,13 @@ int refuse_events(std::string_view sentence, int exit_code) {
   return exit_code;
 }
 
-/// Empty unless the record is an object with such a string.
+/// Returns the record's string member `name`, or an empty string if it has none.
 std::string_view text_member(const boost::json::value& record, std::string_view name) {
   const auto* member = record.is_object() ? record.get_object().if_contains(name) : nullptr;
   return member != nullptr && member->is_string() ? std::string_view{member->get_string()} : std::string_view{};
 }
 
-/// In the format of the daemons' logs.
+/// Formats a record like a line of a daemon's log.
 std::string to_event_line(const boost::json::value& record) {
   event shown{severity::info, text_member(record, "event")};
   for (const auto& member : record.get_object()) {
@@ -46,11 +46,13 @@ void print_stored_event(const std::string& stored, const config::events_command_
   boost::json::error_code ignored;
   const auto record = boost::json::parse(stored, ignored);
   const auto time = text_member(record, "time");
-  if (time.empty()) return print_warning(events_program, "skipped a damaged line, as left by a crash or a full disk");
+  if (time.empty()) {
+    return print_warning(events_program, "skipped a damaged line; a crash or a full disk can leave such a line");
+  }
   if (time >= line.since_time) fmt::print("{}\n", line.writes_json ? stored : to_event_line(record));
 }
 
-/// Waits for one interval. False if the reader of standard output has gone.
+/// Waits for `follow_interval_ms`. Returns false if the reader of standard output has closed it.
 bool pause_following() {
   pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
   return std::fflush(stdout) == 0 && ::poll(&output, 1, follow_interval_ms) <= 0;

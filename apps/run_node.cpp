@@ -24,7 +24,7 @@ int run_node(std::string_view program, const std::vector<std::string>& arguments
   if (!loaded) return refuse_start(program, loaded.error());
   const auto read = config::read_node_settings(loaded->properties, line->start);
   if (!read) return refuse_start(program, {read.error().code, loaded->explain(read.error().message)});
-  // A daemon changes its directory.
+  // Make the path absolute, because a daemon changes its working directory.
   if (line->deploy) line->deploy->file = std::filesystem::absolute(line->deploy->file).string();
   const auto make = [&](event_log& log, lifetime& life) {
     return std::make_unique<node_process>(read->settings, loaded->properties, line->deploy, log, life);

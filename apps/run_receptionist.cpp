@@ -33,7 +33,7 @@ constexpr const char* system_name = "muster";
 constexpr std::chrono::seconds shutdown_timeout{5};
 constexpr std::chrono::seconds drain_timeout{2};
 
-/// The properties of all sources. Files in Ice's own format override the file of --config, and the command line
+/// Merges the properties of all sources. Files in Ice's own format override the file of --config, and the command line
 /// overrides both.
 result<config::property_map> all_properties(const config::receptionist_command_line& line) {
   config::property_map all;
@@ -59,7 +59,7 @@ result<console_end> run_node(const config::property_map& properties, bool writes
       {.writes_json = writes_json, .style = {.began = os::now(), .has_colours = !writes_json && shows_colours()}});
   if (!out) return fail(std::move(out).error());
 
-  // This is declared before the system, because its actors use it until they have ended.
+  // `ending` is declared before the actor system, because the actors use it until they have stopped.
   std::promise<console_end> ending;
   actor_system system{system_name, {.runs_on = *pool, .log = &log, .shutdown_timeout = shutdown_timeout}};
   auto joined = cluster::try_join(system, {.properties = properties});
@@ -90,7 +90,7 @@ result<console_end> run_node(const config::property_map& properties, bool writes
 
   auto end = ending.get_future().get();
   input->reset();
-  // The node has left the cluster. Messages that its actors still send while they stop need no report.
+  // The node has left the cluster. Do not report the dead letters that its actors cause while they stop.
   system.dead_letters().close();
   if (const auto stopped = system.shutdown(shutdown_timeout); !stopped) {
     log.write(event{severity::warning, "stop_overdue"}.with("message", stopped.error().message));

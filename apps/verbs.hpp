@@ -8,8 +8,8 @@
 
 namespace muster::apps {
 
-// Each function runs one command and returns the exit code: 0, or 1 if the command failed. (The parser of the command
-// line finds wrong usage, with exit code 2.)
+// Each function runs one command and returns the exit code: 0, or 1 if the command failed. Wrong usage gives exit code
+// 2, except for the registry, the node and the receptionist, where it gives 1.
 
 /// `program` is the command as the user typed it, for messages: "muster registry" or "icegridregistry".
 [[nodiscard]] int run_registry(std::string_view program, const std::vector<std::string>& arguments);
@@ -26,9 +26,9 @@ namespace muster::apps {
 [[nodiscard]] int run(const config::check_database& command);
 [[nodiscard]] int run(const config::show_diverged_tail& command);
 
-/// One line on standard error: `program: error: sentence`.
+/// Prints one line on standard error: `program: error: sentence`.
 void print_error(std::string_view program, std::string_view sentence);
-/// The same with `warning`.
+/// Prints one line on standard error: `program: warning: sentence`.
 void print_warning(std::string_view program, std::string_view sentence);
 
 }  // namespace muster::apps

@@ -20,7 +20,7 @@ json::object map_json(const std::map<std::string, Value>& values, Convert conver
   return out;
 }
 
-/// Of two values with the same name the later one counts, as for properties.
+/// If two values have the same name, the later one wins, as it does for properties.
 template <typename Value, typename Convert>
 json::object named_json(const std::vector<Value>& values, std::string Value::*name, Convert convert) {
   json::object out;
@@ -97,7 +97,7 @@ json::object services_json(const IceGrid::IceBoxDescriptor& icebox) {
       service["references"] = texts_json(instance.propertySet.references);
       service["properties"] = properties_json(instance.propertySet.properties);
     }
-    // An instance in a server template has no name yet.
+    // A service instance inside a server template has no name yet, so it is shown by its position.
     const std::string name = instance.descriptor ? instance.descriptor->name : fmt::format("#{}", position);
     out[to_json_text(name)] = std::move(service);
   }
@@ -124,7 +124,7 @@ void add_server(json::object& out, const IceGrid::ServerDescriptor& server) {
 }
 
 json::object server_json(const descriptor::server_entry& entry) {
-  // Only the node knows its machine, so these variables stand for themselves.
+  // Only the node knows the values of these variables, so they are shown unexpanded.
   const auto resolved = descriptor::resolved_descriptor(entry, {.name = entry.node,
                                                                 .os = "${node.os}",
                                                                 .hostname = "${node.hostname}",

@@ -11,8 +11,8 @@
 namespace muster::apps::app {
 
 /// The application as `show` and `describe` print it, and as `diff` compares it. Servers and replica groups are
-/// expanded; variables, property sets and templates are as written. Named parts are members of objects, so that a path
-/// of names leads to each value.
+/// expanded; variables, property sets and templates are as written. A part with a name, such as a server, is a JSON
+/// member with that name and not a list element. So each value has a path that consists of names.
 [[nodiscard]] boost::json::object application_json(const IceGrid::ApplicationDescriptor& application,
                                                    const descriptor::contents& expanded);
 

@@ -60,7 +60,8 @@ result<void> check_existence(const config::app_command_line& line, const step& n
   return {};
 }
 
-/// The rule of `Admin::syncApplicationWithoutRestart`: only a server that is known to be inactive may be removed.
+/// Applies the rule of `Admin::syncApplicationWithoutRestart`: no server may need a restart, and a server may be
+/// removed only if it is known to be inactive.
 result<void> check_nothing_stops(const step& next, const ice::admin_client& client) {
   std::vector<std::string> stopped = next.servers.restarted;
   for (const std::string& id : next.servers.removed) {
@@ -132,7 +133,7 @@ void report_step(const config::app_command_line& line, const step& next, report&
   list("restarted", "restarted", next.servers.restarted);
   list("untouched", "left alone", next.servers.untouched);
   summary["servers"] = std::move(servers);
-  // Values may be secrets, which should not end up in the log of a deployment.
+  // Only a dry run shows values. They may be secrets, which should not end up in the log of a real deployment.
   if (line.is_dry_run) {
     summary["changes"] = changed_values(next);
     text += changes_text(summary["changes"].as_array());

@@ -11,8 +11,8 @@ void show_files(const config::app_command_line& line, report& out);
 void list_applications(const config::app_command_line& line, report& out);
 void describe_applications(const config::app_command_line& line, report& out);
 
-/// `diff`, `add`, `sync`, `update` and `remove`. All changes are first tried on a copy of the registry's applications,
-/// and none is sent if one fails there. Then they are sent in order, until the registry refuses one.
+/// Runs `diff`, `add`, `sync`, `update` and `remove`. All changes are first tried on a copy of the registry's
+/// applications, and none is sent if one fails there. Then they are sent in order, until the registry refuses one.
 void change_applications(const config::app_command_line& line, report& out);
 
 }  // namespace muster::apps::app

@@ -65,7 +65,7 @@ std::string problems_text(const descriptor::contents& expanded) {
 void report_whole(json::object tree, const IceGrid::ApplicationDescriptor& application,
                   const descriptor::contents& expanded, report& out) {
   for (auto& member : application_json(application, expanded)) tree[member.key()] = std::move(member.value());
-  // The text only names the templates, because the servers show their effect.
+  // The text output lists only the names of the templates, because the expanded servers already show their content.
   json::object shortened;
   for (const auto& member : tree) {
     if (member.key().ends_with("_templates")) {

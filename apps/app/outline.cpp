@@ -12,7 +12,7 @@ namespace {
 
 namespace json = boost::json;
 
-/// Text gets quotes only if a part of it would be invisible.
+/// Quotes a string only if it is empty, begins or ends with a space, or contains a control character.
 std::string one_line(const json::value& value) {
   if (!value.is_string()) return json::serialize(value);
   const std::string_view text = value.get_string();
@@ -28,7 +28,8 @@ bool is_empty(const json::value& value) {
 }
 
 void append_outline(std::string& out, const json::object& tree, std::size_t depth) {
-  // Levels alternate between attributes and names that the user chose. An empty property or variable has a meaning.
+  // The levels of the tree alternate between attributes and names that the user chose. Only empty attributes are
+  // hidden, because an empty property or variable has a meaning.
   const bool lists_attributes = depth % 2 == 1;
   for (const auto& member : tree) {
     if (lists_attributes && is_empty(member.value())) continue;

@@ -12,9 +12,9 @@ result<ice::admin_client> registry_access::log_in() {
   auto properties = load_tool_properties("muster", line_.properties);
   if (!properties) return fail(properties.error());
   if (const auto usable = os::check_encrypted_key(*properties); !usable) return fail(usable.error());
-  // Ice's default of 1 MiB would hide a large application.
+  // With Ice's default limit of 1 MiB, a large application could not be read.
   properties->try_emplace("Ice.MessageSizeMax", "262144");
-  // A replica that hangs must leave time to try the next endpoint of the locator.
+  // If a replica hangs, give up early enough to try the next endpoint of the locator.
   properties->try_emplace("Ice.Override.ConnectTimeout", "4000");
   auto made = ice::make_client_communicator(*properties, config::value_of(*properties, "Ice.Default.Locator"));
   if (!made) return fail(made.error());

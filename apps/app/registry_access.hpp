@@ -19,13 +19,15 @@ class registry_access {
   registry_access(const config::app_command_line& line, ice::admin_client::purpose wanted)
       : line_{line}, purpose_{wanted} {}
 
-  /// A failed login is not repeated.
+  /// Logs in at the first call. If that fails, later calls return the same error.
   [[nodiscard]] const result<ice::admin_client>& client();
 
-  /// A catalog with the registry's applications, valid or not. It has no dynamically registered objects and adapters.
+  /// Returns a catalog with all of the registry's applications, including invalid ones. The catalog has no dynamically
+  /// registered objects and adapters.
   [[nodiscard]] result<catalog::state> copy_applications();
 
-  /// The targets and variables of the command line, and its default templates or else the registry's.
+  /// Returns the targets and variables of the command line. The default templates come from `--default-templates`, or
+  /// else from the registry.
   [[nodiscard]] descriptor::xml::options reader_options();
 
  private:

@@ -11,19 +11,20 @@
 
 namespace muster::apps::app {
 
-/// The output of one command. Errors and warnings go to standard error at once. Results go to standard output: as text
-/// at once, or with `--json` as one object at the end, which repeats the errors and warnings.
+/// The output of one command. Errors and warnings go to standard error immediately. Results go to standard output, also
+/// immediately. With `--json`, the results are instead printed at the end as one object, which also repeats the errors
+/// and warnings.
 class report {
  public:
   explicit report(const config::app_command_line& line) : program_{line.program}, writes_json_{line.writes_json} {}
 
-  /// The result for one application, in both forms.
+  /// Adds the result for one application, as JSON and as text.
   void add(boost::json::object result, std::string_view text);
   void warn(std::string_view sentence);
   void refuse(const error& cause);
 
   [[nodiscard]] bool has_errors() const { return !errors_.empty(); }
-  /// Returns the exit status.
+  /// Prints the JSON object if `--json` was given, and returns the exit status.
   [[nodiscard]] int finish();
 
  private:

@@ -16,7 +16,7 @@ struct valid_file {
   descriptor::contents expanded;
 };
 
-/// Reads and validates each file by itself. Reports all warnings and errors, and returns the files without errors.
+/// Reads and validates each file separately. Reports all warnings and errors, and returns the files without errors.
 [[nodiscard]] std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths,
                                                        const descriptor::xml::options& chosen, report& out);
 

@@ -53,7 +53,7 @@ void console::on_start(context& self) {
 }
 
 void console::receive(context&, console_message message) {
-  std::visit([this](auto&& one) { handle(std::forward<decltype(one)>(one)); }, std::move(message));
+  std::visit([this](auto&& content) { handle(std::forward<decltype(content)>(content)); }, std::move(message));
 }
 
 // --- output ---
@@ -88,10 +88,10 @@ void console::show_error(std::size_t line, std::string_view sentence) {
 void console::show_listing(const any_listing& found, const json::object& head) {
   json::array refs;
   json::array all_refs;
-  for (const auto& one : found.entries()) {
-    json::object entry = to_json(one.ref.address());
-    entry["type"] = to_json_text(one.type);
-    if (one.is_reachable) refs.push_back(entry);
+  for (const auto& listed : found.entries()) {
+    json::object entry = to_json(listed.ref.address());
+    entry["type"] = to_json_text(listed.type);
+    if (listed.is_reachable) refs.push_back(entry);
     all_refs.push_back(std::move(entry));
   }
   json::object fields;
@@ -176,10 +176,10 @@ void console::handle(keys_taken taken) {
   std::ranges::partial_sort(taken.keys, end, {}, &keys_taken::key::id);
   json::array keys;
   for (std::size_t i = 0; i < count; ++i) {
-    json::object one;
-    one["key"] = to_json_text(taken.keys[i].id.view());
-    one["registrations"] = taken.keys[i].registrations;
-    keys.push_back(std::move(one));
+    json::object entry;
+    entry["key"] = to_json_text(taken.keys[i].id.view());
+    entry["registrations"] = taken.keys[i].registrations;
+    keys.push_back(std::move(entry));
   }
   json::object fields;
   fields["count"] = taken.keys.size();
@@ -217,9 +217,9 @@ void console::handle(const rejection_heard& report) { show_rejection(report.mess
 
 void console::handle(const receptionist::registered& answer) {
   show({"registered", key_and_ref(answer.key, answer.ref)});
-  if (echo_state* const of = echo_of(answer.ref)) {
-    --of->asked;
-    of->has_been_registered = true;
+  if (echo_state* const echo = echo_of(answer.ref)) {
+    --echo->asked;
+    echo->has_been_registered = true;
   }
 }
 
@@ -228,10 +228,10 @@ void console::handle(const receptionist::register_refused& answer) {
   fields["reason"] = literal(to_string(answer.reason));
   fields["sentence"] = to_json_text(answer.sentence);
   show({"refused", std::move(fields)});
-  echo_state* const of = echo_of(answer.ref);
-  if (of == nullptr || --of->asked > 0 || of->has_been_registered) return;
+  echo_state* const echo = echo_of(answer.ref);
+  if (echo == nullptr || --echo->asked > 0 || echo->has_been_registered) return;
   // The actor was created only for this registration, so stop it.
-  if (of->now == echo_state::life::running) stop(*of);
+  if (echo->now == echo_state::life::running) stop(*echo);
 }
 
 void console::handle(const receptionist::deregistered& answer) {
@@ -242,9 +242,9 @@ void console::handle(const terminated& notice) {
   json::object fields;
   fields["ref"] = to_json(notice.ref.address());
   show({"terminated", std::move(fields)});
-  if (echo_state* const of = echo_of(notice.ref)) {
-    of->now = echo_state::life::stopped;
-    for (const auto& [line, command] : std::exchange(of->waiting, {})) run(line, command);
+  if (echo_state* const echo = echo_of(notice.ref)) {
+    echo->now = echo_state::life::stopped;
+    for (const auto& [line, command] : std::exchange(echo->waiting, {})) run(line, command);
   }
 }
 
@@ -255,11 +255,11 @@ void console::handle(const cluster::member_news& news) {
     show({"renamed", to_json(now.self)});
   }
   if (!std::exchange(has_members_, true)) {
-    for (const auto& one : now.members) {
-      if (one.node != now.self) show_member(one.is_reachable ? "up" : "unreachable", one.node, one.address);
+    for (const auto& member : now.members) {
+      if (member.node != now.self) show_member(member.is_reachable ? "up" : "unreachable", member.node, member.address);
     }
   }
-  for (const auto& one : news.events) show_member(to_string(one.kind), one.node, one.address);
+  for (const auto& change : news.events) show_member(to_string(change.kind), change.node, change.address);
   if (std::exchange(phase_, now.phase) == now.phase) return;
   if (now.phase == cluster::phase::joined) {
     json::object fields = to_json(now.self);
@@ -268,7 +268,7 @@ void console::handle(const cluster::member_news& news) {
   }
   if (now.phase == cluster::phase::ended) {
     show_left(now.why_ended);
-    // A node that was removed from its cluster exits with a failure, so that its supervisor notices.
+    // A node that was forced to leave its cluster exits with a failure, so that its supervisor notices.
     if (!is_leaving_) begin_end({true, fmt::format("this node had to leave its cluster: {}", now.why_ended)});
   }
 }
@@ -306,9 +306,9 @@ actor_ref<any_listing> console::find_subscriber(std::size_t line, std::string_vi
   return found != nullptr ? actor_ref<any_listing>{found->ref} : actor_ref<any_listing>{};
 }
 
-void console::stop(echo_state& which) {
-  which.now = echo_state::life::stopping;
-  self_->stop(which.ref);
+void console::stop(echo_state& echo) {
+  echo.now = echo_state::life::stopping;
+  self_->stop(echo.ref);
 }
 
 bool console::spawn(const std::string& name, echo_state& into, std::size_t line) {
@@ -393,12 +393,12 @@ void console::run(std::size_t line, const unsubscribe_key& command) {
 void console::run(std::size_t line, const send_text& command) {
   find(line, command.key, [this, line, command](const any_listing& found) {
     // Actors of other message types could not decode the text.
-    const auto takers = found.as<echo_message>();
-    for (const auto& ref : takers.refs) ref.tell(echo_message{command.text, self_node_.name, self_->self()});
+    const auto receivers = found.as<echo_message>();
+    for (const auto& ref : receivers.refs) ref.tell(echo_message{command.text, self_node_.name, self_->self()});
     json::object fields;
     fields["key"] = to_json_text(command.key);
-    fields["count"] = takers.refs.size();
-    if (const auto others = found.size() - takers.all_refs.size(); others > 0) fields["left_out"] = others;
+    fields["count"] = receivers.refs.size();
+    if (const auto others = found.size() - receivers.all_refs.size(); others > 0) fields["left_out"] = others;
     fields["line"] = line;
     show({"sent", std::move(fields)});
   });
@@ -406,7 +406,7 @@ void console::run(std::size_t line, const send_text& command) {
 
 void console::run(std::size_t line, const watch_key& command) {
   find(line, command.key, [this, line, command](const any_listing& found) {
-    for (const auto& one : found.entries()) self_->watch(one.ref);
+    for (const auto& listed : found.entries()) self_->watch(listed.ref);
     json::object fields;
     fields["key"] = to_json_text(command.key);
     fields["count"] = found.size();
@@ -428,8 +428,8 @@ void console::run(std::size_t line, const show_keys& command) {
 void console::run(std::size_t line, const show_members&) {
   const auto now = options_->node->members();
   json::array members;
-  for (const auto& one : now->members) {
-    members.push_back(member_fields(one.is_reachable ? "up" : "unreachable", one.node, one.address));
+  for (const auto& member : now->members) {
+    members.push_back(member_fields(member.is_reachable ? "up" : "unreachable", member.node, member.address));
   }
   json::object fields;
   fields["line"] = line;
@@ -470,7 +470,7 @@ void console::begin_end(console_end outcome) {
   if (has_left_) return finish();
   is_leaving_ = true;
   self_->after(end_timeout, node_left{});
-  // This find queues behind all earlier requests, so their answers are shown before the exit.
+  // The receptionist answers this `find` after all earlier requests, so their answers are shown before the exit.
   self_->ask<any_listing>(
       options_->services.ref(),
       [](auto reply_to) {

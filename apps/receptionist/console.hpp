@@ -28,7 +28,7 @@ struct console_line {
   std::size_t number{0};
   std::string text;
   bool is_too_long{false};
-  std::shared_ptr<const void> held;  ///< released when the command has been carried out
+  std::shared_ptr<const void> held;  ///< the line reader's token; released after the command has run
 };
 /// Leaves the cluster and exits, at the end of the input or on a signal.
 struct end_console {};
@@ -38,7 +38,7 @@ struct output_broken {
 };
 /// The node has left.
 struct node_left {};
-/// A timer that retries reporting the count of lost events.
+/// A timer message: try again to report how many events were lost.
 struct show_lost {};
 
 struct stats_taken {
@@ -73,7 +73,7 @@ struct console_options {
   receptionist::handle services;
   std::shared_ptr<cluster::node> node;
   std::shared_ptr<event_sink> out;
-  /// Called once, on the console's turn.
+  /// Called once, by the console actor.
   std::function<void(console_end)> on_end;
 };
 
@@ -90,10 +90,10 @@ class console final : public actor<console_message> {
   struct echo_state {
     actor_ref<echo_actor::message_type> ref;
     enum class life : std::uint8_t { running, stopping, stopped } now{life::running};
-    /// The number of unanswered registrations. The actor is stopped if all of its registrations are refused.
+    /// The number of unanswered registrations. The console stops the actor if all of its registrations are refused.
     std::size_t asked{0};
     bool has_been_registered{false};
-    /// Commands for this name that wait until the old actor has stopped.
+    /// `register` commands for this name, with their line numbers. They run when the old actor has stopped.
     std::vector<std::pair<std::size_t, register_actor>> waiting;
   };
 
@@ -139,7 +139,7 @@ class console final : public actor<console_message> {
   void find(std::size_t line, const std::string& key, found_listing then);
   /// Returns the running actor of that name, or shows an error and returns null.
   echo_state* find_running(std::size_t line, std::string_view command, const std::string& name);
-  /// The same, but returns the console itself if no name is given.
+  /// Like `find_running`, but returns the console itself if no name is given.
   actor_ref<any_listing> find_subscriber(std::size_t line, std::string_view command,
                                          const std::optional<std::string>& name);
   /// Returns null unless the ref is one of the console's current echo actors.
@@ -154,12 +154,12 @@ class console final : public actor<console_message> {
   void show_left(std::string_view why);
   void show_lost_count();
   [[nodiscard]] bool spawn(const std::string& name, echo_state& into, std::size_t line);
-  void stop(echo_state& which);
+  void stop(echo_state& echo);
   void begin_end(console_end outcome);
   void finish();
 
   const std::shared_ptr<const console_options> options_;
-  context* self_{nullptr};                                 ///< the same in all turns
+  context* self_{nullptr};                                 ///< stays valid for the actor's lifetime
   std::map<std::string, echo_state, std::less<>> echoes_;  ///< by name, stopped actors included
   cluster::phase phase_{cluster::phase::joining};
   actor_node self_node_;

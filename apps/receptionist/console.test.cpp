@@ -50,8 +50,8 @@ std::string text_of(const json::object& event, std::string_view field) {
 
 /// The events and fields that docs/guide-receptionist-command.md names in backticks.
 struct events_page {
-  std::map<std::string, std::set<std::string>> fields;  ///< by event, with nested fields and named values
-  std::set<std::string> of_a_ref;
+  std::map<std::string, std::set<std::string>> fields;  ///< by event name; includes nested fields and enum values
+  std::set<std::string> ref_fields;
 
   static std::set<std::string> code_in(std::string_view text) {
     std::set<std::string> out;
@@ -67,11 +67,11 @@ struct events_page {
     static const events_page page = [] {
       events_page out;
       std::ifstream file{MUSTER_DOCS "/guide-receptionist-command.md"};
-      bool is_of_events = false;
+      bool is_in_events_section = false;
       for (std::string line; std::getline(file, line);) {
-        if (line.starts_with("## ")) is_of_events = line == "## Events";
-        if (line.starts_with("A **ref** is ")) out.of_a_ref = code_in(line);
-        if (!is_of_events || !line.starts_with("| `")) continue;
+        if (line.starts_with("## ")) is_in_events_section = line == "## Events";
+        if (line.starts_with("A **ref** is ")) out.ref_fields = code_in(line);
+        if (!is_in_events_section || !line.starts_with("| `")) continue;
         const std::size_t names_end = line.find('|', 1);
         const std::size_t fields_end = line.find('|', names_end + 1);
         for (const auto& name : code_in(std::string_view{line}.substr(0, names_end))) {
@@ -87,25 +87,26 @@ struct events_page {
   }
 };
 
-/// Field names, including nested ones. The page describes the fields of a ref only once.
-void collect_fields(const json::value& of, std::set<std::string>& into) {
-  if (const auto* array = of.if_array()) {
-    for (const auto& one : *array) collect_fields(one, into);
+/// Collects field names, including nested ones. The fields of a ref are checked separately, because the page describes
+/// them only once.
+void collect_fields(const json::value& json_value, std::set<std::string>& into) {
+  if (const auto* array = json_value.if_array()) {
+    for (const auto& element : *array) collect_fields(element, into);
   }
-  const auto* object = of.if_object();
+  const auto* object = json_value.if_object();
   if (object == nullptr) return;
   std::set<std::string> names;
   for (const auto& field : *object) names.emplace(field.key_c_str());
   if (names.contains("path")) {
     if (names.erase("type") == 1) into.insert("type");
-    EXPECT_EQ(names, events_page::get().of_a_ref);
+    EXPECT_EQ(names, events_page::get().ref_fields);
     return;
   }
   into.merge(names);
   for (const auto& field : *object) collect_fields(field.value(), into);
 }
 std::set<std::string> fields_of(json::object event) {
-  EXPECT_TRUE(event.erase("event") == 1 && event.erase("t_us") == 1) << "every event has both";
+  EXPECT_TRUE(event.erase("event") == 1 && event.erase("t_us") == 1) << "every event has the fields event and t_us";
   std::set<std::string> out;
   collect_fields(event, out);
   return out;
@@ -125,7 +126,7 @@ struct order {
 };
 const service_key<order> order_key{"k"};
 
-/// A node in a cluster of tests, with a console that the test types to.
+/// A node of a test cluster, with a console. Tests type commands into the console.
 class at_a_console : public ::testing::Test {
  protected:
   at_a_console() { open(); }
@@ -163,7 +164,7 @@ class at_a_console : public ::testing::Test {
     for (const auto& line : lines) console_.tell(console_message{console_line{++lines_, line, false, nullptr}});
     c_.run(milliseconds{20});
   }
-  /// A service of another message type on this node, as a program would have it.
+  /// Starts and registers an actor with a different message type, as a user's program would.
   actor_ref<order> start_shop() {
     auto made = c_.system("A").spawn<order>("shop", [this](const order&) { ++orders_; });
     services_->tell(receptionist::register_{order_key, made}.while_alive());
@@ -173,7 +174,7 @@ class at_a_console : public ::testing::Test {
   [[nodiscard]] std::vector<json::object> all(std::string_view event) const {
     std::vector<json::object> out;
     std::ranges::copy_if(out_->events, std::back_inserter(out),
-                         [&](const json::object& one) { return text_of(one, "event") == event; });
+                         [&](const json::object& candidate) { return text_of(candidate, "event") == event; });
     return out;
   }
   [[nodiscard]] json::object last(std::string_view event) const {
@@ -189,7 +190,7 @@ class at_a_console : public ::testing::Test {
     return out;
   }
 
-  // Actors write these until the cluster's destructor has stopped them.
+  // Actors write to these members until the cluster's destructor has stopped them.
   std::optional<console_end> end_;
   std::size_t orders_{0};
   test_cluster c_;
@@ -199,7 +200,7 @@ class at_a_console : public ::testing::Test {
   std::size_t lines_{0};
 };
 
-/// `path:type`
+/// Returns each ref of the event as `path:type`.
 std::vector<std::string> typed_refs_of(const json::object& event) {
   std::vector<std::string> out;
   for (const auto& ref : event.at("refs").as_array()) {
@@ -208,14 +209,14 @@ std::vector<std::string> typed_refs_of(const json::object& event) {
   return out;
 }
 
-TEST_F(at_a_console, the_node_is_shown_to_start_and_to_join) {
+TEST_F(at_a_console, started_and_joined_are_shown) {
   ASSERT_GE(out_->events.size(), 2U);
   EXPECT_EQ(text_of(out_->events[0], "event"), "started");
   EXPECT_EQ(text_of(out_->events[0], "address"), "at-A");
   EXPECT_EQ(text_of(last("joined"), "node"), "A");
 }
 
-TEST_F(at_a_console, an_actor_is_made_registered_found_and_taken_back) {
+TEST_F(at_a_console, an_actor_is_registered_found_and_deregistered) {
   type("register printer laser");
   EXPECT_EQ(text_of(last("registered"), "key"), "printer");
   type("find printer");
@@ -242,7 +243,7 @@ TEST_F(at_a_console, a_subscription_shows_each_change_until_it_ends) {
   EXPECT_EQ(all("listing").size(), 3U);
 }
 
-TEST_F(at_a_console, what_is_sent_is_received_and_comes_back) {
+TEST_F(at_a_console, a_sent_text_is_received_and_echoed) {
   type("register k one");
   type("send k hello, you");
   EXPECT_EQ(last("sent").at("count").as_int64(), 1);
@@ -253,7 +254,7 @@ TEST_F(at_a_console, what_is_sent_is_received_and_comes_back) {
   EXPECT_EQ(last("sent").at("count").as_int64(), 0);
 }
 
-TEST_F(at_a_console, an_actor_that_stops_is_deregistered_unless_it_is_to_be_kept) {
+TEST_F(at_a_console, a_stopped_actor_is_deregistered_unless_keep_was_given) {
   type("subscribe k");
   type("register k goes");
   type("register k stays --keep");
@@ -272,19 +273,19 @@ TEST_F(at_a_console, registering_the_name_of_a_stopped_actor_spawns_a_new_actor)
   const auto before = text_of(last("registered").at("ref").as_object(), "incarnation");
   type_at_once({"stop one", "register k one"});
   const auto after = text_of(last("registered").at("ref").as_object(), "incarnation");
-  EXPECT_NE(before, after) << "though it was registered before it had stopped";
+  EXPECT_NE(before, after) << "a new actor is expected, although register came before the old one had stopped";
   EXPECT_TRUE(all("error").empty());
 }
 
-TEST_F(at_a_console, ends_of_watched_actors_are_told) {
+TEST_F(at_a_console, a_watched_actor_that_stops_is_reported) {
   type("register k one --keep");
   type("watch k");
   EXPECT_EQ(last("watching").at("count").as_int64(), 1);
   type("stop one");
-  EXPECT_EQ(all("terminated").size(), 1U) << "exactly once, whatever watches";
+  EXPECT_EQ(all("terminated").size(), 1U) << "the end is reported once, although the actor is watched twice";
 }
 
-TEST_F(at_a_console, a_subscription_over_a_bound_is_rejected) {
+TEST_F(at_a_console, a_subscription_above_the_limit_is_rejected) {
   reopen(receptionist::options{}.max_subscribers_total(1));
   type("subscribe one");
   type("subscribe two");
@@ -294,7 +295,7 @@ TEST_F(at_a_console, a_subscription_over_a_bound_is_rejected) {
   EXPECT_EQ(rejected.at("limit").as_int64(), 1);
 }
 
-TEST_F(at_a_console, an_actor_subscribes_in_its_own_right_and_until_its_end) {
+TEST_F(at_a_console, a_named_actor_stays_subscribed_until_it_stops) {
   reopen(receptionist::options{}.max_subscribers_per_key(1));
   type("register k one");
   type("subscribe k one");
@@ -302,18 +303,18 @@ TEST_F(at_a_console, an_actor_subscribes_in_its_own_right_and_until_its_end) {
   EXPECT_THAT(refs_of(last("listing")), ElementsAre("A/user/one"));
   type("subscribe k");
   EXPECT_EQ(text_of(last("rejected"), "reason"), "max_subscribers_per_key");
-  EXPECT_FALSE(last("rejected").contains("subscriber")) << "it was the console itself";
+  EXPECT_FALSE(last("rejected").contains("subscriber")) << "the subscriber is the console itself";
   type("stop one");
   const auto listings = all("listing").size();
   type("subscribe k");
-  EXPECT_EQ(all("listing").size(), listings + 1) << "its place is free";
+  EXPECT_EQ(all("listing").size(), listings + 1) << "the stopped actor no longer counts against the limit";
   EXPECT_FALSE(last("listing").contains("subscriber"));
   type("register k two");
   type("subscribe k two");
   EXPECT_EQ(text_of(last("rejected").at("subscriber").as_object(), "path"), "/user/two");
 }
 
-TEST_F(at_a_console, a_subscription_of_an_actor_is_ended_by_its_name) {
+TEST_F(at_a_console, unsubscribe_with_a_name_ends_the_subscription_of_that_actor) {
   type("register k one");
   type("subscribe k one");
   type("register k two");
@@ -326,7 +327,7 @@ TEST_F(at_a_console, a_subscription_of_an_actor_is_ended_by_its_name) {
   EXPECT_EQ(text_of(last("error"), "sentence"), "subscribe: no actor 'nobody' runs here; create it with register");
 }
 
-TEST_F(at_a_console, registrations_of_every_message_type_are_shown_with_its_name) {
+TEST_F(at_a_console, listings_show_the_message_type_of_each_actor) {
   type("subscribe k");
   type("register k one");
   const auto shop = start_shop();
@@ -367,7 +368,7 @@ TEST_F(at_a_console, keys_are_sorted_and_filtered_by_prefix) {
   EXPECT_EQ(last("keys").at("line").as_int64(), 5);
 }
 
-TEST_F(at_a_console, keys_beyond_what_is_shown_at_once_are_counted) {
+TEST_F(at_a_console, keys_shows_a_thousand_keys_and_counts_all) {
   std::vector<std::string> lines;
   for (int i = 0; i < 1001; ++i) lines.push_back(fmt::format("register key-{:04} one", i));
   type_at_once(lines);
@@ -399,7 +400,7 @@ TEST_F(at_a_console, a_refused_registration_gives_a_reason_and_stops_its_new_act
   EXPECT_EQ(text_of(last("registered").at("ref").as_object(), "path"), "/user/one");
 }
 
-TEST_F(at_a_console, a_refusal_leaves_an_actor_alone_that_has_another_registration) {
+TEST_F(at_a_console, a_refusal_does_not_stop_an_actor_with_another_registration) {
   type("register k one");
   type("register \"\" one");
   EXPECT_EQ(all("refused").size(), 1U);
@@ -430,7 +431,7 @@ TEST_F(at_a_console, mistakes_are_errors_that_name_the_line_and_change_nothing) 
   EXPECT_TRUE(all("registered").empty());
 }
 
-TEST_F(at_a_console, members_that_come_and_go_are_shown) {
+TEST_F(at_a_console, joining_and_leaving_members_are_shown) {
   c_.start("B", {"A"});
   c_.run(seconds{2});
   EXPECT_EQ(text_of(last("member"), "status"), "up");
@@ -450,7 +451,7 @@ TEST_F(at_a_console, counters_are_shown) {
   EXPECT_EQ(last("stats").at("cluster").as_object().at("members").as_int64(), 1);
 }
 
-TEST_F(at_a_console, a_node_that_has_left_stays_for_questions) {
+TEST_F(at_a_console, a_node_that_has_left_still_answers_commands) {
   type("register k one");
   type("leave");
   c_.run(seconds{3});
@@ -466,14 +467,14 @@ TEST_F(at_a_console, a_node_that_has_left_stays_for_questions) {
   EXPECT_FALSE(end_->is_failure);
 }
 
-TEST_F(at_a_console, quit_and_the_end_of_the_input_leave_first) {
+TEST_F(at_a_console, the_end_of_the_input_leaves_the_cluster_before_the_exit) {
   console_.tell(console_message{end_console{}});
   type("register k late");
   c_.run(seconds{3});
   ASSERT_TRUE(end_);
   EXPECT_FALSE(end_->is_failure);
   EXPECT_EQ(all("left").size(), 1U);
-  EXPECT_TRUE(all("registered").empty()) << "after the end nothing is begun";
+  EXPECT_TRUE(all("registered").empty()) << "commands after the end of the input are ignored";
 }
 
 TEST_F(at_a_console, pending_requests_are_answered_before_the_exit) {
@@ -502,7 +503,7 @@ TEST_F(at_a_console, dropped_events_are_counted_and_reported_later) {
   out_->has_room = true;
   const auto shown = out_->events.size();
   type("find k");
-  EXPECT_EQ(out_->events.size(), shown) << "the gap lasts until the reader has taken all before it";
+  EXPECT_EQ(out_->events.size(), shown) << "events are dropped until the output buffer is empty";
   out_->drained = true;
   c_.run(seconds{1});
   ASSERT_EQ(out_->events.size(), shown + 1);
@@ -528,7 +529,7 @@ TEST_F(at_a_console, events_match_their_documentation) {
   type("find k");
   out_->has_room = out_->drained = true;
   c_.run(seconds{1});
-  // The node comes back under another incarnation, and has to leave.
+  // Simulate a node that rejoins with a new incarnation, and is then forced to leave.
   auto news = std::make_shared<cluster::member_snapshot>(*c_.at("A").handle->members());
   news->self.incarnation = node_incarnation{news->self.incarnation.value() + 1};
   console_.tell(console_message{cluster::member_news{news, {}}});

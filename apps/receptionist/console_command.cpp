@@ -17,7 +17,7 @@ struct command_form {
   std::string_view name;
   std::string_view usage;
   std::string_view meaning;
-  std::size_t words_min;  ///< after the name
+  std::size_t words_min;  ///< arguments, not counting the command's name
   std::size_t words_max;
   result<console_command> (*make)(words& given);
 };
@@ -60,15 +60,16 @@ constexpr auto forms = std::to_array<command_form>({
      &make_of_two<deregister_actor>},
     {"stop", "stop NAME", "stop the actor", 1, 1, &make_of_one<stop_actor>},
     {"find", "find KEY", "show the registered actors once", 1, 1, &make_of_one<find_key>},
-    {"subscribe", "subscribe KEY [NAME]", "show them now and after each change; with NAME, that actor subscribes", 1, 2,
+    {"subscribe", "subscribe KEY [NAME]",
+     "show the registered actors now and after each change; with NAME, that actor subscribes", 1, 2,
      &make_of_key_and_subscriber<subscribe_key>},
     {"unsubscribe", "unsubscribe KEY [NAME]", "end the subscription", 1, 2,
      &make_of_key_and_subscriber<unsubscribe_key>},
     {"send", "send KEY TEXT", "send TEXT to all registered and reachable actors of the built-in type", 2, 2,
      &make_of_two<send_text>},
-    {"watch", "watch KEY", "report the end of each actor that is registered now", 1, 1, &make_of_one<watch_key>},
+    {"watch", "watch KEY", "report when any of the currently registered actors stops", 1, 1, &make_of_one<watch_key>},
     {"keys", "keys [PREFIX]", "show the keys with registered actors", 0, 1, &make_keys},
-    {"members", "members", "show the cluster", 0, 0, &make_of_none<show_members>},
+    {"members", "members", "show the members of the cluster", 0, 0, &make_of_none<show_members>},
     {"stats", "stats", "show counters", 0, 0, &make_of_none<show_stats>},
     {"leave", "leave", "leave the cluster, but continue to answer commands", 0, 0, &make_of_none<leave_cluster>},
     {"quit", "quit", "leave the cluster and exit", 0, 0, &make_of_none<quit_console>},
@@ -144,8 +145,8 @@ result<std::optional<console_command>> parse_console_command(std::string_view li
   auto name = read_word(at);
   if (!name) return fail(std::move(name).error());
   const command_form* form = nullptr;
-  for (const auto& one : forms) {
-    if (one.name == *name) form = &one;
+  for (const auto& candidate : forms) {
+    if (candidate.name == *name) form = &candidate;
   }
   if (form == nullptr) return fail(errc::invalid_argument, "'{}' is not a command; allowed are {}", *name, all_names());
   words given;

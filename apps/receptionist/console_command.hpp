@@ -59,7 +59,7 @@ using console_command =
 /// message that names the mistake and the correct usage.
 [[nodiscard]] result<std::optional<console_command>> parse_console_command(std::string_view line);
 
-/// All commands and what they do, a line each.
+/// The help text, with one line for each command.
 [[nodiscard]] std::string_view console_commands_text() noexcept;
 
 }  // namespace muster::apps

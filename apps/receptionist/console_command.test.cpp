@@ -18,7 +18,7 @@ Command parse(std::string_view line) {
   auto parsed = parse_console_command(line);
   EXPECT_TRUE(parsed) << parsed.error().message;
   if (!parsed || !*parsed || !std::holds_alternative<Command>(**parsed)) {
-    ADD_FAILURE() << "another command: " << line;
+    ADD_FAILURE() << "parsed as a different command: " << line;
     return {};
   }
   return std::get<Command>(**parsed);
@@ -33,13 +33,13 @@ TEST(console_command, names_a_key_and_an_actor) {
   const auto asked = parse<register_actor>("register printer laser");
   EXPECT_EQ(asked.key, "printer");
   EXPECT_EQ(asked.name, "laser");
-  EXPECT_FALSE(asked.keeps) << "a registration ends with its actor unless told otherwise";
+  EXPECT_FALSE(asked.keeps) << "by default a registration ends when its actor stops";
   EXPECT_TRUE(parse<register_actor>("  register\tprinter laser --keep \r").keeps);
   EXPECT_EQ(parse<deregister_actor>("deregister printer laser").name, "laser");
   EXPECT_EQ(parse<stop_actor>("stop laser").name, "laser");
 }
 
-TEST(console_command, asks_by_key) {
+TEST(console_command, parses_the_commands_that_take_a_key) {
   EXPECT_EQ(parse<find_key>("find k").key, "k");
   EXPECT_EQ(parse<subscribe_key>("subscribe k").key, "k");
   EXPECT_EQ(parse<unsubscribe_key>("unsubscribe k").key, "k");
@@ -70,7 +70,7 @@ TEST(console_command, may_be_a_single_word) {
 TEST(console_command, takes_keys_with_blanks_and_any_character_in_quotes) {
   EXPECT_EQ(parse<find_key>(R"(find "third floor: \"big\" \u00e9")").key, "third floor: \"big\" \xc3\xa9");
   EXPECT_EQ(parse<find_key>("find caf\xc3\xa9").key, "caf\xc3\xa9");
-  EXPECT_EQ(parse<find_key>(R"(find "")").key, "") << "what a key may be is the receptionist's to say";
+  EXPECT_EQ(parse<find_key>(R"(find "")").key, "") << "the receptionist validates keys, not the parser";
 }
 
 TEST(console_command, sends_the_rest_of_the_line) {
@@ -79,7 +79,7 @@ TEST(console_command, sends_the_rest_of_the_line) {
   EXPECT_EQ(parse<send_text>(R"(send "a key" x)").key, "a key");
 }
 
-TEST(console_command, is_not_found_in_empty_lines_and_comments) {
+TEST(console_command, empty_lines_and_comments_give_no_command) {
   for (const char* line : {"", "  \t", "# register a b", "  # x"}) {
     const auto parsed = parse_console_command(line);
     ASSERT_TRUE(parsed) << line;
@@ -87,7 +87,7 @@ TEST(console_command, is_not_found_in_empty_lines_and_comments) {
   }
 }
 
-TEST(console_command, says_what_does_not_fit_and_how_it_is_written) {
+TEST(console_command, an_error_names_the_mistake_and_the_usage) {
   EXPECT_EQ(refusal_of("regster a b"),
             "'regster' is not a command; allowed are register, deregister, stop, find, subscribe, unsubscribe, send, "
             "watch, keys, members, stats, leave, quit and help");
@@ -110,7 +110,7 @@ TEST(console_command, lists_all_commands_in_its_help) {
   }
 }
 
-TEST(console_command, is_in_the_help_of_the_verb_too) {
+TEST(console_command, every_command_is_in_the_help_of_muster_receptionist) {
   const std::string help = config::receptionist_help("muster receptionist");
   std::istringstream lines{std::string{console_commands_text()}};
   for (std::string line; std::getline(lines, line);) {
@@ -118,11 +118,11 @@ TEST(console_command, is_in_the_help_of_the_verb_too) {
   }
 }
 
-RC_GTEST_PROP(console_command, takes_or_refuses_any_line_without_harm, ()) {
+RC_GTEST_PROP(console_command, any_line_is_parsed_or_refused_with_a_message, ()) {
   const auto piece = rc::gen::element<std::string>("register", "send", "find", " ", "\"", "\\", "a", "#", "\t",
                                                    "\xc3\xa9", "\xff", "--keep");
   std::string line;
-  for (const auto& one : *rc::gen::container<std::vector<std::string>>(piece)) line += one;
+  for (const auto& fragment : *rc::gen::container<std::vector<std::string>>(piece)) line += fragment;
   const auto parsed = parse_console_command(line);
   RC_ASSERT((parsed || !parsed.error().message.empty()));
 }

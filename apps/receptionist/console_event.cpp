@@ -13,7 +13,9 @@ namespace {
 
 namespace json = boost::json;
 
-std::int64_t microseconds(duration of) { return std::chrono::duration_cast<std::chrono::microseconds>(of).count(); }
+std::int64_t microseconds(duration elapsed) {
+  return std::chrono::duration_cast<std::chrono::microseconds>(elapsed).count();
+}
 
 std::string_view view(const json::string& text) { return {text.data(), text.size()}; }
 
@@ -26,7 +28,7 @@ std::string shown(std::string_view text) {
 
 std::string shown(const json::value& value);
 
-/// Shows a ref as node and path, with its message type in a listing. Shows a member as name and status.
+/// Shows a ref as node and path; a ref in a listing also shows its message type. Shows a member as name and status.
 std::string shown(const json::object& object) {
   if (const auto* path = object.if_contains("path")) {
     const auto* node = object.if_contains("node");
@@ -48,7 +50,7 @@ std::string shown(const json::object& object) {
 
 std::string shown(const json::array& array) {
   std::string out;
-  for (const auto& one : array) out += (out.empty() ? "" : " ") + shown(one);
+  for (const auto& element : array) out += (out.empty() ? "" : " ") + shown(element);
   return "[" + out + "]";
 }
 
@@ -107,7 +109,7 @@ std::string to_text_line(const console_event& entry, instant now, const text_sty
   out += style.has_colours ? fmt::format("{}{:<12}\x1b[0m", colour_of(entry), entry.name)
                            : fmt::format("{:<12}", entry.name);
   for (const auto& [key, value] : entry.fields) {
-    // The help has several lines, so it goes below.
+    // The help text has several lines, so it starts on a new line.
     if (entry.name == "help") return out + "\n" + std::string{view(value.as_string())};
     out += fmt::format(" {}={}", std::string_view{key.data(), key.size()}, shown(value));
   }

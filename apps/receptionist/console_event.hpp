@@ -20,7 +20,7 @@ struct console_event {
   boost::json::object fields;
 };
 
-/// Port: receives events. One thread at a time calls it, and it never blocks.
+/// The interface to which the console writes events. One thread at a time calls it, and it never blocks.
 class event_sink {
  public:
   event_sink() = default;
@@ -40,14 +40,14 @@ class event_sink {
 [[nodiscard]] boost::json::object to_json(const actor_address& address);
 [[nodiscard]] boost::json::object to_json(const actor_node& node);
 
-/// `{"event":"listing",…,"t_us":1234}`, without a line feed.
+/// Formats the event as `{"event":"listing",…,"t_us":1234}`, without a line feed.
 [[nodiscard]] std::string to_json_line(const console_event& entry, instant now);
 
 struct text_style {
   instant began{};  ///< times are shown relative to this
   bool has_colours{false};
 };
-/// The same for people: `   1.234567  listing     key=printer refs=[A/user/laser(muster.echo)]`.
+/// Formats the event for human readers: `   1.234567  listing     key=printer refs=[A/user/laser(muster.echo)]`.
 [[nodiscard]] std::string to_text_line(const console_event& entry, instant now, const text_style& style);
 
 }  // namespace muster::apps

@@ -34,12 +34,12 @@ TEST(console_event, is_one_json_object_with_its_name_first_and_its_time_last) {
       fmt::format(R"({{"event":"listing","key":"third floor","refs":[{0}],"all_refs":[{0}],"t_us":1234567}})", ref));
 }
 
-TEST(console_event, is_a_short_line_for_people) {
+TEST(console_event, the_text_form_is_one_short_line) {
   EXPECT_EQ(to_text_line(listing(), instant{3s}, {.began = instant{1s - 42us}}),
             R"(   2.000042  listing      key="third floor" refs=[A/user/laser] all_refs=[A/user/laser])");
 }
 
-TEST(console_event, names_the_type_of_a_ref_in_a_listing_for_people_too) {
+TEST(console_event, the_text_form_shows_the_message_type_of_a_ref) {
   json::object named = to_json(laser);
   named["type"] = "shop.till";
   json::object odd = to_json(laser);
@@ -50,14 +50,14 @@ TEST(console_event, names_the_type_of_a_ref_in_a_listing_for_people_too) {
             R"(   0.000000  listing      refs=[A/user/laser(shop.till) A/user/laser("a\nb") A/user/laser])");
 }
 
-TEST(console_event, has_colours_only_where_asked) {
+TEST(console_event, has_colours_only_on_request) {
   const console_event error{"error", {{"sentence", "what a pity"}}};
   EXPECT_EQ(to_text_line(error, instant{}, {}), R"(   0.000000  error        sentence="what a pity")");
   EXPECT_EQ(to_text_line(error, instant{}, {.has_colours = true}),
             "   0.000000  \x1b[31merror       \x1b[0m sentence=\"what a pity\"");
 }
 
-TEST(console_event, shows_members_by_name_and_status_and_help_as_it_is) {
+TEST(console_event, shows_members_by_name_and_status_and_help_unquoted) {
   json::object member;
   member["status"] = "unreachable";
   member["node"] = "B";
@@ -68,7 +68,7 @@ TEST(console_event, shows_members_by_name_and_status_and_help_as_it_is) {
             "   0.000000  help        \none\ntwo\n");
 }
 
-TEST(console_event, lets_no_text_of_others_break_the_line_or_the_terminal) {
+TEST(console_event, escapes_control_characters_in_received_text) {
   const console_event received{"received", {{"text", to_json_text("a\nb\x1b[2Jc \xff")}}};
   const auto for_people = to_text_line(received, instant{}, {});
   EXPECT_EQ(for_people.find('\n'), std::string::npos);
@@ -77,7 +77,7 @@ TEST(console_event, lets_no_text_of_others_break_the_line_or_the_terminal) {
             "{\"event\":\"received\",\"text\":\"a\\nb\\u001b[2Jc \xef\xbf\xbd\",\"t_us\":0}");
 }
 
-RC_GTEST_PROP(console_event, is_json_whatever_is_in_it, ()) {
+RC_GTEST_PROP(console_event, any_text_gives_one_line_of_valid_json, ()) {
   const auto text = *rc::gen::container<std::string>(rc::gen::arbitrary<char>());
   const auto line = to_json_line({"received", {{"text", to_json_text(text)}}}, instant{});
   RC_ASSERT(line.find('\n') == std::string::npos);

@@ -11,7 +11,7 @@
 
 namespace muster::apps {
 
-/// Writes each event as a line to a file descriptor, and tells the console when writing fails.
+/// Writes each event as a line to a file descriptor, and notifies the console when writing fails.
 class console_output final : public event_sink {
  public:
   struct options {
@@ -23,22 +23,22 @@ class console_output final : public event_sink {
 
   [[nodiscard]] static result<std::shared_ptr<console_output>> open(const options& settings);
 
-  /// Sets the actor that is told when the output breaks. It is told at once if that has already happened.
+  /// Sets the actor to notify when writing fails. If writing has already failed, the actor is notified immediately.
   void attach(actor_ref<output_broken> listener);
   bool write(const console_event& entry, instant now) override;
   [[nodiscard]] bool is_drained() const override { return lines_->is_empty(); }
-  /// Waits until all has been written, but not longer than `bound`.
+  /// Waits until everything has been written, but not longer than `bound`.
   bool drain(duration bound) { return lines_->drain(bound); }
 
  private:
   explicit console_output(const options& settings) : options_{settings} {}
-  void tell_broken(int cause);
+  void report_broken(int cause);
 
   const options options_;
   std::mutex mutex_;
   actor_ref<output_broken> listener_;
   std::optional<std::string> broken_;
-  std::unique_ptr<os::line_writer> lines_;  // last, because its thread uses the members above
+  std::unique_ptr<os::line_writer> lines_;  // declared last, because its thread uses the members above
 };
 
 }  // namespace muster::apps

@@ -55,7 +55,7 @@ class echo_actor final : public actor<std::variant<echo_message, any_listing, an
   explicit echo_actor(actor_ref<echo_news> console_ref) : console_{std::move(console_ref)} {}
 
   void receive(context& self, message_type message) override {
-    std::visit([&](auto& one) { handle(self, one); }, message);
+    std::visit([&](auto& content) { handle(self, content); }, message);
   }
 
  private:
