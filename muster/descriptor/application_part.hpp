@@ -9,18 +9,20 @@
 
 namespace muster::descriptor {
 
-/// Names a part of one descriptor object. It stays valid when that is moved, but does not apply to a copy.
+/// Identifies a part of one `ApplicationDescriptor` object. It stays valid when the descriptor is moved, but does not
+/// apply to a copy of the descriptor.
 struct application_part {
   enum class kind : std::uint8_t { application, replica_group, node, server, server_instance };
 
   kind type{kind::application};
-  const IceGrid::NodeDescriptor* node{nullptr};  ///< of the last three kinds
-  std::size_t index{0};                          ///< in its sequence
+  const IceGrid::NodeDescriptor* node{nullptr};  ///< set for a node, a server and a server instance
+  std::size_t index{0};                          ///< the position in the list of groups, servers or instances
 
   friend auto operator<=>(const application_part&, const application_part&) = default;
 };
 
-/// For each of `contents::problems`, the part whose expansion shows it. Expands the application again.
+/// Returns, for each entry of `contents::problems`, the part in which that problem was found. This expands the
+/// application again.
 [[nodiscard]] std::vector<application_part> parts_with_problems(const IceGrid::ApplicationDescriptor& application);
 
 }  // namespace muster::descriptor

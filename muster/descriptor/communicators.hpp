@@ -8,14 +8,15 @@
 
 namespace muster::descriptor {
 
-/// The services of an IceBox; none for another server.
+/// Returns the services of an IceBox, or an empty list for any other server.
 [[nodiscard]] inline const IceGrid::ServiceInstanceDescriptorSeq& services_of(const IceGrid::ServerDescriptor& server) {
   static const IceGrid::ServiceInstanceDescriptorSeq none;
   const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(&server);
   return box != nullptr ? box->services : none;
 }
 
-/// Finds properties by name. Of two with the same name, the later one counts. Valid while the sequence is unchanged.
+/// Finds properties by name. If two have the same name, the later one wins. The index is valid only while the sequence
+/// is unchanged.
 class property_index {
  public:
   explicit property_index(const IceGrid::PropertyDescriptorSeq& properties) {

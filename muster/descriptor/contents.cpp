@@ -46,7 +46,7 @@ class contents_builder {
   [[nodiscard]] const std::vector<application_part>& blamed() const noexcept { return blamed_; }
 
  private:
-  /// The problems since the last call are those of this part.
+  /// Attributes all problems that were found since the previous call to `part`.
   void blame(const application_part& part) { blamed_.resize(found_.problems.size(), part); }
 
   void add_group(const descriptor_scope& application, replica_group_entry group) {
@@ -72,7 +72,7 @@ class contents_builder {
     static_cast<void>(scope.description(node.description));
     const auto factor = scope.text(node.loadFactor, "load-factor");
     if (const auto number = parse_load_factor(factor)) {
-      if (*number >= 0) common.load_factor = fmt::to_string(*number);  // a negative one asks for the default
+      if (*number >= 0) common.load_factor = fmt::to_string(*number);  // a negative factor means the default
     } else if (!factor.empty()) {
       scope.refuse_value("load-factor", cited(factor) + " is not a number");
     }
@@ -134,7 +134,8 @@ class contents_builder {
     }
   }
 
-  /// An object may be in both lists of one adapter: to be located and to be allocated.
+  /// Refuses identities that are already in use. One adapter may list the same object both as well-known and as
+  /// allocatable.
   void claim_objects(const descriptor_scope& owner, const std::vector<object_entry>& objects,
                      const std::vector<object_entry>& allocatables) {
     std::set<Ice::Identity> together;
@@ -152,8 +153,10 @@ class contents_builder {
   findings found_;
   contents out_;
   std::vector<application_part> blamed_;
-  std::map<std::string, std::string> servers_;   // with their nodes
-  std::map<std::string, std::string> adapters_;  // and groups, because one operation looks up both; with their owners
+  std::map<std::string, std::string> servers_;  // server id -> its node
+  // Maps the id of an adapter or replica group to its owner. Both kinds share this map, because a locate request looks
+  // up both by the same id.
+  std::map<std::string, std::string> adapters_;
   std::set<Ice::Identity> objects_;
 };
 

@@ -15,7 +15,7 @@ namespace muster::descriptor {
 struct object_entry {
   Ice::Identity id;
   std::string type;
-  std::string proxy_options;  ///< the object's, or else those of its adapter or group
+  std::string proxy_options;  ///< the object's own options, or else those of its adapter or group
 };
 
 enum class load_balancing { random, round_robin, ordered, adaptive };
@@ -34,16 +34,16 @@ struct replica_group_entry {
 struct server_entry {
   std::string id;
   std::string node;
-  /// Templates, property sets and variables are expanded, but for escapes and the facts of the node's machine: plan.hpp
-  /// expands those. Never null; must not be changed.
+  /// The descriptor with templates, property sets and variables expanded. Escapes and the variables of the node's
+  /// machine remain; plan.hpp expands them. Never null, and must not be changed.
   std::shared_ptr<IceGrid::ServerDescriptor> server;
   std::string application{};
-  std::string load_factor{};               ///< of its node in this application: a number, or empty for the default
-  std::string problem{};                   ///< why it cannot run; see `contents::problems`
+  std::string load_factor{};               ///< its node's load factor: a number, or empty for the default
+  std::string problem{};                   ///< why the server cannot run; see `contents::problems`
   std::shared_ptr<const bytes> encoded{};  ///< `server` as bytes, for comparisons
   bool is_from_template{false};
 
-  /// Equal entries give equal plans. Costs one comparison of bytes; the load factor does not count.
+  /// Equal entries give equal plans. Compares the encoded descriptors, and ignores the load factor.
   friend bool operator==(const server_entry& left, const server_entry& right);
 };
 
@@ -54,8 +54,8 @@ struct adapter_entry {
   std::string replica_group;  ///< empty = none
   int priority{0};            ///< lower comes first in an ordered group
   std::vector<object_entry> objects;
-  std::vector<object_entry> allocatables;  ///< cannot be located, but their identities are taken
-  bool is_from_template{false};            ///< its server or its service is
+  std::vector<object_entry> allocatables;  ///< not returned by locate requests, but their identities are reserved
+  bool is_from_template{false};            ///< its server or its service comes from a template
 };
 
 /// The entries that an application adds to the registry, with templates and variables expanded (docs/descriptors.md).
@@ -64,9 +64,9 @@ struct contents {
   std::vector<server_entry> servers;
   std::vector<adapter_entry> adapters;
   std::vector<std::string> nodes;
-  /// Sentences about parts that are accepted, but have no effect or need care.
+  /// Messages about parts that are accepted, but have no effect or need the user's attention.
   std::vector<std::string> warnings;
-  /// Sentences about invalid parts. A master refuses such an application, but an earlier version may have stored it.
+  /// Messages about invalid parts. A master refuses such an application, but an earlier version may have stored it.
   std::vector<std::string> problems;
 };
 

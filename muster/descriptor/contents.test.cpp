@@ -42,7 +42,7 @@ TEST(contents, have_their_variables_replaced) {
   EXPECT_EQ(found.adapters.at(0).objects.at(0).type, "of the node");
 }
 
-TEST(contents, leave_out_what_cannot_be_named) {
+TEST(contents, leave_out_entries_without_a_valid_id) {
   IceGrid::ApplicationDescriptor application;
   application.name = "app";
   application.replicaGroups = {sample::group(""), sample::group("${x}"), sample::group("g", {sample::object("${x}")})};
@@ -70,7 +70,7 @@ TEST(contents, give_objects_the_proxy_options_of_their_group_or_adapter) {
   EXPECT_EQ(found.adapters.at(0).objects.at(0).proxy_options, "-d");
 }
 
-TEST(contents, know_the_services_that_stand_in_an_icebox) {
+TEST(contents, include_the_adapters_of_icebox_services) {
   auto service = std::make_shared<IceGrid::ServiceDescriptor>();
   service->name = "Weather";
   service->adapters = {sample::adapter("${server}.${service}")};
@@ -94,7 +94,7 @@ TEST(contents, have_the_servers_of_templates_with_their_parameters_and_defaults)
   EXPECT_EQ(found.adapters.back().id, "app-0.Hello");
 }
 
-TEST(contents, flatten_a_diamond_of_property_sets_each_in_the_scope_that_defines_it) {
+TEST(contents, expand_each_property_set_in_the_scope_that_defines_it) {
   auto described = sample::rich_application("app");
   described.propertySets = {
       {"left", {{"base"}, {{"p", "left"}}}}, {"base", {{"root"}, {}}}, {"root", {{}, {{"p", "${port}"}}}}};
@@ -119,7 +119,7 @@ TEST(contents, take_a_whole_identity_from_a_variable) {
   EXPECT_EQ(objects.at(1).id, (Ice::Identity{"a/b", ""}));
 }
 
-TEST(contents, warn_about_distributions_filters_awkward_ids_and_databases) {
+TEST(contents, warn_about_distributions_filters_ids_that_need_quotes_and_databases) {
   auto described = sample::application("app");
   EXPECT_TRUE(contents_of(described).warnings.empty());
   described.distrib.icepatch = "patcher";
@@ -144,7 +144,7 @@ TEST(contents, give_a_problem_only_to_the_servers_that_it_concerns) {
   EXPECT_EQ(concerned, "app-server1 app-7 ");
 }
 
-TEST(contents, tell_each_load_balancing_policy) {
+TEST(contents, have_the_load_balancing_policy_of_each_group) {
   IceGrid::ApplicationDescriptor application;
   application.name = "app";
   for (const auto* id : {"random", "ordered", "adaptive"}) application.replicaGroups.push_back(sample::group(id));

@@ -10,12 +10,12 @@ namespace muster::descriptor {
 
 namespace {
 
-/// The list for a server that both versions have.
+/// Chooses the list for a server that exists both before and after the change.
 [[nodiscard]] std::vector<std::string>& list_for(const server_entry& before, const server_entry& after,
                                                  difference& lists) {
   if (before == after) return lists.untouched;
   if (before.node != after.node) return lists.restarted;
-  // The answer must hold on any machine and for any session, so each fact stands for itself.
+  // The result must hold on any machine and for any session, so both plans use placeholders for these values.
   const node_facts any{.name = after.node,
                        .os = "<node.os>",
                        .hostname = "<node.hostname>",
@@ -23,10 +23,10 @@ namespace {
                        .version = "<node.version>",
                        .machine = "<node.machine>",
                        .data_directory = "<node.data>"};
-  const server_owner anybody{.session = "<session.id>", .allocation = 1};
-  const auto old_plan = plan_of(before, any, anybody);
-  if (!old_plan) return lists.changed;  // it cannot be running
-  const auto new_plan = plan_of(after, any, anybody);
+  const server_owner any_owner{.session = "<session.id>", .allocation = 1};
+  const auto old_plan = plan_of(before, any, any_owner);
+  if (!old_plan) return lists.changed;  // a server without a valid plan cannot be running
+  const auto new_plan = plan_of(after, any, any_owner);
   return !new_plan || needs_restart(*old_plan, *new_plan) ? lists.restarted : lists.changed;
 }
 

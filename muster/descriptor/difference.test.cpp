@@ -7,7 +7,7 @@
 namespace muster::descriptor {
 namespace {
 
-TEST(difference, sorts_servers_by_the_effect_on_them) {
+TEST(difference, classifies_servers_by_the_effect_of_the_change) {
   auto described = sample::rich_application("app");
   const auto before = contents_of(described);
   auto& node = described.nodes["node1"];

@@ -37,7 +37,8 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
                    scope.text(given.category, "identity", variables::use::id)};
   const auto is_plain = [](std::string_view part) { return part.find_first_of("/\\") == std::string_view::npos; };
   if (id.name.empty() || id == given || (is_plain(id.name) && is_plain(id.category))) return id;
-  // A variable holds an identity as text, with its category and escapes. A server reads it so from a property.
+  // A variable has expanded to a stringified identity, which may contain a category and escapes. Parse it in the same
+  // way as a server that reads the identity from a property.
   const auto written = scope.text(Ice::identityToString(given), "identity", variables::use::id);
   auto parsed = identity_or_none(written);
   if (!parsed.name.empty()) return parsed;
@@ -65,14 +66,14 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
                                                 std::int32_t ice_version) {
   if (const auto options = properties[adapter + ".ProxyOptions"]; !options.empty()) return std::string{options};
   auto encoding = properties["Ice.Default.EncodingVersion"];
-  if (encoding.empty()) encoding = ice_version != 0 && ice_version < 30500 ? "1.0" : "1.1";  // Ice 3.5 brought 1.1
+  if (encoding.empty()) encoding = ice_version != 0 && ice_version < 30500 ? "1.0" : "1.1";  // 1.1 exists since Ice 3.5
   return fmt::format("-e {}", encoding);
 }
 
 void expand_policy(const descriptor_scope& scope, const IceGrid::LoadBalancingPolicy& policy,
                    replica_group_entry& entry) {
   const auto count = parse_integer(scope.integer(policy.nReplicas, "n-replicas")).value_or(1);
-  if (count < 0) scope.refuse_value("n-replicas", fmt::format("`{}' is not a number from 0 on", count));
+  if (count < 0) scope.refuse_value("n-replicas", fmt::format("`{}' is negative; allowed is 0 or more", count));
   entry.n_replicas = std::max(0, count);
   if (dynamic_cast<const IceGrid::RoundRobinLoadBalancingPolicy*>(&policy) != nullptr) {
     entry.policy = load_balancing::round_robin;

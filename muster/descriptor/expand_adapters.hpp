@@ -8,10 +8,12 @@
 #include "muster/descriptor/contents.hpp"
 #include "muster/descriptor/scope.hpp"
 
-/// The first pass over adapters, replica groups and their objects. A result with an empty id is invalid.
+/// The first pass of expansion (see variables.hpp) for adapters, replica groups and their objects. A result with an
+/// empty id is invalid.
 namespace muster::descriptor {
 
-/// `properties` are those of the adapter's communicator; with `ice_version` they give the default proxy options.
+/// `properties` are the properties of the adapter's server or service. They and `ice_version` determine the default
+/// proxy options.
 [[nodiscard]] IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& communicator,
                                                         const IceGrid::AdapterDescriptor& given,
                                                         const property_index& properties, std::int32_t ice_version);
@@ -19,7 +21,7 @@ namespace muster::descriptor {
 [[nodiscard]] replica_group_entry expand_group(const descriptor_scope& application,
                                                const IceGrid::ReplicaGroupDescriptor& given);
 
-/// The entries of objects that have had their first pass.
+/// Converts objects to entries. The first pass must already have expanded the objects.
 [[nodiscard]] std::vector<object_entry> entries_of(const IceGrid::ObjectDescriptorSeq& objects);
 
 /// `category/name`, for messages.

@@ -48,7 +48,7 @@ void check_endpoints(const descriptor_scope& communicator, const IceGrid::Commun
   }
 }
 
-/// Expands the body of one server, whose parameters are set in its scope.
+/// Expands one server. If it comes from a template, the template's parameters must already be set in the scope.
 class server_expansion {
  public:
   server_expansion(descriptor_scope& scope, const IceGrid::ServerDescriptor& given) : scope_{scope}, given_{given} {}
@@ -161,7 +161,8 @@ class server_expansion {
   descriptor_scope& scope_;
   const IceGrid::ServerDescriptor& given_;
   std::int32_t ice_version_{0};
-  std::map<std::string, IceGrid::PropertyDescriptorSeq> service_properties_;  // of the instance; each is taken once
+  // The instance's properties by service name. An entry is removed when its service is expanded.
+  std::map<std::string, IceGrid::PropertyDescriptorSeq> service_properties_;
   expanded_server out_;
 };
 
@@ -169,7 +170,7 @@ class server_expansion {
 
 expanded_server expand_server(const descriptor_scope& node, const std::shared_ptr<IceGrid::ServerDescriptor>& server) {
   if (!server) {
-    node.refuse("a server describes nothing");
+    node.refuse("a server has no descriptor");
     return {};
   }
   descriptor_scope scope{node, "server", server->id};

@@ -8,7 +8,8 @@
 
 namespace muster::descriptor {
 
-/// A server after the first pass: without templates, references to property sets, and variables of the application.
+/// A server after the first pass of expansion (see variables.hpp). Templates, references to property sets and the
+/// application's variables are resolved.
 struct expanded_server {
   std::shared_ptr<IceGrid::ServerDescriptor> server{};  ///< null if it has no valid id
   bool is_from_template{false};
@@ -20,12 +21,13 @@ struct expanded_server {
 [[nodiscard]] expanded_server expand_server(const descriptor_scope& node,
                                             const IceGrid::ServerInstanceDescriptor& instance);
 
-/// Only the id, without escapes; empty if it is invalid.
+/// Expands only the server's id, and removes its escapes. Returns an empty string if the id is invalid.
 [[nodiscard]] std::string server_id(const descriptor_scope& node,
                                     const std::shared_ptr<IceGrid::ServerDescriptor>& server);
 [[nodiscard]] std::string server_id(const descriptor_scope& node, const IceGrid::ServerInstanceDescriptor& instance);
 
-/// The first pass over the distribution of an application or a server. Warns if there is one.
+/// Expands the `distrib` element of an application or a server. Warns if it is set, because Muster distributes no
+/// files.
 IceGrid::DistributionDescriptor expand_distribution(const descriptor_scope& scope,
                                                     const IceGrid::DistributionDescriptor& given);
 

@@ -19,7 +19,8 @@ namespace muster::descriptor {
 [[nodiscard]] bytes encode(const IceGrid::ReplicaGroupDescriptor& group);
 [[nodiscard]] bytes encode(const IceGrid::TemplateDescriptor& definition);
 
-/// `corrupt` for malformed bytes, `incompatible` for another version. Any input is safe.
+/// These functions fail with `corrupt` for malformed bytes, and with `incompatible` for another format version. Any
+/// input is safe.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> decode_application(byte_view input);
 [[nodiscard]] result<IceGrid::ApplicationInfo> decode_application_info(byte_view input);
 [[nodiscard]] result<IceGrid::ApplicationUpdateDescriptor> decode_application_update(byte_view input);

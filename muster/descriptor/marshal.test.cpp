@@ -12,7 +12,7 @@
 namespace muster::descriptor {
 namespace {
 
-TEST(marshal, gives_an_application_back_with_its_classes) {
+TEST(marshal, round_trips_an_application_with_its_classes) {
   const auto application = sample::rich_application("app");
   const auto encoded = encode(application);
   const auto decoded = decode_application(encoded).value();
@@ -31,7 +31,7 @@ TEST(marshal, gives_an_application_back_with_its_classes) {
   EXPECT_EQ(adaptive->loadSample, "5");
 }
 
-TEST(marshal, gives_an_application_back_with_its_stamps) {
+TEST(marshal, round_trips_an_application_with_its_times_and_revision) {
   IceGrid::ApplicationInfo info{};
   info.uuid = "u";
   info.createTime = 1;
@@ -45,7 +45,7 @@ TEST(marshal, gives_an_application_back_with_its_stamps) {
   EXPECT_EQ(encode(decoded), encode(info));
 }
 
-TEST(marshal, gives_an_update_back) {
+TEST(marshal, round_trips_an_update) {
   IceGrid::ApplicationUpdateDescriptor update;
   update.name = "app";
   update.description = std::make_shared<IceGrid::BoxedString>("new");
@@ -60,13 +60,13 @@ TEST(marshal, gives_an_update_back) {
   EXPECT_EQ(encode(decoded), encode(update));
 }
 
-TEST(marshal, carries_a_megabyte) {
+TEST(marshal, round_trips_a_string_of_a_megabyte) {
   auto application = sample::application("app");
   application.description = std::string(1'000'000, 'x');
   EXPECT_EQ(decode_application(encode(application)).value().description, application.description);
 }
 
-TEST(marshal, refuses_every_prefix_and_every_tail) {
+TEST(marshal, refuses_truncated_input_and_trailing_bytes) {
   const auto encoded = encode(sample::rich_application("app"));
   for (std::size_t size = 0; size != encoded.size(); ++size) {
     const auto refused = decode_application(byte_view{encoded}.first(size));
@@ -78,7 +78,7 @@ TEST(marshal, refuses_every_prefix_and_every_tail) {
   EXPECT_FALSE(decode_application(longer));
 }
 
-RC_GTEST_PROP(marshal, reads_damaged_descriptors_without_harm, ()) {
+RC_GTEST_PROP(marshal, damaged_descriptors_do_not_crash_the_decoder, ()) {
   static const auto whole = encode(sample::rich_application("app"));
   auto damaged = whole;
   const auto places = *rc::gen::inRange(1, 4);
@@ -90,7 +90,7 @@ RC_GTEST_PROP(marshal, reads_damaged_descriptors_without_harm, ()) {
   if (decoded) RC_ASSERT(decode_application(encode(*decoded)).has_value());
 }
 
-TEST(marshal, keeps_classes_to_the_places_where_they_may_stand) {
+TEST(marshal, refuses_a_class_of_the_wrong_type) {
   auto encoded = encode(sample::application("app"));
   // The byte for the class of the group's policy follows its id.
   const std::string id = "app-group";
@@ -98,18 +98,18 @@ TEST(marshal, keeps_classes_to_the_places_where_they_may_stand) {
       std::search(encoded.begin(), encoded.end(), id.begin(), id.end()) + static_cast<std::ptrdiff_t>(id.size());
   ASSERT_EQ(*at, 8);
   *at = 10;
-  EXPECT_FALSE(decode_application(encoded)) << "a boxed string is no policy";
+  EXPECT_FALSE(decode_application(encoded)) << "a boxed string is not a load balancing policy";
   *at = 200;
   EXPECT_FALSE(decode_application(encoded)) << "the class is unknown";
 }
 
-TEST(marshal, names_a_version_that_it_does_not_know) {
+TEST(marshal, refuses_an_unknown_format_version) {
   auto encoded = encode(sample::application("app"));
   encoded[0] = 2;
   EXPECT_EQ(decode_application(encoded).error().code, errc::incompatible);
 }
 
-RC_GTEST_PROP(marshal, reads_any_bytes_without_harm, (const bytes& content)) {
+RC_GTEST_PROP(marshal, random_bytes_do_not_crash_the_decoder, (const bytes& content)) {
   RC_ASSERT((!decode_application_update(content).has_value() || content.size() > 6));
 }
 

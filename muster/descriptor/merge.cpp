@@ -48,11 +48,11 @@ result<IceGrid::ApplicationDescriptor> merge_update(const IceGrid::ApplicationDe
 
   for (const auto& name : update.removeNodes) after.nodes.erase(name);
   for (const auto& node : update.nodes) {
-    const auto there = before.nodes.find(node.name);
-    if (there == before.nodes.end()) {
+    const auto stored = before.nodes.find(node.name);
+    if (stored == before.nodes.end()) {
       if (auto possible = check_removals(before.name, node); !possible) return fail(possible.error());
     } else {
-      after.nodes.insert(*there);  // a node that is both removed and updated remains
+      after.nodes.insert(*stored);  // a node that is both removed and updated remains
     }
     auto& merged = after.nodes[node.name];
     merge_node(merged, node);

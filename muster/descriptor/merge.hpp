@@ -7,14 +7,15 @@
 
 #include "muster/base/result.hpp"
 
-/// The steps that `apply_update` and `replay_update` share. The two differ in how they name servers and groups.
+/// The steps that `apply_update` and `replay_update` share. The two differ in how they compute the ids of servers and
+/// groups.
 namespace muster::descriptor {
 
 /// Updates the servers of `node`. Its other members, and the variables and templates of `after`, are already updated.
 using server_merge = std::function<void(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
                                         const IceGrid::NodeUpdateDescriptor& update)>;
 
-/// Applies all of an update but its replica groups.
+/// Applies an update, except for its replica groups.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> merge_update(const IceGrid::ApplicationDescriptor& before,
                                                                   const IceGrid::ApplicationUpdateDescriptor& update,
                                                                   const server_merge& merge_servers);

@@ -16,7 +16,8 @@ namespace muster::descriptor {
 
 namespace {
 
-/// The second pass: visits every string of a server. It copies class instances first, because the catalog shares them.
+/// The second pass of expansion (see variables.hpp). It visits every string of a server. It copies class instances
+/// first, because the catalog shares them.
 class second_pass {
  public:
   second_pass(const node_facts& facts, const std::string& session)
@@ -61,8 +62,8 @@ class second_pass {
   work_budget budget_{server_bytes_max};
 };
 
-/// The argument by which IceBox finds a service's file. IceBox splits it like a shell, and then reads it like a line of
-/// a configuration file.
+/// Returns the argument that gives IceBox the path of a service's configuration file. The path is escaped twice: IceBox
+/// first splits the arguments like a shell, and then parses each like a line of a configuration file.
 [[nodiscard]] std::string config_argument(std::string_view path) {
   std::string out = "--Ice.Config='";
   for (const char byte : path) {
@@ -94,20 +95,21 @@ class configuration_writer {
       plan_.communicators.push_back({.service = instance.descriptor->name});
       write_communicator(*instance.descriptor, "Service");
     }
-    // An administrator can stop single services, and the server stays active. IceBox registers its process only after
+    // The adapters of services do not decide whether the server is active. An administrator can stop a single service
+    // while the server stays active. The registration of the process is enough, because IceBox registers it only after
     // all services have started.
     if (!has_admin_object() || !plan_.registers_process) return;
     for (auto i = own_adapters; i != plan_.adapters.size(); ++i) plan_.adapters[i].has_server_lifetime = false;
   }
 
  private:
-  /// Before Ice 3.3, an adapter registered the process.
+  /// Servers have an admin object since Ice 3.3. In older versions, an object adapter registers the process.
   [[nodiscard]] bool has_admin_object() const noexcept { return plan_.ice_version == 0 || plan_.ice_version >= 30300; }
 
   void set(std::string name, std::string_view value = {}) {
     plan_.communicators.back().properties.push_back({std::move(name), std::string{value}});
   }
-  /// Returns the value that the server will see.
+  /// Sets the property unless the descriptor sets it. Returns the value that the server will see.
   std::string_view set_default(const std::string& name, std::string_view value) {
     if (given_.contains(name)) return given_[name];
     set(name, value);
@@ -216,7 +218,7 @@ result<server_plan> plan_of(const server_entry& entry, const node_facts& facts, 
                    .ice_version = parse_ice_version(server.iceVersion).value_or(0)};
   configuration_writer{server, facts, plan}.write();
   if (runs_for_sessions(entry)) plan.allocation = owner.allocation;
-  // Without a session this is no user's name, and the node could not map it to an account.
+  // Without a session, `${session.id}` has no value, so the node could not map this user to an account.
   if (plan.allocation == 0 && entry.server->user.find("${session.id}") != std::string::npos) plan.user.clear();
   return plan;
 }

@@ -9,19 +9,19 @@
 
 namespace muster::descriptor {
 
-/// The server's descriptor with the facts of its node filled in and escapes removed. `Admin::getServerInfo` answers
-/// with it while the node runs, and with `entry.server` otherwise. `invalid_argument` if the entry has a problem, or if
-/// the facts make it too large.
+/// Returns the server's descriptor with the `${node.*}` variables filled in and escapes removed. `Admin::getServerInfo`
+/// returns this descriptor while the node runs, and `entry.server` otherwise. Fails with `invalid_argument` if the
+/// entry has a problem, or if the node's values make the descriptor too large.
 [[nodiscard]] result<std::shared_ptr<IceGrid::ServerDescriptor>> resolved_descriptor(const server_entry& entry,
                                                                                      const node_facts& facts,
                                                                                      const std::string& session = {});
 
-/// The plan by which that node runs the server. The node adds its locator, its overrides, the redirection of output and
-/// the server's `--Ice.Config` argument. Fails like `resolved_descriptor`.
+/// Returns the plan for running the server on the node that `facts` describes. The node adds its locator, its
+/// overrides, the redirection of output and the server's `--Ice.Config` argument. Fails like `resolved_descriptor`.
 [[nodiscard]] result<server_plan> plan_of(const server_entry& entry, const node_facts& facts,
                                           const server_owner& owner = {});
 
-/// Whether the server has `activation="session"`. Only then does its owner matter to its plan.
+/// Whether the server has `activation="session"`. Only the plan of such a server depends on its owner.
 [[nodiscard]] bool runs_for_sessions(const server_entry& entry);
 
 }  // namespace muster::descriptor

@@ -87,7 +87,7 @@ TEST(plan, gives_each_service_a_file_and_leaves_the_entry_unchanged) {
   EXPECT_FALSE(made.adapters.at(0).has_server_lifetime);
 }
 
-TEST(plan, is_refused_for_an_invalid_server_and_for_facts_that_make_it_huge) {
+TEST(plan, is_refused_if_the_server_is_invalid_or_expands_too_much) {
   EXPECT_FALSE(plan_of(entry_for(sample::server("..")), {}));
   const auto server = sample::server("s");
   server->options.assign(100, "${node.os}");

@@ -9,12 +9,13 @@ namespace muster::descriptor {
 
 namespace {
 
-/// Splits a text into words. They are separated by white space or quoted; a quote within a word follows a backslash.
+/// Splits a text into words. White space separates words, except inside quotes. In a quoted word, a backslash escapes
+/// the quote.
 class word_reader {
  public:
   explicit word_reader(std::string_view text) noexcept : rest_{text} {}
 
-  /// The next word, or nothing at the end. `invalid_argument` for a quote that is not closed.
+  /// The next word, or nullopt at the end. `invalid_argument` for a quote that is not closed.
   [[nodiscard]] result<std::optional<std::string>> next() {
     const auto start = rest_.find_first_not_of(" \t\r\n");
     if (start == std::string_view::npos) return std::nullopt;

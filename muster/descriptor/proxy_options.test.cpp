@@ -6,7 +6,7 @@
 namespace muster::descriptor {
 namespace {
 
-TEST(proxy_options, are_those_of_a_plain_proxy_when_empty) {
+TEST(proxy_options, an_empty_text_gives_the_defaults) {
   EXPECT_EQ(parse_proxy_options("").value(), proxy_options{});
   EXPECT_EQ(parse_proxy_options("  \t").value(), proxy_options{});
 }
@@ -21,7 +21,7 @@ TEST(proxy_options, may_quote_a_facet) {
   EXPECT_EQ(parse_proxy_options("-f 'a b'").value().facet, "a b");
 }
 
-TEST(proxy_options, name_the_part_that_is_none_of_them) {
+TEST(proxy_options, an_error_quotes_the_invalid_text) {
   for (const auto* text :
        {"-x", "oneway", "-f", "-e", "-e 2.0", "-e 1", "-e 1.1.1", "-f \"open", ":tcp", "@ adapter"}) {
     const auto refused = parse_proxy_options(text);
@@ -31,7 +31,7 @@ TEST(proxy_options, name_the_part_that_is_none_of_them) {
   }
 }
 
-RC_GTEST_PROP(proxy_options, read_any_text_without_harm, (const std::string& text)) {
+RC_GTEST_PROP(proxy_options, any_text_is_parsed_or_refused, (const std::string& text)) {
   RC_ASSERT((parse_proxy_options(text).has_value() || !text.empty()));
 }
 

@@ -18,15 +18,15 @@ struct findings {
   work_budget budget{application_bytes_max};
   std::vector<std::string> problems{};
   std::vector<std::string> warnings{};
-  std::string recent_problem{};  ///< the first one since this member was cleared
+  std::string recent_problem{};  ///< the first problem since this member was last reset
   bool is_abandoned{false};      ///< the budget is spent, and `problems` says so
 };
 
 /// A place in an application (the application itself, a node, a server, an adapter and so on), with the variables and
 /// property sets that are visible there. The outer scope must outlive it.
 ///
-/// No function fails: it records the problem with its place, and returns an empty value. So the expansion continues,
-/// and finds the valid entries of an invalid application.
+/// No member function returns an error. Instead it records the problem with its place, and returns an empty value. So
+/// the expansion continues, and finds the valid entries of an invalid application.
 class descriptor_scope {
  public:
   descriptor_scope(const IceGrid::ApplicationDescriptor& application, findings& found);
@@ -39,21 +39,21 @@ class descriptor_scope {
 
   [[nodiscard]] const IceGrid::ApplicationDescriptor& application() const noexcept { return application_; }
   [[nodiscard]] variables& names() noexcept { return names_; }
-  /// Changes how messages name this place, once its id is known.
+  /// Changes the name of this place in messages. Call it when the expanded id is known.
   void rename(std::string_view kind, std::string_view name);
 
   void refuse(std::string_view reason) const;
   void refuse_value(std::string_view attribute, std::string_view reason) const;
   void warn(std::string_view reason) const;
-  /// Counts work on `size` bytes. False if the expansion has to end.
+  /// Charges work on `size` bytes to the budget. Returns false if the budget is used up, so the expansion must stop.
   [[nodiscard]] bool spend(std::size_t size) const;
 
-  // These functions return the first pass over the value of an attribute.
+  // These functions return the value of an attribute after the first pass of expansion (see variables.hpp).
   [[nodiscard]] std::string text(std::string_view value, std::string_view attribute,
                                  variables::use as = variables::use::text) const;
   [[nodiscard]] std::string required(std::string_view value, std::string_view attribute,
                                      variables::use as = variables::use::text) const;
-  /// An integer in its shortest form, or empty.
+  /// Returns the integer in its shortest form. Returns an empty string if the value is empty or invalid.
   [[nodiscard]] std::string integer(std::string_view value, std::string_view attribute) const;
   /// A description without variables may be longer than other values.
   [[nodiscard]] std::string description(std::string_view value) const;
@@ -72,7 +72,7 @@ class descriptor_scope {
   [[nodiscard]] std::optional<std::string> substitute(std::string_view value, std::string_view attribute,
                                                       variables::use as) const;
   [[nodiscard]] const IceGrid::PropertySetDescriptor* find_property_set(const std::string& name) const;
-  /// False after a problem. `path` holds the sets that are being appended.
+  /// Returns false if it finds a problem. `path` holds the sets that are being appended.
   bool append_property_set(const std::string& name, std::vector<std::string_view>& path,
                            IceGrid::PropertyDescriptorSeq& out) const;
 

@@ -4,10 +4,11 @@
 #include <string>
 #include <vector>
 
-/// These types travel between replicas and nodes, member by member: docs/protocols/nodes.md.
+/// Replicas and nodes exchange these types, so their members are part of the wire format (docs/protocols/nodes.md).
 namespace muster::descriptor {
 
-/// A node's machine: the values of the variables `${node.*}`, and what `Admin::getNodeInfo` answers.
+/// Describes a node's machine. These are the values of the variables `${node.*}`, and the result of
+/// `Admin::getNodeInfo`.
 struct node_facts {
   std::string name{};
   std::string os{};
@@ -24,7 +25,7 @@ struct node_facts {
 
 enum class activation_mode : std::uint8_t { manual, on_demand, always, session };
 
-/// Not escaped. A name that begins with `#` and has no value is a comment line.
+/// One line of a configuration file, without escapes. A name that begins with `#` and has no value is a comment line.
 struct property {
   std::string name{};
   std::string value{};
@@ -35,7 +36,7 @@ struct property {
 /// The configuration of a server or of one of its IceBox services.
 struct communicator_plan {
   std::string service{};               ///< empty for the server itself
-  std::vector<property> properties{};  ///< of two with the same name, the later one counts
+  std::vector<property> properties{};  ///< if two have the same name, the later one wins
 
   friend bool operator==(const communicator_plan&, const communicator_plan&) = default;
 };
@@ -59,11 +60,13 @@ struct database_plan {
 
 /// The client session that has allocated a server.
 struct server_owner {
-  std::string session{};        ///< the value of `${session.id}`: the session's user
-  std::uint64_t allocation{0};  ///< new with each allocation, so that each gets its own process; 0: no owner
+  std::string session{};  ///< the value of `${session.id}`: the session's user
+  /// A new number for each allocation, so that each allocation gets its own process. 0 means that the server has no
+  /// owner.
+  std::uint64_t allocation{0};
 };
 
-/// All that a node needs to run one server. Templates, variables and property sets are expanded.
+/// Everything that a node needs to run one server. Templates, variables and property sets are expanded.
 struct server_plan {
   std::string id{};
   std::string application{};
@@ -75,9 +78,9 @@ struct server_plan {
   activation_mode activation{activation_mode::manual};
   std::int32_t activation_timeout_s{0};    ///< 0: the node's WaitTime
   std::int32_t deactivation_timeout_s{0};  ///< 0: the node's WaitTime
-  std::int32_t ice_version{0};             ///< 30603 for 3.6.3; 0: that of the node
+  std::int32_t ice_version{0};             ///< 30603 for 3.6.3; 0: the node's version
   bool registers_process{true};
-  std::vector<adapter_plan> adapters{};            ///< those with an id, of the server and its services
+  std::vector<adapter_plan> adapters{};            ///< of the server and its services; only adapters with an id
   std::vector<communicator_plan> communicators{};  ///< the server first, then its services
   std::vector<database_plan> databases{};
   std::vector<std::string> logs{};

@@ -26,7 +26,8 @@ void check_definitions(const descriptor_scope& application, std::string_view kin
   }
 }
 
-/// Values and defaults see the scope around the instance, but not each other.
+/// Expands the parameters of an instance. Their values and defaults may use the variables of the enclosing scope, but
+/// not the other parameters of this instance.
 [[nodiscard]] variables::values parameters_of(const descriptor_scope& scope,
                                               const IceGrid::TemplateDescriptor& definition,
                                               const IceGrid::StringStringDict& given) {

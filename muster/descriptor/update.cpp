@@ -13,7 +13,8 @@ namespace muster::descriptor {
 
 namespace {
 
-/// Merges servers and groups. A stored entry is named by the old variables, an entry of the update by the new ones.
+/// Merges servers and groups. The id of a stored entry is expanded with the old variables, and the id of an entry in
+/// the update with the new variables.
 class entry_merge {
  public:
   explicit entry_merge(const IceGrid::ApplicationDescriptor& before) : old_scope_{before, old_findings_} {}
@@ -25,7 +26,8 @@ class entry_merge {
     const auto stored = old_nodes.find(update.name);
     const descriptor_scope old_node{old_scope_, update.name, stored != old_nodes.end() ? stored->second : node};
     const descriptor_scope new_node{*new_scope_, update.name, node};
-    // One set serves both kinds, because a plain server may become an instance of a template, or the reverse.
+    // One set holds the ids of both plain servers and instances, because a plain server may become an instance of a
+    // template, or the reverse.
     std::set<std::string> unwanted{update.removeServers.begin(), update.removeServers.end()};
     for (const auto& server : update.servers) unwanted.insert(server_id(new_node, server));
     for (const auto& instance : update.serverInstances) unwanted.insert(server_id(new_node, instance));
@@ -45,7 +47,7 @@ class entry_merge {
     merge_sequence(node.serverInstances, update.serverInstances, is_unwanted);
   }
 
-  /// The last step. Ice's tools name a group as it is written, so both that and the expanded id count.
+  /// Call it last. Ice's tools refer to a group by its unexpanded id, so both the unexpanded and the expanded id match.
   void merge_groups(IceGrid::ApplicationDescriptor& after, const IceGrid::ApplicationUpdateDescriptor& update) {
     const auto& scope = new_scope_.emplace(after, new_findings_);
     std::set<std::string> unwanted{update.removeReplicaGroups.begin(), update.removeReplicaGroups.end()};
@@ -55,7 +57,8 @@ class entry_merge {
     });
   }
 
-  /// Other problems are left to the validation of the result, because the update may remove their cause.
+  /// Fails only if a server's id would change or the budget is used up. The validation of the result reports all other
+  /// problems, because the update may remove their cause.
   [[nodiscard]] result<void> outcome() const {
     if (!old_findings_.is_abandoned && !new_findings_.is_abandoned) return outcome_;
     return fail(errc::invalid_argument, "application {}: its ids expand to more than {} MiB",
@@ -92,7 +95,7 @@ result<IceGrid::ApplicationUpdateDescriptor> instantiation(const IceGrid::Applic
                                                            const std::string& node,
                                                            const IceGrid::ServerInstanceDescriptor& instance) {
   if (const auto stored = application.nodes.find(node); stored != application.nodes.end()) {
-    findings ignored;  // the validation of the update reports them
+    findings ignored;  // the validation of the update reports these problems
     const descriptor_scope outer{application, ignored};
     const descriptor_scope scope{outer, node, stored->second};
     const auto id = server_id(scope, instance);

@@ -8,10 +8,11 @@
 namespace muster::descriptor {
 
 /// Applies `update` to `before`, as `Admin::updateApplication` defines it:
-/// - Entries to remove are removed; they need not exist.
+/// - The entries in the removal lists are removed. It is no error if they do not exist.
 /// - New entries come first, and replace entries with the same name. The other old entries follow.
 /// - A node that is both removed and updated remains.
-/// - A server or an instance of a template is named by its expanded id: a stored one by the id that it has in `before`.
+/// - A server or an instance of a template is identified by its expanded id. For a stored server, that is the id that
+///   it has in `before`.
 ///
 /// The result is not validated, and shares class instances with both arguments. `invalid_argument` if entries are to be
 /// removed from a node that the application does not have, if a node is updated twice, or if a server that
@@ -19,8 +20,8 @@ namespace muster::descriptor {
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> apply_update(const IceGrid::ApplicationDescriptor& before,
                                                                   const IceGrid::ApplicationUpdateDescriptor& update);
 
-/// Applies an update from the log, exactly as the master of an earlier version did that logged it. Today's master logs
-/// the resulting descriptor instead (docs/adr/0010-only-the-master-judges.md).
+/// Applies an update that the master of an earlier version has written to the log, by exactly the rules of that
+/// version. This version's master logs the resulting descriptor instead (docs/adr/0010-only-the-master-judges.md).
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> replay_update(const IceGrid::ApplicationDescriptor& before,
                                                                    const IceGrid::ApplicationUpdateDescriptor& update);
 

@@ -43,7 +43,7 @@ TEST(update, without_content_changes_nothing) {
   EXPECT_EQ(encode(updated(before, nothing)), encode(before));
 }
 
-TEST(update, sets_what_is_boxed_and_leaves_what_is_not) {
+TEST(update, changes_only_the_optional_members_that_are_set) {
   IceGrid::ApplicationUpdateDescriptor update;
   update.name = "app";
   update.description = std::make_shared<IceGrid::BoxedString>("");
@@ -72,7 +72,7 @@ TEST(update, removes_replaces_and_adds_replica_groups) {
   EXPECT_EQ(groups[2].id, "c");
 }
 
-TEST(update, replaces_what_it_removes_and_gives_again) {
+TEST(update, replaces_an_entry_that_it_both_removes_and_adds) {
   IceGrid::ApplicationUpdateDescriptor update;
   update.name = "app";
   update.removeVariables = {"x"};
@@ -82,7 +82,7 @@ TEST(update, replaces_what_it_removes_and_gives_again) {
   EXPECT_EQ(updated(before, update).variables, (IceGrid::StringStringDict{{"x", "new"}, {"y", "kept"}}));
 }
 
-TEST(update, removes_and_makes_nodes) {
+TEST(update, removes_and_adds_nodes) {
   auto update = update_of_node(node_update("node9"));
   update.removeNodes = {"node1"};
   update.nodes[0].loadFactor = std::make_shared<IceGrid::BoxedString>("2.0");
@@ -110,10 +110,10 @@ TEST(update, changes_the_servers_of_a_node) {
   node.servers = {sample::server("app-server2"), sample::server("app-server3")};
   const auto after = updated(sample::application("app"), update_of_node(node));
   EXPECT_EQ(ids_of(after.nodes.at("node1").servers), (std::vector<std::string>{"app-server2", "app-server3"}));
-  EXPECT_TRUE(after.nodes.at("node1").servers[0]->adapters.empty()) << "the new description, not the old one";
+  EXPECT_TRUE(after.nodes.at("node1").servers[0]->adapters.empty()) << "the new descriptor replaces the old one";
 }
 
-TEST(update, knows_the_instances_of_templates_by_the_ids_of_their_servers) {
+TEST(update, identifies_template_instances_by_their_server_ids) {
   const auto before = sample::rich_application("app");
   auto node = node_update("node2");
   node.serverInstances = {{"Template", {{"index", "7"}}, {{}, {{"new", "property"}}}, {}},
@@ -129,7 +129,7 @@ TEST(update, knows_the_instances_of_templates_by_the_ids_of_their_servers) {
   EXPECT_EQ(after.nodes.at("node2").serverInstances[0].parameterValues.at("index"), "8");
 }
 
-TEST(update, lets_a_plain_server_oust_an_instance_of_its_id) {
+TEST(update, a_plain_server_replaces_an_instance_with_the_same_id) {
   auto node = node_update("node2");
   node.servers = {sample::server("app-7")};
   const auto after = updated(sample::rich_application("app"), update_of_node(node));
@@ -137,13 +137,13 @@ TEST(update, lets_a_plain_server_oust_an_instance_of_its_id) {
   EXPECT_EQ(ids_of(after.nodes.at("node2").servers), std::vector<std::string>{"app-7"});
 }
 
-TEST(update, takes_nothing_from_a_node_that_is_not_there) {
+TEST(update, refuses_to_remove_entries_from_an_unknown_node) {
   const auto refusal_of = [](const IceGrid::NodeUpdateDescriptor& node) {
     const auto after = apply_update(sample::application("app"), update_of_node(node));
     return after ? "not refused" : after.error().message;
   };
   auto node = node_update("mistaken");
-  EXPECT_EQ(refusal_of(node), "not refused") << "it is made";
+  EXPECT_EQ(refusal_of(node), "not refused") << "the update adds the node";
   node.removeServers = {"app-server1"};
   EXPECT_EQ(refusal_of(node),
             "application `app': can't remove servers from node `mistaken': the application has no such node");
@@ -155,7 +155,7 @@ TEST(update, takes_nothing_from_a_node_that_is_not_there) {
   EXPECT_NE(refusal_of(node), "not refused");
 }
 
-TEST(update, does_not_rename_a_server_in_silence_and_removes_it_by_its_old_id) {
+TEST(update, refuses_to_rename_a_server_and_removes_it_by_its_old_id) {
   auto before = sample::application("app");
   before.variables["v"] = "old";
   before.nodes["node1"].servers = {sample::server("${v}")};
@@ -167,7 +167,8 @@ TEST(update, does_not_rename_a_server_in_silence_and_removes_it_by_its_old_id) {
   EXPECT_EQ(apply_update(before, update).error().message, sentence);
   update.nodes[0].removeServers = {"old"};
   EXPECT_TRUE(updated(before, update).nodes.at("node1").servers.empty());
-  EXPECT_EQ(replay_update(before, update).value().nodes.at("node1").servers.size(), 1U) << "as earlier versions did";
+  EXPECT_EQ(replay_update(before, update).value().nodes.at("node1").servers.size(), 1U)
+      << "a replay follows the rules of earlier versions";
 }
 
 TEST(update, removes_a_group_by_its_written_or_its_expanded_id) {
@@ -176,7 +177,8 @@ TEST(update, removes_a_group_by_its_written_or_its_expanded_id) {
   IceGrid::ApplicationUpdateDescriptor update;
   update.removeReplicaGroups = {"${application}-1", "app-2"};
   EXPECT_TRUE(updated(before, update).replicaGroups.empty());
-  EXPECT_EQ(replay_update(before, update).value().replicaGroups.size(), 1U) << "as earlier versions did";
+  EXPECT_EQ(replay_update(before, update).value().replicaGroups.size(), 1U)
+      << "a replay follows the rules of earlier versions";
 }
 
 TEST(update, for_an_instantiation_adds_a_server_and_never_replaces_one) {
@@ -190,7 +192,7 @@ TEST(update, for_an_instantiation_adds_a_server_and_never_replaces_one) {
   EXPECT_FALSE(instantiate("node1", "server1"));
 }
 
-TEST(update, leaves_the_application_that_it_starts_from_alone) {
+TEST(update, does_not_modify_the_original_application) {
   const auto before = sample::rich_application("app");
   const auto encoded = encode(before);
   auto node = node_update("node1");

@@ -12,7 +12,7 @@ namespace muster::descriptor {
 
 namespace {
 
-/// Variables as a logged update reads them. The first definition of a name in a scope counts.
+/// Expands variables by the rules for logged updates. If a scope defines a name twice, the first definition wins.
 class logged_variables {
  public:
   explicit logged_variables(const logged_variables* outer) noexcept : outer_{outer} {}
@@ -79,7 +79,8 @@ class logged_variables {
   return scope.substitute(server->id);
 }
 
-/// Old and new entries alike are named by the updated variables. An entry without a name remains.
+/// The ids of both old and new entries are expanded with the updated variables. An entry whose id cannot be expanded is
+/// kept.
 void replay_servers(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
                     const IceGrid::NodeUpdateDescriptor& update) {
   const auto outer = logged_scope(nullptr, "application", after.name, after.variables);

@@ -5,8 +5,8 @@
 
 namespace muster::descriptor {
 
-/// Checks an application by itself. `invalid_argument` names the first of `contents::problems`, with its place. The
-/// catalog checks for conflicts with other applications and for undefined replica groups.
+/// Checks one application without regard to others. `invalid_argument` names the first of `contents::problems`, with
+/// its place. The catalog checks for conflicts with other applications and for undefined replica groups.
 [[nodiscard]] result<void> validate(const contents& expanded);
 [[nodiscard]] result<void> validate(const IceGrid::ApplicationDescriptor& application);
 

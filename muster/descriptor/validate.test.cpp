@@ -12,17 +12,17 @@ namespace {
 
 using application = IceGrid::ApplicationDescriptor;
 
-/// The error for the sample application after `spoil` has changed it; empty if it is still valid.
-[[nodiscard]] std::string refusal(const std::function<void(application&)>& spoil) {
-  auto spoilt = sample::rich_application("app");
-  spoil(spoilt);
-  const auto checked = validate(spoilt);
+/// The error for the sample application after `modify` has changed it; empty if it is still valid.
+[[nodiscard]] std::string refusal(const std::function<void(application&)>& modify) {
+  auto modified = sample::rich_application("app");
+  modify(modified);
+  const auto checked = validate(modified);
   if (checked) return "";
   EXPECT_EQ(checked.error().code, errc::invalid_argument);
   return checked.error().message;
 }
 
-TEST(validate, takes_a_sound_application) {
+TEST(validate, accepts_a_valid_application) {
   EXPECT_EQ(refusal([](application&) {}), "");
   EXPECT_TRUE(validate([] {
     application least;
@@ -46,7 +46,7 @@ const std::string at_server = at_node + "server `app-server1': ";
 const std::string at_adapter = at_server + "adapter `Hello': ";
 const std::string at_instance = at_application + "node `node2': instance of `Template': ";
 
-TEST(validate, wants_names) {
+TEST(validate, refuses_empty_required_attributes) {
   EXPECT_EQ(refusal([](auto& app) { app.name = ""; }), "invalid application: empty name");
   EXPECT_EQ(refusal([](auto& app) { app.replicaGroups[0].id = ""; }),
             at_application + "invalid value for attribute `replica group id': empty string");
@@ -74,7 +74,7 @@ TEST(validate, refuses_undefined_reserved_and_cyclic_variables) {
             at_node + "variables refer to themselves: `y' -> `x' -> `y'");
 }
 
-TEST(validate, does_not_lose_a_group_whose_sixty_variables_each_name_the_next_twice) {
+TEST(validate, refuses_a_group_id_with_sixty_levels_of_doubling_variables) {
   EXPECT_EQ(refusal([](auto& app) {
               for (int i = 0; i != 60; ++i) app.variables[std::to_string(i)] = fmt::format("${{{0}}}${{{0}}}", i + 1);
               app.replicaGroups[1].id = "${0}";
@@ -138,7 +138,7 @@ TEST(validate, refuses_bad_numbers_and_modes) {
   }
 }
 
-TEST(validate, refuses_what_is_defined_twice) {
+TEST(validate, refuses_duplicate_definitions) {
   EXPECT_EQ(refusal([](auto& app) { app.replicaGroups.push_back(app.replicaGroups[0]); }),
             at_application + "duplicate replica group `app-group'");
   EXPECT_EQ(refusal([](auto& app) { instance_in(app).parameterValues["index"] = "server1"; }),
@@ -175,7 +175,7 @@ TEST(validate, accepts_an_object_that_is_both_well_known_and_allocatable_in_one_
             "");
 }
 
-TEST(validate, refuses_load_balancing_that_is_none) {
+TEST(validate, refuses_missing_or_invalid_load_balancing) {
   EXPECT_EQ(refusal([](auto& app) { app.replicaGroups[0].loadBalancing = nullptr; }),
             "application `app': replica group `app-group': load balancing is not set");
   for (const auto* number : {"-1", "x", "1x", "99999999999", "${n}"}) {
@@ -187,7 +187,7 @@ TEST(validate, refuses_load_balancing_that_is_none) {
             "");
 }
 
-TEST(validate, refuses_templates_that_are_not_there_or_describe_nothing) {
+TEST(validate, refuses_unknown_templates_and_null_descriptors) {
   EXPECT_EQ(refusal([](auto& app) {
               app.nodes["node1"].serverInstances = {{"NoSuch", {}, {}, {}}};
             }),
@@ -198,7 +198,7 @@ TEST(validate, refuses_templates_that_are_not_there_or_describe_nothing) {
   EXPECT_NE(refusal([](auto& app) { app.nodes["node1"].servers.push_back(nullptr); }), "");
 }
 
-TEST(validate, refuses_proxy_options_that_are_none) {
+TEST(validate, refuses_invalid_proxy_options) {
   EXPECT_NE(refusal([](auto& app) { app.replicaGroups[0].objects[0].proxyOptions = "--wrong"; }).find("--wrong"),
             std::string::npos);
 }

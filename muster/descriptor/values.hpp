@@ -7,20 +7,20 @@
 
 #include "muster/descriptor/server_plan.hpp"
 
-/// The values of attributes, which descriptors hold as text.
+/// Parsers for the values of attributes, which descriptors hold as text.
 namespace muster::descriptor {
 
 [[nodiscard]] std::string_view without_blanks_around(std::string_view text) noexcept;
 
 [[nodiscard]] std::optional<std::int32_t> parse_integer(std::string_view text) noexcept;
-/// A finite number.
+/// Accepts only a finite number.
 [[nodiscard]] std::optional<float> parse_load_factor(std::string_view text) noexcept;
 /// 30603 for "3.6.3", 30600 for "3.6", 0 for an empty text.
 [[nodiscard]] std::optional<std::int32_t> parse_ice_version(std::string_view text) noexcept;
 /// An empty text is `manual`.
 [[nodiscard]] std::optional<activation_mode> parse_activation(std::string_view text) noexcept;
 
-/// A name or value for a message: in quotes, on one line, and cut if it is long.
+/// Formats a name or value for a message: in quotes, on one line, and shortened if it is long.
 [[nodiscard]] std::string cited(std::string_view text);
 
 }  // namespace muster::descriptor

@@ -18,7 +18,7 @@ constexpr auto scope_variables =
     std::to_array<std::string_view>({"application", "application.distrib", "node", "server", "server.data",
                                      "server.distrib", "service", "service.data", "session.id"});
 
-[[nodiscard]] bool is_of_machine(std::string_view name) noexcept {
+[[nodiscard]] bool is_machine_variable(std::string_view name) noexcept {
   return name.starts_with("node.") && std::ranges::find(machine_variables, name) != machine_variables.end();
 }
 
@@ -34,7 +34,7 @@ struct text_piece {
   return text.size() - (text.find_last_not_of('$') + 1);
 }
 
-/// Takes the first piece off `text`. The `{` of an escape begins the next piece.
+/// Removes the first piece from `text` and returns it. After an escape such as `$${`, the next piece begins at the `{`.
 [[nodiscard]] text_piece take_piece(std::string_view& text) noexcept {
   const auto last_dollar = text.find("${");
   if (last_dollar == std::string_view::npos) return {.literal = std::exchange(text, {})};
@@ -80,7 +80,7 @@ class variables::substitution {
     while (!text.empty()) {
       const auto piece = take_piece(text);
       if (piece.is_unclosed) return fail(errc::invalid_argument, "`${{' lacks its `}}'; a literal one is `$${{'");
-      // Replicas of earlier versions read such a run differently, and all replicas must agree on ids.
+      // Replicas of earlier versions expand three or more `$` differently, and all replicas must agree on ids.
       if (as_ == use::id && piece.dollars > 2) return fail(errc::invalid_argument, "an id may not contain `$$${{'");
       if (piece.literal.starts_with('{')) escape_trailing_dollars();
       out_ += piece.literal;
@@ -94,7 +94,7 @@ class variables::substitution {
 
  private:
   [[nodiscard]] result<void> append_value(std::string_view name, bool sees_parameters) {
-    if (is_of_machine(name)) return defer(name);
+    if (is_machine_variable(name)) return defer(name);
     if (sees_parameters) {
       const auto parameter = scope_.parameters_->find(name);
       if (parameter != scope_.parameters_->end()) return append(parameter->second, false);
@@ -190,7 +190,7 @@ const std::string* variables::find(std::string_view name) const {
 }
 
 bool is_predefined(std::string_view name) noexcept {
-  return is_of_machine(name) || std::ranges::find(scope_variables, name) != scope_variables.end();
+  return is_machine_variable(name) || std::ranges::find(scope_variables, name) != scope_variables.end();
 }
 
 std::string finish_text(std::string_view text, const variables::values& facts, work_budget& budget) {

@@ -14,8 +14,8 @@ namespace muster::descriptor {
 /// those of the outer scope, which must outlive this one.
 ///
 /// Expansion has two passes, because only a running node knows its machine. `substitute` is the first pass, and
-/// `finish_text` the second. In both inputs, each pair of a run of `$` before `{` stands for one `$`, and an unpaired
-/// `$` begins a reference.
+/// `finish_text` the second. Both passes use the same escapes. In a run of `$` characters before `{`, each `$$` stands
+/// for one `$`, and a remaining single `$` begins a reference.
 class variables {
  public:
   using values = std::map<std::string, std::string, std::less<>>;
@@ -27,14 +27,15 @@ class variables {
   ~variables() = default;
 
   void define(std::string name, std::string value) { own_.insert_or_assign(std::move(name), std::move(value)); }
-  /// Sets the parameters of a template, in place of those of an outer one. They hide variables in a text, but not in
-  /// the value of a variable.
+  /// Sets the parameters of a template. They replace the parameters of an enclosing template. A parameter hides a
+  /// variable of the same name, except inside the value of another variable.
   void set_parameters(values parameters);
-  /// Leaves `${session.id}` to the second pass. Otherwise it is undefined.
+  /// Leaves `${session.id}` to the second pass. Without this call, that variable is undefined.
   void defer_session_id() { define("session.id", ""); }
 
-  /// Replaces each `${name}` with its value, recursively. The result keeps escapes, and references to the node's
-  /// machine and the session; an id must have no such reference. The error says what is wrong, but not where.
+  /// Replaces each `${name}` with its value, recursively. The result still contains escapes, and references to the
+  /// node's machine and to the session. With `use::id`, such a reference is an error. The error says what is wrong, but
+  /// not where.
   [[nodiscard]] result<std::string> substitute(std::string_view text, work_budget& budget, use as = use::text) const;
 
   /// Checks that the variables of this scope, used or not, form no cycle and do not nest too deeply.
@@ -52,13 +53,13 @@ class variables {
   const values* parameters_{&own_parameters_};
 };
 
-/// Whether IceGrid defines this variable, so that an application may not.
+/// Whether IceGrid defines this variable, in which case an application must not define it.
 [[nodiscard]] bool is_predefined(std::string_view name) noexcept;
 
-/// Removes the escapes from a result of `substitute`, and fills in `facts` literally. Other references remain. The
-/// result is incomplete if the budget is spent.
+/// Removes the escapes from a result of `substitute`, and replaces references to `facts` with their values, which are
+/// not expanded further. Other references remain. The result is incomplete if the budget is spent.
 [[nodiscard]] std::string finish_text(std::string_view text, const variables::values& facts, work_budget& budget);
-/// The same without facts.
+/// Only removes the escapes. All references remain.
 [[nodiscard]] std::string without_escapes(std::string_view text);
 
 }  // namespace muster::descriptor

@@ -31,7 +31,7 @@ TEST(variables, are_replaced_by_the_values_of_the_innermost_scope) {
   EXPECT_EQ(both_passes(inner, "$$ and } and { and $"), "$$ and } and { and $");
 }
 
-TEST(variables, are_hidden_by_parameters_but_do_not_see_them) {
+TEST(variables, parameters_hide_variables_except_inside_variable_values) {
   variables scope;
   scope.define("a", "variable");
   scope.define("b", "${a}");
@@ -50,10 +50,10 @@ TEST(variables, lose_their_escapes_exactly_once) {
   EXPECT_EQ(both_passes(scope, "$${a} $$${a} $$$${a} $$$$${a}"), "${a} $A $${a} $$A");
   EXPECT_EQ(both_passes(scope, "${node.os} $${node.os} $$${node.os}"), "Linux ${node.os} $Linux");
   EXPECT_EQ(both_passes(scope, "${dollar}${node.os} ${dollar}{node.os}"), "$Linux ${node.os}");
-  EXPECT_EQ(both_passes(scope, "${node.data}"), "/${odd}") << "facts are literal";
+  EXPECT_EQ(both_passes(scope, "${node.data}"), "/${odd}") << "the node's values are not expanded further";
 }
 
-TEST(variables, say_why_they_have_no_value) {
+TEST(variables, an_error_says_why_the_expansion_failed) {
   variables scope;
   EXPECT_EQ(both_passes(scope, "${x}"), "undefined variable `x'");
   EXPECT_EQ(both_passes(scope, "${x"), "`${' lacks its `}'; a literal one is `$${'");
@@ -65,7 +65,7 @@ TEST(variables, say_why_they_have_no_value) {
   EXPECT_EQ(both_passes(scope, "${session.id}"), "${session.id}");
 }
 
-TEST(variables, that_refer_to_each_other_in_a_circle_are_named) {
+TEST(variables, a_cycle_is_refused_and_listed) {
   variables outer;
   outer.define("a", "$${a} ${b}");
   EXPECT_EQ(nesting_error(outer), "");
@@ -96,7 +96,7 @@ TEST(variables, that_grow_exponentially_are_refused_even_if_they_are_empty) {
   EXPECT_EQ(both_passes(scope, "${29}"), "it expands to more than 4 MiB");
 }
 
-RC_GTEST_PROP(variables, leave_their_own_result_unchanged, ()) {
+RC_GTEST_PROP(variables, the_first_pass_is_idempotent, ()) {
   std::string text;
   for (int i = 0; i != 6; ++i) text += *rc::gen::element<std::string>("$", "$$", "{", "}", "${a}", "${node.os}", "x");
   variables scope;

@@ -43,7 +43,7 @@ void application(element_reader& reader, scope inside) {
 
 void node(element_reader& reader, scope inside) {
   const std::string name = reader.required("name");
-  // A second element with the same name continues the node.
+  // A second <node> with the same name adds to the first.
   inside.node = &inside.application->nodes[name];
   reader.pass().note_part(reader.at(), {application_part::kind::node, inside.node});
   if (!inside.node->loadFactor.empty() && !reader.has("load-factor")) {

@@ -14,11 +14,12 @@ inline constexpr std::size_t tree_bytes_max = 128 * mebibyte;
 /// The nesting of elements, counted through includes.
 inline constexpr std::size_t depth_max = 64;
 inline constexpr std::size_t includes_max = 10'000;
-/// The attributes `targets` of the includes that lead to one file. Each `<target>` is compared with all of them.
+/// The total size of the `targets` attributes of the includes that lead to one file. Each `<target>` is compared with
+/// all of them.
 inline constexpr std::size_t target_bytes_max = 2'000;
 /// Further warnings about elements are dropped.
 inline constexpr std::size_t element_warnings_max = 100;
-/// The `<dbenv>` of one server or service.
+/// The number of `<dbenv>` elements of one server or service.
 inline constexpr std::size_t databases_max = 256;
 /// Declarations of entities and attributes in the DOCTYPE of one file.
 inline constexpr std::size_t declarations_max = 1'000;

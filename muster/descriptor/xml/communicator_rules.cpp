@@ -22,7 +22,7 @@ Ice::Identity parse_identity(element_reader& reader, const std::string& text) {
   }
 }
 
-/// The attribute `property` names a property that gets `value`.
+/// If the element has the attribute `property`, sets the property with that name to `value`.
 void imply_property(element_reader& reader, const scope& inside, const std::string& value) {
   if (reader.has("property")) inside.implied_properties->push_back({reader.required("property"), value});
 }
@@ -39,7 +39,7 @@ void read_reference(element_reader& reader, const scope& inside) {
   reader.read_children(inside);
 }
 
-/// The set that a `<properties>` element defines or continues.
+/// Returns the set that a `<properties>` element defines or adds to.
 IceGrid::PropertySetDescriptor& destination_set(element_reader& reader, const scope& inside) {
   if (inside.service_instance) return inside.service_instance->propertySet;
   if (inside.server_instance && reader.has("service")) {
@@ -101,7 +101,7 @@ void property(element_reader& reader, scope inside) {
 void property_set(element_reader& reader, scope inside) {
   if (inside.property_set) return read_reference(reader, inside);
   auto& whole = destination_set(reader, inside);
-  // The order of references and properties is checked for each element by itself.
+  // Collect into a separate set, because references must come before properties only within one element.
   IceGrid::PropertySetDescriptor part;
   inside.property_set = &part;
   reader.read_children(inside);
@@ -112,7 +112,7 @@ void property_set(element_reader& reader, scope inside) {
 void database(element_reader& reader, scope inside) {
   const std::string name = reader.required("name");
   auto& all = inside.communicator->dbEnvs;
-  // A second element with the same name continues the environment, and makes it the last one.
+  // A second <dbenv> with the same name adds to the first, and moves it to the end of the list.
   if (const auto found = std::ranges::find(all, name, &IceGrid::DbEnvDescriptor::name); found != all.end()) {
     std::rotate(found, found + 1, all.end());
   } else {

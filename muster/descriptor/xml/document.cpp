@@ -15,7 +15,7 @@
 namespace muster::descriptor::xml {
 namespace {
 
-// The parser gets this line first. Without `standalone` it would silently drop undefined entities from a file that
+// This line is put before the text. Without `standalone`, expat would silently drop undefined entities from a file that
 // names an external DTD.
 constexpr std::string_view own_declaration = "<?xml version='1.0' standalone='yes'?>\n";
 
@@ -43,13 +43,13 @@ class tree_builder {
     MUSTER_INVARIANT(parser_ != nullptr, "there is memory for an XML parser");
     XML_SetUserData(parser_.get(), this);
     XML_SetElementHandler(
-        parser_.get(), [](void* self, const char* name, const char** values) { of(self).open(name, values); },
-        [](void* self, const char*) { of(self).close(); });
+        parser_.get(), [](void* self, const char* name, const char** values) { builder_of(self).open(name, values); },
+        [](void* self, const char*) { builder_of(self).close(); });
     XML_SetCharacterDataHandler(parser_.get(), [](void* self, const char* part, int size) {
-      of(self).append({part, static_cast<std::size_t>(size)});
+      builder_of(self).append({part, static_cast<std::size_t>(size)});
     });
-    XML_SetEntityDeclHandler(parser_.get(), [](void* self, auto...) { of(self).count_declaration(); });
-    XML_SetAttlistDeclHandler(parser_.get(), [](void* self, auto...) { of(self).count_declaration(); });
+    XML_SetEntityDeclHandler(parser_.get(), [](void* self, auto...) { builder_of(self).count_declaration(); });
+    XML_SetAttlistDeclHandler(parser_.get(), [](void* self, auto...) { builder_of(self).count_declaration(); });
     XML_SetExternalEntityRefHandler(parser_.get(), [](auto...) -> int { return XML_STATUS_ERROR; });
     XML_SetBillionLaughsAttackProtectionActivationThreshold(parser_.get(), entity_bytes_max);
     XML_SetBillionLaughsAttackProtectionMaximumAmplification(parser_.get(), float{entity_factor_max});
@@ -64,7 +64,7 @@ class tree_builder {
   }
 
  private:
-  static tree_builder& of(void* self) { return *static_cast<tree_builder*>(self); }
+  static tree_builder& builder_of(void* self) { return *static_cast<tree_builder*>(self); }
 
   [[nodiscard]] position here() const {
     return {XML_GetCurrentLineNumber(parser_.get()) - 1, XML_GetCurrentColumnNumber(parser_.get()) + 1};
@@ -76,7 +76,7 @@ class tree_builder {
     XML_StopParser(parser_.get(), XML_FALSE);
   }
 
-  /// Counts memory. False if the file is refused.
+  /// Adds `size` to the memory in use. Returns false if the file has been refused.
   bool charge(std::size_t size) {
     tree_bytes_ += size;
     if (tree_bytes_ > tree_bytes_max) {

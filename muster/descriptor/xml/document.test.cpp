@@ -16,7 +16,7 @@ std::string syntax_error_of(std::string_view text) {
   return parsed ? "not refused" : parsed.error().message;
 }
 
-TEST(xml_document, joins_entities_sections_and_windows_lines_into_one_text) {
+TEST(xml_document, joins_entities_cdata_and_crlf_lines_into_one_text) {
   const auto parsed = parse_document("f", "<!DOCTYPE a [<!ENTITY e 'x'>]><a>&e;&#233;<!-- c -->\r\n<![CDATA[<&]]></a>");
   EXPECT_EQ(parsed.value().root.children.at(0).text, "xé\n<&");
 }

@@ -10,9 +10,9 @@
 
 namespace muster::descriptor::xml {
 
-/// Gives a rule the attributes and the content of one element. A rule first asks for every attribute that it knows, and
-/// then reads the content once; at that point any other attribute is an error. Errors go to the traversal, and the
-/// functions then return an empty value.
+/// Gives a rule the attributes and the content of one element. A rule (see grammar.hpp) first asks for every attribute
+/// that it knows, and then reads the content once. At that point, any attribute that it has not asked for is an error.
+/// After an error, a function reports it to the traversal and returns an empty value.
 class element_reader {
  public:
   element_reader(traversal& pass, const element& source) : pass_{pass}, element_{source} {}
@@ -28,7 +28,7 @@ class element_reader {
   [[nodiscard]] bool boolean(const char* attribute, bool fallback);
   /// All attributes that were not asked for so far.
   [[nodiscard]] std::map<std::string, std::string> other_attributes();
-  /// Refuses attributes that were not asked for. Reading the content calls it.
+  /// Refuses attributes that were not asked for. `read_children` and `read_text` call this function.
   void check_attributes();
 
   void read_children(scope inside);

@@ -19,7 +19,7 @@ using namespace std::string_view_literals;
 
 constexpr std::string_view utf8_mark = "\xEF\xBB\xBF";
 
-/// The encoding that the first bytes show (XML 1.0, appendix F), or an empty name.
+/// Detects the encoding from the first bytes (XML 1.0, appendix F). Returns an empty name if they do not determine it.
 std::string_view evident_encoding(std::string_view content) {
   if (content.starts_with(utf8_mark)) return "UTF-8";
   if (content.size() < 4) return {};
@@ -49,11 +49,11 @@ std::string declared_encoding(std::string_view content) {
   const std::string_view declaration = find_declaration(content);
   const std::size_t quote = declaration.find_first_of("\"'", declaration.find("encoding"));
   if (quote == std::string_view::npos) return "UTF-8";
-  // A slash would begin the options of iconv.
+  // The name ends at a slash, because iconv would read the rest as options.
   std::string name{declaration.substr(quote + 1, declaration.find_first_of("\"'/", quote + 1) - quote - 1)};
   for (char& letter : name) letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
   if (name == "LATIN-1") return "ISO-8859-1";
-  // These bytes are not UTF-16 or UTF-32, even if the declaration says so.
+  // The declaration was readable as ASCII, so the file is not UTF-16 or UTF-32, even if it declares that.
   return name.empty() || name.starts_with("UTF") ? "UTF-8" : name;
 }
 
@@ -104,7 +104,7 @@ result<std::string> decode_text(std::string_view file, std::string_view content,
         file, {}, fmt::format("the file looks like UTF-8, but is read as {} because it declares that", encoding)));
   }
   if (text->starts_with(utf8_mark)) text->erase(0, utf8_mark.size());
-  if (text->ends_with('\x1A')) text->pop_back();  // the end-of-file mark that the `copy` of Windows appends
+  if (text->ends_with('\x1A')) text->pop_back();  // the end-of-file mark that Windows' `copy` command appends
   blank_declaration(*text);
   return text;
 }

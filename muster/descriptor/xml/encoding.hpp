@@ -8,9 +8,9 @@
 
 namespace muster::descriptor::xml {
 
-/// Converts the content of an XML file to UTF-8. The first bytes decide for UTF-16, UTF-32 and UTF-8 with a byte order
-/// mark, because editors do not change the XML declaration when they save in another encoding. Otherwise the
-/// declaration decides, which may follow comments and empty lines. The default is UTF-8.
+/// Converts the content of an XML file to UTF-8. UTF-16, UTF-32, and UTF-8 with a byte order mark are detected from the
+/// first bytes, because editors do not change the XML declaration when they save in another encoding. For other files
+/// the declaration names the encoding. Comments and empty lines may come before the declaration. The default is UTF-8.
 ///
 /// In the result, spaces replace the declaration, so lines and columns stay as they were. `invalid_argument` gives the
 /// position of the first byte that is not valid in the encoding.

@@ -9,7 +9,7 @@
 namespace muster::descriptor::xml {
 namespace {
 
-/// Where an element may stand, in words and as a condition.
+/// Where an element is allowed: `parents` is the text for messages, and `allows` is the check.
 struct placement {
   std::string_view parents;
   bool (*allows)(const scope&);

@@ -24,7 +24,7 @@ inline std::string refusal_of(const memory_files& files, const options& chosen =
   return loaded ? "not refused" : loaded.error().message;
 }
 
-// In these three, `content` begins at line 2, column 1.
+// In the results of these three functions, `content` begins at line 2, column 1.
 inline std::string in_fragment(std::string_view content) { return fmt::format("<icegrid>\n{}</icegrid>", content); }
 
 inline std::string in_app(std::string_view content) {

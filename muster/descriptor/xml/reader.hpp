@@ -25,13 +25,13 @@ using file_source = std::function<result<source_file>(const std::string& path, s
 struct options {
   /// The `<target>` elements to read, by `name` or by `application[.node[.server[.service]]].name`.
   std::vector<std::string> targets{};
-  /// Become variables of the application. The files' variables with these names are ignored, in nodes too.
+  /// These become variables of the application. A variable with the same name in a file is ignored, even inside a node.
   std::map<std::string, std::string> variables{};
   /// Called for `import-default-templates="true"`. Without this function the attribute has no effect.
   std::function<result<IceGrid::ApplicationDescriptor>()> default_templates{};
 };
 
-/// Sorts the words that follow a file on a command line: `name=value` is a variable, any other word is a target.
+/// Classifies the words that follow a file on a command line: `name=value` is a variable, any other word is a target.
 [[nodiscard]] options options_from(std::span<const std::string> words);
 
 struct loaded_application {
@@ -44,7 +44,7 @@ struct loaded_application {
 /// `icegridadmin`. Variables and templates are not expanded, and the result is not validated. Any input is safe; see
 /// bounds.hpp.
 ///
-/// If `path` cannot be read, the error is that of `files`. Every other error is `invalid_argument` and begins with
+/// If `path` cannot be read, the error of `files` is returned. Every other error is `invalid_argument` and begins with
 /// `file:line:column`.
 [[nodiscard]] result<loaded_application> read_application(const std::string& path, const file_source& files,
                                                           const options& chosen = {});

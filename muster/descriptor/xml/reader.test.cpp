@@ -19,7 +19,7 @@ std::shared_ptr<IceGrid::ServerDescriptor> only_server(const memory_files& files
   return read_from(files, chosen).value().descriptor.nodes.at("n.1").servers.at(0);
 }
 
-TEST(xml_reader, puts_the_properties_of_attributes_before_written_ones) {
+TEST(xml_reader, puts_properties_from_attributes_before_property_elements) {
   const auto server = only_server(
       {{"a.xml",
         in_one_server(
@@ -30,7 +30,7 @@ TEST(xml_reader, puts_the_properties_of_attributes_before_written_ones) {
   EXPECT_EQ(server->adapters.at(0).objects.at(0).id, (Ice::Identity{"o", "c"}));
 }
 
-TEST(xml_reader, selects_a_target_by_its_name_or_by_its_place) {
+TEST(xml_reader, selects_a_target_by_its_plain_or_qualified_name) {
   const memory_files files{{"a.xml", in_one_server("<target name='t'><option>o</option></target>")}};
   for (const char* target : {"t", "A.t", "A.n.t", "A.n.1.t", "A.n.1.S.t"})
     EXPECT_EQ(only_server(files, {.targets = {target}})->options.size(), 1U) << target;
@@ -64,14 +64,14 @@ TEST(xml_reader, lets_a_given_variable_replace_those_of_application_and_nodes) {
   EXPECT_TRUE(loaded.value().descriptor.nodes.at("n").variables.empty());
 }
 
-TEST(xml_reader, asks_for_default_templates_only_to_import_them) {
+TEST(xml_reader, fetches_default_templates_only_if_the_file_imports_them) {
   const options chosen{.default_templates = [] { return fail(errc::unavailable, "no registry"); }};
   EXPECT_EQ(refusal_of({{"a.xml", in_app("")}}, chosen), "not refused");
   EXPECT_EQ(refusal_of({{"a.xml", in_fragment("<application name='A' import-default-templates='true'/>")}}, chosen),
             "a.xml:2:1: the default templates cannot be imported: no registry");
 }
 
-TEST(xml_reader, warns_when_a_continued_node_loses_its_load_factor) {
+TEST(xml_reader, warns_when_a_repeated_node_element_drops_the_load_factor) {
   EXPECT_THAT(read_from({{"a.xml", in_app("<node name='n' load-factor='2'/>\n<node name='n'/>")}}).value().warnings,
               ElementsAre(StartsWith("a.xml:3:1: node 'n' loses its load-factor")));
 }

@@ -17,7 +17,7 @@ struct scope {
   IceGrid::ReplicaGroupDescriptor* replica_group{};
   IceGrid::TemplateDescriptor* server_template{};
   IceGrid::TemplateDescriptor* service_template{};
-  std::set<std::string>* parameters{};  ///< of the template, to find a duplicate quickly
+  std::set<std::string>* parameters{};  ///< the template's parameter names, to find duplicates quickly
   IceGrid::NodeDescriptor* node{};
   IceGrid::ServerInstanceDescriptor* server_instance{};
   IceGrid::ServiceInstanceDescriptor* service_instance{};

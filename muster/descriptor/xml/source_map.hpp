@@ -10,16 +10,17 @@
 
 namespace muster::descriptor::xml {
 
-/// Where the parts of an application are written, for errors that only its expansion shows.
+/// Records the file and position of each part of an application, for errors that are found later, during expansion.
 class source_map {
  public:
-  /// If several elements describe a part, the first one counts.
+  /// If several elements describe a part, the position of the first is kept.
   void add(const application_part& part, const std::string& file, position at) {
     if (files_.empty() || files_.back() != file) files_.push_back(file);
     places_.emplace(part, place{files_.size() - 1, at});
   }
 
-  /// `file:line:column: sentence`. A part that no file has, such as an imported one, counts as the application.
+  /// Returns `file:line:column: sentence`. A part that is in no file, such as an imported one, gets the position of the
+  /// application element.
   [[nodiscard]] std::string locate(const application_part& part, std::string_view sentence) const {
     const place& found = places_.at(places_.contains(part) ? part : application_part{});
     return located(files_[found.file], found.at, sentence);
@@ -27,7 +28,7 @@ class source_map {
 
  private:
   struct place {
-    std::size_t file;  ///< in `files_`
+    std::size_t file;  ///< an index into `files_`
     position at;
   };
 

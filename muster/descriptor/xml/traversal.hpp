@@ -32,16 +32,16 @@ class traversal {
   void note_part(position at, const application_part& part) { sources_.add(part, open_files_.back().path, at); }
 
   [[nodiscard]] const options& chosen() const { return chosen_; }
-  /// The descriptor to fill. Null from the second call on.
+  /// Returns the descriptor to fill. Later calls return null, because only one application is allowed.
   [[nodiscard]] IceGrid::ApplicationDescriptor* begin_application();
 
  private:
   struct open_file {
     std::string path;
     std::string identity;
-    std::set<std::string> targets;  ///< selected for this file and for those that it includes
-    position included_at{};         ///< in the file before it
-    std::size_t target_bytes{};     ///< of all includes that lead to it
+    std::set<std::string> targets;  ///< selected for this file and for the files that it includes
+    position included_at{};         ///< the position of the <include> in the including file
+    std::size_t target_bytes{};     ///< total size of `targets` in the includes that lead to this file
   };
 
   void visit_file(open_file file, std::string_view content, const scope& inside);
