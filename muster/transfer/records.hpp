@@ -8,8 +8,8 @@
 
 namespace muster::transfer {
 
-// The records of the text format: their members, and the names of these in the same order. The names are part of the
-// format. Those of descriptors are the ones in IceGrid's Slice.
+// The records of the text format. `members_of` returns the members of a record, and `names_of` returns their names in
+// the same order. The names are part of the format. Descriptors use the member names of IceGrid's Slice definitions.
 
 template <typename Record>
 auto members_of(const Record& record) -> decltype(record.ice_tuple()) {
@@ -80,7 +80,8 @@ inline name_list names_of(const object_data&) { return {"proxy", "type"}; }
 inline name_list names_of(const adapter_data&) { return {"id", "replicaGroupId", "proxy"}; }
 inline name_list names_of(const registry_data&) { return {"applications", "objects", "adapters"}; }
 
-/// Calls `visit` with a null pointer of each class that is a `Base`, derived classes first, until it returns true.
+/// Calls `visit` for `Base` and each class derived from it, derived classes first, until `visit` returns true. The
+/// argument is a null pointer to the class.
 template <typename Base, typename Visit>
 bool find_class(const Visit& visit) {
   using classes = std::tuple<IceGrid::IceBoxDescriptor*, IceGrid::ServerDescriptor*, IceGrid::ServiceDescriptor*,

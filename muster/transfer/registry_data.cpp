@@ -24,7 +24,8 @@ result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications
     out.left_out.push_back(fmt::format("application '{}': {}", info.descriptor.name, problems.front()));
     return true;
   };
-  // Without an invalid application, another may lack a replica group.
+  // Repeat until all applications are valid: a removed application may have defined a replica group that another one
+  // needs.
   do {
     auto loaded = catalog_of(applications);
     if (!loaded) return fail(loaded.error());

@@ -24,14 +24,15 @@ struct adapter_data {
   std::string proxy;
 };
 
-/// What an export holds. Objects and adapters are those that no application describes.
+/// The content of an export. `objects` and `adapters` hold only the entries that are not part of an application.
 struct registry_data {
   std::vector<IceGrid::ApplicationInfo> applications;
   std::vector<object_data> objects;
   std::vector<adapter_data> adapters;
 };
 
-/// Port: proxies as text, which needs Ice's run time. `read` returns the bytes that `write` was given.
+/// Converts proxies to and from text. The caller provides these functions, because they need Ice's run time. `read`
+/// must be the inverse of `write`.
 struct proxy_notation {
   std::function<std::string(byte_view)> write;
   std::function<result<catalog::encoded_proxy>(const std::string&)> read;
@@ -40,7 +41,8 @@ struct proxy_notation {
 /// The lists are sorted, so equal catalogs give equal data.
 [[nodiscard]] registry_data data_of(const catalog::state& state, const proxy_notation& proxies);
 
-/// A catalog with these applications, valid or not, and the row keys 1, 2, and so on. `corrupt` if two have one name.
+/// Builds a catalog with these applications, including invalid ones. They get the row keys 1, 2, and so on. Fails with
+/// `corrupt` if two applications have the same name.
 [[nodiscard]] result<catalog::state> catalog_of(const std::vector<IceGrid::ApplicationInfo>& applications);
 
 struct validated_data {
@@ -49,8 +51,8 @@ struct validated_data {
   std::vector<std::string> left_out;  ///< a sentence for each invalid entry
 };
 
-/// Builds a catalog of the entries that a master would accept. Applications may refer to each other in any order, and
-/// take precedence over objects and adapters.
+/// Builds a catalog of the entries that a master would accept. Applications may refer to each other in any order. If an
+/// object or adapter conflicts with an application, the application wins.
 [[nodiscard]] result<validated_data> validate(registry_data data, const proxy_notation& proxies);
 
 }  // namespace muster::transfer

@@ -72,7 +72,7 @@ class json_writer {
   }
 };
 
-/// Keeps the first error. `path` says where a value is, in the notation of jq.
+/// Reads records from JSON, and keeps the first error. `path` says where a value is, in the notation of jq.
 class json_reader {
  public:
   /// `extra` names members that the caller reads.
@@ -182,7 +182,8 @@ std::string to_text(const registry_data& data) {
       json_writer::record(data, json::object{{"format", format_name}, {"version", text_format_version}});
   std::string text = write_document(document);
   if (utf8_prefix(text) == text.size()) return text;
-  // Ice for C++ passes on any bytes as a string.
+  // Ice for C++ accepts any bytes in a string, so the data may not be valid UTF-8. Mark the export, so that the import
+  // accepts it.
   document.get_object()["rawBytes"] = true;
   return write_document(document);
 }

@@ -7,11 +7,11 @@
 
 namespace muster::transfer {
 
-/// The format of docs/export-import.md.
+/// Writes the data in the format that docs/export-import.md describes.
 [[nodiscard]] std::string to_text(const registry_data& data);
 
-/// Checks only the form; see `validate`. The error names a line, or a path such as `.objects[2].type`. Any input is
-/// safe.
+/// Parses an export. It checks only the syntax and structure; `validate` checks the content. The error names a line, or
+/// a path such as `.objects[2].type`. Any input is safe.
 [[nodiscard]] result<registry_data> from_text(std::string_view text);
 
 }  // namespace muster::transfer
