@@ -15,7 +15,7 @@ std::uint64_t counter::value() const noexcept {
 }
 
 std::size_t counter::next_shard() noexcept {
-  // Threads take shards in turns, so the first eight threads share none.
+  // Shards are assigned round-robin, so each of the first eight threads has its own shard.
   static std::atomic<std::size_t> next{0};
   return next.fetch_add(1, std::memory_order_relaxed) % shard_count;
 }

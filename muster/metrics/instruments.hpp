@@ -27,8 +27,8 @@ class counter {
   };
 
   [[nodiscard]] static std::size_t shard_of_this_thread() noexcept {
-    thread_local const std::size_t mine = next_shard();
-    return mine;
+    thread_local const std::size_t shard_index = next_shard();
+    return shard_index;
   }
   static std::size_t next_shard() noexcept;
 
@@ -40,7 +40,7 @@ class gauge {
  public:
   void set(std::int64_t level) noexcept { level_.store(level, std::memory_order_relaxed); }
   void add(std::int64_t amount) noexcept { level_.fetch_add(amount, std::memory_order_relaxed); }
-  /// For a std::size_t or a 64-bit serial. A value that does not fit shows as the largest level.
+  /// Sets an unsigned value, such as a size or a serial. A value above the range of std::int64_t is clamped.
   void set_count(std::uint64_t level) noexcept;
 
   [[nodiscard]] std::int64_t value() const noexcept { return level_.load(std::memory_order_relaxed); }
@@ -49,8 +49,8 @@ class gauge {
   std::atomic<std::int64_t> level_{0};
 };
 
-/// Counts observations by size in fixed buckets. Meant for events that happen at most some ten thousand times a second:
-/// commits, not locate requests.
+/// Counts observations by size in fixed buckets. Meant for events that happen at most tens of thousands of times per
+/// second, such as commits. Do not use it for locate requests.
 class histogram {
  public:
   /// `bounds` are the upper bounds of the buckets, rising, in the unit of the observations. One more bucket counts all
@@ -58,12 +58,12 @@ class histogram {
   explicit histogram(std::vector<std::uint64_t> bounds);
 
   void observe(std::uint64_t amount) noexcept;
-  /// For bounds in nanoseconds. Negative durations count as zero.
+  /// Observes a duration in nanoseconds. Negative durations count as zero.
   void observe(duration taken) noexcept;
 
   struct snapshot {
     std::vector<std::uint64_t> bounds;
-    std::vector<std::uint64_t> cumulative;  ///< observations up to each bound, then the number of all
+    std::vector<std::uint64_t> cumulative;  ///< observations up to each bound, followed by the total count
     std::uint64_t sum{};
   };
   [[nodiscard]] snapshot read() const;

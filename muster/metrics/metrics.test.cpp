@@ -15,7 +15,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-TEST(counter, adds_up_what_several_threads_counted) {
+TEST(counter, sums_the_additions_of_several_threads) {
   counter count;
   std::vector<std::thread> threads;
   for (int i = 0; i < 12; ++i) {
@@ -27,7 +27,7 @@ TEST(counter, adds_up_what_several_threads_counted) {
   EXPECT_EQ(count.value(), 120'000U);
 }
 
-TEST(gauge, shows_the_largest_level_instead_of_a_negative_one) {
+TEST(gauge, clamps_a_count_that_does_not_fit) {
   gauge level;
   level.set_count(~std::uint64_t{0});
   EXPECT_EQ(level.value(), std::numeric_limits<std::int64_t>::max());
@@ -41,14 +41,14 @@ TEST(histogram, counts_an_amount_in_the_first_bucket_that_holds_it) {
   EXPECT_EQ(now.sum, 225U);
 }
 
-TEST(histogram, takes_a_negative_duration_for_none) {
+TEST(histogram, counts_a_negative_duration_as_zero) {
   histogram latency{{1000}};
   latency.observe(duration{-5});
   EXPECT_EQ(latency.read().cumulative, (std::vector<std::uint64_t>{1, 1}));
   EXPECT_EQ(latency.read().sum, 0U);
 }
 
-TEST(registry_metrics, tell_apart_what_was_asked_and_what_was_known) {
+TEST(registry_metrics, count_locates_by_kind_and_outcome) {
   registry_metrics metrics;
   metrics.locates[locate_kind::adapter][locate_outcome::found].add(3);
   metrics.locates[locate_kind::object][locate_outcome::unknown].add();
@@ -59,7 +59,7 @@ TEST(registry_metrics, tell_apart_what_was_asked_and_what_was_known) {
   EXPECT_THAT(text, HasSubstr("muster_build_info{version=\"1.2.3\"} 1\n"));
 }
 
-TEST(registry_metrics, count_refusals_by_each_reason_there_is) {
+TEST(registry_metrics, count_refusals_by_reason) {
   registry_metrics metrics;
   metrics.changes_refused[errc::storage_full].add();
   metrics.changes_refused[errc::unsupported].add(2);
@@ -90,7 +90,7 @@ TEST(registry_metrics, show_a_slave_only_while_it_has_a_session) {
   EXPECT_THAT(to_prometheus_text(metrics, "x"), Not(HasSubstr("{slave=")));
 }
 
-TEST(registry_metrics, show_one_for_the_role_that_the_replica_has) {
+TEST(registry_metrics, show_1_only_for_the_current_role) {
   registry_metrics metrics;
   metrics.set_role(replica_role::slave);
   const std::string text = to_prometheus_text(metrics, "x");
@@ -98,7 +98,7 @@ TEST(registry_metrics, show_one_for_the_role_that_the_replica_has) {
   EXPECT_THAT(text, HasSubstr("muster_replica_role{role=\"master\"} 0\n"));
 }
 
-TEST(metrics_reference, is_what_the_documentation_holds) {
+TEST(metrics_reference, equals_the_page_in_docs) {
   const std::string path = MUSTER_DOCS "/metrics.md";
   if (std::getenv("MUSTER_REWRITE_EXPECTED") != nullptr) std::ofstream{path} << metrics_reference();
   std::stringstream text;

@@ -22,7 +22,7 @@ std::string_view type_name(prometheus::MetricType type) {
   return "untyped";
 }
 
-/// Each label, with its values if they are fixed.
+/// Lists the labels of a metric, each with its values if the set of values is fixed.
 std::string labels_and_values(const prometheus::MetricFamily& family) {
   std::string out;
   if (family.metric.empty()) return out;
@@ -45,17 +45,18 @@ std::string metrics_reference() {
   std::string out =
       R"(# Metrics of a replica
 
-`Muster.Registry.Http.Endpoint` opens two pages, such as `http://127.0.0.1:9461/health`:
+`Muster.Registry.Http.Endpoint` starts an HTTP server with two pages, for example at `http://127.0.0.1:9461/health`:
 
 | page | answer |
 | --- | --- |
-| `GET /health` | 200 while the replica serves clients, else 503; both with a JSON object |
+| `GET /health` | status 200 while the replica serves clients, otherwise 503; the body is a JSON object |
 | `GET /metrics` | the metrics below, in the text format of Prometheus |
 
-The object has `status`, `replica`, `role`, `phase`, `master`, `term`, `serial` and `trouble`. `trouble` is one sentence
-where an operator has to act, for example when the replica is refused or cannot store anything new; else it is null.
+The JSON object has the fields `status`, `replica`, `role`, `phase`, `master`, `term`, `serial` and `trouble`. Normally
+`trouble` is null. If an operator has to act, it holds one sentence, for example when the master refuses this replica or
+the replica cannot store new data.
 
-Counters begin at 0 with the process. A test compares this table with the program's answer.
+Counters start at 0 when the process starts. A test compares this table with the program's metrics.
 
 | metric | type | labels | meaning |
 | --- | --- | --- | --- |
@@ -72,14 +73,14 @@ Counters begin at 0 with the process. A test compares this table with the progra
 | condition | meaning |
 | --- | --- |
 | `muster_serving == 0` | The replica answers no clients. |
-| `muster_active_slaves` below the number that you run | A slave is away or refused. |
+| `muster_active_slaves` is below the number of slaves that you run | A slave is down, unreachable or refused. |
 | `muster_slaves_dropped_total` rises | Slaves lose their connection or answer too slowly. |
 | `muster_slave_lag_changes` rises for minutes | A slave does not catch up. |
 | `muster_database_used_bytes / muster_database_map_limit_bytes > 0.8` | The database will soon be full. |
-| `muster_changes_refused_total{reason="storage_full"}` rises | It is full. |
+| `muster_changes_refused_total{reason="storage_full"}` rises | The database or the disk is full. |
 | `muster_replica_role{role="master"} == 1` on two replicas | Two masters run. |
 
-[Recovery](recovery.md) says how to make room, and what to do about replicas that are refused.
+[Recovery](recovery.md) says how to free space, and what to do about replicas that are refused.
 )";
   return out;
 }

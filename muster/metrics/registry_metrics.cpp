@@ -13,7 +13,8 @@ constexpr std::uint64_t microsecond_ns = 1'000;
 constexpr std::uint64_t millisecond_ns = 1'000'000;
 constexpr std::uint64_t second_ns = 1'000'000'000;
 
-// From the fdatasync of a fast SSD (some 50 microseconds) to beyond the time limit after which a slave is dropped.
+// The buckets range from the fdatasync of a fast SSD (about 50 microseconds) to beyond the time limit after which a
+// slave is dropped.
 std::vector<std::uint64_t> latency_bounds_ns() {
   return {50 * microsecond_ns,  100 * microsecond_ns,  250 * microsecond_ns,  500 * microsecond_ns,
           1 * millisecond_ns,   2500 * microsecond_ns, 5 * millisecond_ns,    10 * millisecond_ns,
@@ -21,7 +22,7 @@ std::vector<std::uint64_t> latency_bounds_ns() {
           500 * millisecond_ns, 1 * second_ns,         2500 * millisecond_ns, 5 * second_ns};
 }
 
-// From a trivial server to the default activation timeout.
+// The buckets range from the start time of a trivial server to the default activation timeout.
 std::vector<std::uint64_t> activation_bounds_ns() {
   return {10 * millisecond_ns, 30 * millisecond_ns, 100 * millisecond_ns, 300 * millisecond_ns, 1 * second_ns,
           3 * second_ns,       10 * second_ns,      30 * second_ns,       60 * second_ns};
@@ -115,19 +116,20 @@ void collect_requests(const registry_metrics& from, exposition& out) {
 }
 
 void collect_changes(const registry_metrics& from, exposition& out) {
-  out.level("muster_observers", "Observers of administrative sessions, up to five for each.", from.observers);
-  out.count("muster_observers_dropped_total", "Observers that failed or did not keep up.", from.observers_dropped);
+  out.level("muster_observers", "Observers of administrative sessions. A session has up to five.", from.observers);
+  out.count("muster_observers_dropped_total", "Observers that were dropped because they failed or were too slow.",
+            from.observers_dropped);
   out.count("muster_events_lost_total", "Events that could not be written to the event log.", from.events_lost);
   out.count("muster_changes_committed_total", "Changes made durable by this replica.", from.changes_committed);
   out.begin("muster_changes_refused_total", "Changes refused, by reason.", prometheus::MetricType::Counter);
   each<errc>(from.changes_refused.size(), [&](errc code) {
     out.sample(from.changes_refused[code].value(), {{"reason", std::string{to_string(code)}}});
   });
-  out.level("muster_changes_waiting", "Changes that are not answered yet.", from.changes_waiting);
-  out.distribution("muster_batch_changes", "Changes in one commit.", from.batch_changes, 1.0);
-  out.distribution("muster_commit_seconds", "From the start of a commit until it is durable.", from.commit_latency,
+  out.level("muster_changes_waiting", "Changes whose callers still wait for an answer.", from.changes_waiting);
+  out.distribution("muster_batch_changes", "Number of changes per commit.", from.batch_changes, 1.0);
+  out.distribution("muster_commit_seconds", "Time from the start of a commit until it is durable.", from.commit_latency,
                    1e9);
-  out.distribution("muster_change_seconds", "From the arrival of a change until its caller is answered.",
+  out.distribution("muster_change_seconds", "Time from the arrival of a change until its caller is answered.",
                    from.answer_latency, 1e9);
 }
 
@@ -136,37 +138,40 @@ void collect_state(const registry_metrics& from, exposition& out) {
   out.level("muster_adapters", "Adapters in the catalog.", from.adapters);
   out.level("muster_applications", "Applications in the catalog.", from.applications);
   out.level("muster_database_used_bytes", "Bytes of the LMDB map in use.", from.map_used_bytes);
-  out.level("muster_database_map_bytes", "Size of the LMDB map now.", from.map_bytes);
+  out.level("muster_database_map_bytes", "Current size of the LMDB map.", from.map_bytes);
   out.level("muster_database_map_limit_bytes", "Size to which the LMDB map may grow.", from.map_limit_bytes);
-  out.level("muster_log_entries", "Changes kept for the catch-up of slaves.", from.log_entries);
-  out.level("muster_log_bytes", "Bytes of the changes kept for the catch-up of slaves.", from.log_bytes);
+  out.level("muster_log_entries", "Recent changes that are kept so that slaves can catch up.", from.log_entries);
+  out.level("muster_log_bytes", "Size of the recent changes that are kept so that slaves can catch up.",
+            from.log_bytes);
 }
 
 void collect_nodes(const registry_metrics& from, exposition& out) {
   out.level("muster_active_nodes", "Nodes that have a session with this replica.", from.active_nodes);
   out.count("muster_node_sessions_ended_total", "Sessions of nodes that have ended.", from.node_sessions_ended);
-  out.count("muster_nodes_refused_total", "Nodes refused for their name, their version or a limit.",
+  out.count("muster_nodes_refused_total", "Nodes that were refused because of their name, their version or a limit.",
             from.nodes_refused);
   out.level("muster_active_adapters", "Registered adapters of enabled servers on active nodes.", from.active_adapters);
   out.level("muster_disabled_servers", "Disabled servers on active nodes.", from.disabled_servers);
   out.level("muster_locates_waiting", "Locate requests that wait for a server or a node.", from.locates_waiting);
   out.distribution("muster_activation_seconds",
-                   "From the start of an activation on demand until the adapter is active.", from.activation_latency,
-                   1e9);
-  out.count("muster_activations_failed_total", "Activations on demand that have failed.", from.activations_failed);
+                   "Time from the start of an on-demand activation until the adapter is active.",
+                   from.activation_latency, 1e9);
+  out.count("muster_activations_failed_total", "On-demand activations that have failed.", from.activations_failed);
 }
 
 void collect_replication(const registry_metrics& from, exposition& out) {
-  out.begin("muster_replica_role", "1 for the role that this replica has now.", prometheus::MetricType::Gauge);
+  out.begin("muster_replica_role", "1 for the current role of this replica, 0 for the other role.",
+            prometheus::MetricType::Gauge);
   each<replica_role>(2, [&](replica_role role) {
     out.sample(std::int64_t{from.role.value() == static_cast<std::int64_t>(role) ? 1 : 0}, {named("role", role)});
   });
   out.level("muster_serving", "1 while this replica answers locate requests.", from.serving);
-  out.level("muster_term", "Number of the term that this replica is in.", from.term);
-  out.level("muster_serial", "Serial of the last change that this replica has.", from.serial);
+  out.level("muster_term", "This replica's term. A new term begins when a replica becomes master.", from.term);
+  out.level("muster_serial", "Serial (sequence number) of the last change that this replica has.", from.serial);
   out.level("muster_acknowledged_serial", "Serial up to which changes are known to be acknowledged.",
             from.acknowledged_serial);
-  out.level("muster_active_slaves", "Slaves that callers wait for.", from.active_slaves);
+  out.level("muster_active_slaves", "Active slaves. The master answers a change only when all active slaves have it.",
+            from.active_slaves);
   out.begin("muster_slaves_dropped_total", "Slaves dropped from the active set, by reason.",
             prometheus::MetricType::Counter);
   each<drop_reason>(from.slaves_dropped.size(), [&](drop_reason reason) {
@@ -174,7 +179,8 @@ void collect_replication(const registry_metrics& from, exposition& out) {
   });
   out.count("muster_snapshots_sent_total", "Snapshots sent to slaves.", from.snapshots_sent);
   out.count("muster_snapshots_installed_total", "Snapshots received and installed.", from.snapshots_installed);
-  out.count("muster_diverged_tails_saved_total", "Files saved with changes that no other replica held.",
+  out.count("muster_diverged_tails_saved_total",
+            "Files in which this replica has saved changes that no other replica had; see muster db diverged.",
             from.diverged_tails_saved);
 }
 
@@ -283,7 +289,9 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
   out.begin("muster_slave_lag_changes", "Changes that a connected slave does not have yet.",
             prometheus::MetricType::Gauge);
   for (const auto& [name, now] : slaves_) out.sample(now.lag_changes, {{"slave", name}});
-  out.begin("muster_slave_active", "1 while callers wait for this slave.", prometheus::MetricType::Gauge);
+  out.begin("muster_slave_active",
+            "1 while this slave is active, which means that the master waits for its acknowledgements.",
+            prometheus::MetricType::Gauge);
   for (const auto& [name, now] : slaves_) out.sample(std::int64_t{now.active ? 1 : 0}, {{"slave", name}});
   return std::move(out).take();
 }

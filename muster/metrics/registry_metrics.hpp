@@ -41,8 +41,8 @@ enum class drop_reason : std::uint8_t { disconnected, timed_out, other };
 [[nodiscard]] std::string_view to_string(replica_role role) noexcept;
 [[nodiscard]] std::string_view to_string(drop_reason reason) noexcept;
 
-/// One instrument for each value of an enumeration; nest it for pairs of values. Access is by index, so the hot path
-/// pays for no look-up by label.
+/// Holds one instrument for each value of an enumeration. Nest it for a metric with two labels. Access is by index, so
+/// the hot path needs no look-up by label.
 template <typename Instrument, typename Label, std::size_t Count>
 class by {
  public:
@@ -119,12 +119,12 @@ class registry_metrics {
 
   void set_role(replica_role present) noexcept { role.set(static_cast<std::int64_t>(present)); }
 
-  /// Shows a slave that has a session with this master. `lag_changes`: how many changes it is behind. `active`: callers
-  /// wait for it.
+  /// Sets the metrics of a slave that has a session with this master. `lag_changes` is the number of changes that the
+  /// slave lacks. `active` means that the master waits for the slave's acknowledgements.
   void set_slave(const std::string& name, std::uint64_t lag_changes, bool active);
   void remove_slave(const std::string& name);
 
-  /// All metrics with their present values; `version` is that of the program.
+  /// Returns all metrics with their current values. `version` is the program's version.
   [[nodiscard]] std::vector<prometheus::MetricFamily> collect(std::string_view version) const;
 
  private:
@@ -133,7 +133,8 @@ class registry_metrics {
     bool active{};
   };
 
-  // Slaves come and go, so they are in a map. The strand writes to it; no dispatch thread ever takes the lock.
+  // The set of slaves changes, so their metrics are in a map with a lock. The strand writes to the map, and no dispatch
+  // thread ever takes the lock.
   mutable std::mutex slaves_mutex_;
   std::map<std::string, slave> slaves_;
 };
