@@ -14,14 +14,15 @@ namespace muster {
 
 /// A snapshot of all registrations under a key, of any message type. It is meant for tools that inspect a cluster. Its
 /// refs can be compared, printed, watched and stopped; to send messages, use a typed `listing`. It is immutable and
-/// cheap to copy, on any thread.
+/// cheap to copy, and any thread may use it.
 class any_listing {
  public:
   struct entry {
     any_ref ref;
-    /// The `message_name` of its messages. Empty for an unnamed type, which cannot leave its node.
+    /// The `message_name` of the actor's message type. It is empty for an unnamed type, which cannot be sent to other
+    /// nodes.
     std::string type;
-    /// False if its node is unreachable but not yet removed.
+    /// False if the actor's node is unreachable but not yet removed.
     bool is_reachable{true};
 
     friend bool operator==(const entry&, const entry&) = default;
@@ -33,7 +34,7 @@ class any_listing {
   [[nodiscard]] bool empty() const noexcept { return rows_ == nullptr; }
   [[nodiscard]] std::size_t size() const noexcept { return rows_ ? rows_->size() : 0; }
   /// Builds the entries, ordered by node and then path. An actor that is registered with several types appears once for
-  /// each.
+  /// each type.
   [[nodiscard]] std::vector<entry> entries() const;
 
   /// Returns the typed listing of the same snapshot. Registrations of other types are left out, logged and counted.

@@ -22,7 +22,7 @@ const any_key every_type{"api-service"};
 
 using all_news = std::variant<any_listing, any_subscribe_rejected, listing<api_message>, terminated>;
 
-/// `n2/user/x:test.api`, and `-` before it where that cannot be reached.
+/// Formats each entry like `n2/user/x:test.api`, with a leading `-` if the actor is unreachable.
 std::vector<std::string> all_shown(const any_listing& listed) {
   std::vector<std::string> out;
   for (const auto& one : listed.entries()) {
@@ -53,7 +53,7 @@ class an_any_listing : public ::testing::Test {
   probe<all_news> operator_{t_.system, {.name = "operator"}};
 };
 
-TEST_F(an_any_listing, has_registrations_of_every_type_in_the_order_of_all_listings) {
+TEST_F(an_any_listing, has_registrations_of_every_type_ordered_by_node_and_path) {
   const auto api = spawn<api_message>("api");
   const auto odd = spawn<odd_message>("odd");
   receptionist_.tell(register_{odd_key, odd});
@@ -95,7 +95,7 @@ TEST_F(an_any_listing, marks_unreachable_and_stopped_actors) {
   EXPECT_EQ(found.entries()[1].ref, gone);
 }
 
-TEST_F(an_any_listing, has_the_typed_listing_of_its_moment_in_it) {
+TEST_F(an_any_listing, converts_to_a_typed_listing_of_the_same_snapshot) {
   receptionist_.tell(register_{api_key, spawn<api_message>("api")});
   receptionist_.tell(register_{odd_key, spawn<odd_message>("odd")});
   t_.run();
@@ -104,7 +104,7 @@ TEST_F(an_any_listing, has_the_typed_listing_of_its_moment_in_it) {
   t_.run();
   EXPECT_EQ(testing::shown(found.as<api_message>().refs), paths{"/user/api"});
   EXPECT_EQ(testing::shown(found.as<odd_message>().all_refs), paths{"/user/odd"});
-  EXPECT_EQ(receptionist_.counters().mismatched_types, 2U) << "as for a typed lookup";
+  EXPECT_EQ(receptionist_.counters().mismatched_types, 2U) << "mismatches are counted as in a typed lookup";
 }
 
 TEST_F(an_any_listing, lets_its_actors_be_watched) {
@@ -150,7 +150,8 @@ TEST_F(an_any_listing, is_sent_for_each_real_change_of_any_type) {
   receptionist_.tell(register_{odd_key, odd});
   receptionist_.tell(register_{api_key, spawn<api_message>("api")});
   t_.run();
-  EXPECT_EQ(heard(), (lines{{"/user/api:test.api", "/user/odd:test.odd"}})) << "changes of one turn make one";
+  EXPECT_EQ(heard(), (lines{{"/user/api:test.api", "/user/odd:test.odd"}}))
+      << "the changes of one turn produce one listing";
   receptionist_.tell(register_{odd_key, odd});
   t_.run();
   EXPECT_TRUE(heard().empty());
@@ -160,7 +161,7 @@ TEST_F(an_any_listing, is_sent_for_each_real_change_of_any_type) {
   EXPECT_TRUE(heard().empty());
 }
 
-TEST_F(an_any_listing, is_subscribed_to_within_the_bounds_of_its_key) {
+TEST_F(an_any_listing, counts_towards_the_subscriber_limit_of_its_key) {
   const probe<api_news> first{t_.system};
   const probe<any_listing> second{t_.system};
   receptionist_.tell(subscribe{api_key, first.ref()});
@@ -177,10 +178,10 @@ TEST_F(an_any_listing, is_subscribed_to_within_the_bounds_of_its_key) {
   t_.run();
   receptionist_.tell(subscribe{every_type, operator_.ref()});
   t_.run();
-  EXPECT_EQ(heard(), lines{{}}) << "the place of one that has stopped is free at once";
+  EXPECT_EQ(heard(), lines{{}}) << "a stopped subscriber frees its slot immediately";
 }
 
-TEST_F(an_any_listing, takes_no_second_place_beside_a_typed_one_of_the_same_subscriber) {
+TEST_F(an_any_listing, shares_one_subscription_with_a_typed_listing_of_the_same_subscriber) {
   receptionist_.tell(subscribe{every_type, operator_.ref()});
   receptionist_.tell(subscribe{api_key, operator_.ref()});
   const probe<api_news> second{t_.system};
@@ -191,15 +192,15 @@ TEST_F(an_any_listing, takes_no_second_place_beside_a_typed_one_of_the_same_subs
   (void)operator_.take();
   receptionist_.tell(register_{api_key, spawn<api_message>("api")});
   t_.run();
-  ASSERT_EQ(operator_.messages().size(), 1U) << "of the kind that it asked for last";
+  ASSERT_EQ(operator_.messages().size(), 1U) << "the listing is of the kind that was requested last";
   EXPECT_EQ(std::get<listing<api_message>>(operator_.messages()[0]).refs.size(), 1U);
 }
 
-TEST_F(an_any_listing, replaces_one_that_still_waits_in_the_mailbox) {
+TEST_F(an_any_listing, replaces_an_older_listing_in_the_mailbox) {
   std::vector<std::size_t> sizes;
   const auto slow = t_.system.spawn<std::variant<int, any_listing>>("slow", [&, this](const auto& message) {
     if (const auto* news = std::get_if<any_listing>(&message)) return sizes.push_back(news->size());
-    // While it is busy with this, the others go on.
+    // Run the other actors while this actor is busy with the message.
     for (int i = 0; i < 5; ++i) {
       receptionist_.tell(register_{odd_key, spawn<odd_message>("")});
       for (int turns = 0; turns < 10; ++turns) (void)t_.executor->step();

@@ -21,24 +21,24 @@ reachability::state state_of(cluster::registration_news::reach now) noexcept {
 
 }  // namespace
 
-/// Runs on the node's turns and forwards its news to the receptionist.
+/// Forwards the node's news to the receptionist. The node calls it during the node's own turns.
 class cluster_directory::listener final : public cluster::registration_observer {
  public:
   explicit listener(gossip::node_id self) noexcept : self_{std::move(self)} {}
 
   using callback = std::shared_ptr<const std::function<void(directory_news)>>;
 
-  /// Null stops the forwarding.
+  /// A null callback stops the forwarding.
   void set_callback(callback next) {
     to_.with([&](callback& present) { present.swap(next); });
   }
 
   void handle_news(const cluster::registration_news& news) override {
     directory_news out;
-    for (const gossip::change& one : news.changes) {
-      if (one.origin.node != self_) out.changes.push_back(one);
+    for (const gossip::change& changed : news.changes) {
+      if (changed.origin.node != self_) out.changes.push_back(changed);
     }
-    for (const auto& one : news.nodes) out.reach.push_back({cluster::to_origin(one.node), state_of(one.now)});
+    for (const auto& update : news.nodes) out.reach.push_back({cluster::to_origin(update.node), state_of(update.now)});
     // The receptionist always lists its own node under incarnation 0, so a new incarnation changes nothing here.
     if (news.serves) {
       out.reach.push_back({{self_, gossip::incarnation{0}},

@@ -24,7 +24,7 @@ TEST_P(receptionists_of, show_a_registration_to_a_remote_subscriber_within_one_h
   EXPECT_EQ(news[0].refs[0].address().node, r.c.at("A").handle->self());
 }
 
-TEST_P(receptionists_of, answer_find_with_what_others_have_registered) {
+TEST_P(receptionists_of, answer_find_with_the_registrations_of_other_nodes) {
   receptionists r;
   r.start_all(GetParam());
   r.add("A", "one");
@@ -59,19 +59,19 @@ TEST_P(receptionists_of, list_an_actor_registered_while_alive_until_it_stops) {
   EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(0); }, r.hop()));
 }
 
-TEST_P(receptionists_of, make_one_listing_of_what_is_registered_in_one_turn) {
+TEST_P(receptionists_of, send_one_listing_for_all_registrations_of_a_turn) {
   receptionists r;
   r.start_all(GetParam());
   (void)r.told("B");
   for (const std::string name : {"one", "two", "three"}) r.add("A", name);
   EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(3); }, r.hop()));
   r.c.run(seconds{3});
-  EXPECT_EQ(r.told("B").size(), 1U) << "and comparisons bring nothing new";
+  EXPECT_EQ(r.told("B").size(), 1U) << "later gossip rounds cause no further listing";
 }
 
 // --- refs of a listing ---
 
-TEST(refs_of_a_remote_listing, can_be_told_and_watched) {
+TEST(refs_of_a_remote_listing, can_be_sent_to_and_watched) {
   receptionists r;
   r.start_all(2);
   probe<word>& one = r.add("A", "one");
@@ -90,7 +90,7 @@ TEST(refs_of_a_remote_listing, can_be_told_and_watched) {
   r.c.system("A").stop(one.ref());
   EXPECT_TRUE(r.c.run_until([&] { return heard == paths{"go", "ended"}; }, seconds{1}));
   r.c.run(seconds{3});
-  EXPECT_EQ(heard, (paths{"go", "ended"})) << "once";
+  EXPECT_EQ(heard, (paths{"go", "ended"})) << "the end is reported once";
   EXPECT_EQ(r.refs("B"), paths{"A/user/one"}) << "an unwatched actor stays registered";
 }
 
@@ -103,7 +103,7 @@ TEST(refs_of_a_remote_listing, equal_those_that_come_with_a_message) {
   EXPECT_EQ(any_ref{r.at("B").lookup(word_key).refs[0]}, any_ref{came});
 }
 
-// --- nodes that go and come ---
+// --- nodes that leave and join ---
 
 TEST(a_node_that_is_removed, leaves_a_smaller_listing) {
   receptionists r;
@@ -112,7 +112,7 @@ TEST(a_node_that_is_removed, leaves_a_smaller_listing) {
   r.add("C", "goes");
   ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(2); }, r.hop()));
   r.kill("C");
-  EXPECT_TRUE(r.become("B", {"A/user/stays"}, milliseconds{100})) << "it is unreachable at once";
+  EXPECT_TRUE(r.become("B", {"A/user/stays"}, milliseconds{100})) << "the killed node is unreachable immediately";
   EXPECT_EQ(r.all_refs("B").size(), 2U);
   r.c.run(milliseconds{1});
   (void)r.told("B");
@@ -124,17 +124,17 @@ TEST(a_node_that_is_removed, leaves_a_smaller_listing) {
   EXPECT_EQ(shown(news[0].all_refs), paths{"A/user/stays"});
 }
 
-TEST(a_node_that_leaves, takes_its_registrations_with_it_at_once) {
+TEST(a_node_that_leaves, has_its_registrations_removed_immediately) {
   receptionists r;
   r.start_all(3);
   r.add("C", "goes");
   ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, r.hop()));
   r.c.leave("C");
   EXPECT_TRUE(r.c.run_until([&] { return r.all_refs("A").empty() && r.all_refs("B").empty(); }, seconds{1}));
-  EXPECT_EQ(r.refs("C"), paths{"/user/goes"}) << "it serves itself on";
+  EXPECT_EQ(r.refs("C"), paths{"/user/goes"}) << "the node still lists its own actor";
 }
 
-TEST(a_node_that_cannot_be_reached, leaves_refs_stays_in_all_refs_and_comes_back) {
+TEST(a_node_that_cannot_be_reached, is_listed_only_in_all_refs_until_it_is_reachable_again) {
   receptionists r;
   r.start_all(3);
   r.add("C", "far");
@@ -147,7 +147,7 @@ TEST(a_node_that_cannot_be_reached, leaves_refs_stays_in_all_refs_and_comes_back
   EXPECT_TRUE(r.become("A", {"C/user/far"}, seconds{8}));
   r.c.run(seconds{3});
   const auto news = r.told("A");
-  ASSERT_EQ(news.size(), 2U) << "one for each real change";
+  ASSERT_EQ(news.size(), 2U) << "one listing for each real change";
   EXPECT_TRUE(news[0].refs.empty());
   EXPECT_EQ(news[0].all_refs.size(), 1U);
   EXPECT_EQ(shown(news[1].refs), paths{"C/user/far"});
@@ -196,7 +196,7 @@ TEST(a_registration_at_the_instant_of_joining, notifies_subscribers) {
   }
 }
 
-TEST(an_actor_stopped_and_respawned_under_its_name, is_registered_anew) {
+TEST(an_actor_stopped_and_respawned_under_its_name, is_registered_with_its_new_address) {
   receptionists r;
   r.start_all(2);
   const auto before = r.actor("A", "one").ref();
@@ -258,7 +258,7 @@ TEST(a_node_that_comes_back_under_a_new_incarnation, changes_nothing_for_its_own
   EXPECT_GT(after.incarnation, before.incarnation);
   EXPECT_EQ(r.at("A").lookup(word_key).refs[0].address().node, after);
   EXPECT_TRUE(r.told("C").empty());
-  EXPECT_EQ(r.at("C").lookup(word_key).refs[0].address().node, after) << "a ref of this node shows its present name";
+  EXPECT_EQ(r.at("C").lookup(word_key).refs[0].address().node, after) << "a local ref has the new incarnation";
 }
 
 // --- histories ---
@@ -347,7 +347,7 @@ TEST(starting_a_receptionist, with_the_node_of_another_system_is_an_error) {
 
 // --- stopping ---
 
-TEST(a_receptionist_that_is_stopped, withdraws_its_registrations_at_once_while_its_node_goes_on) {
+TEST(a_receptionist_that_is_stopped, withdraws_its_registrations_immediately_while_its_node_keeps_running) {
   receptionists r;
   r.start_all(2);
   r.add("A", "one");
@@ -364,7 +364,7 @@ TEST(a_receptionist_that_is_stopped, withdraws_its_registrations_at_once_while_i
   EXPECT_TRUE(r.c.all_met());
 }
 
-TEST(a_receptionist_that_is_stopped, leaves_room_for_another_one_on_its_node) {
+TEST(a_receptionist_that_is_stopped, can_be_replaced_by_a_new_one_on_its_node) {
   receptionists r;
   r.start_all(2);
   const auto kept = r.add("A", "kept").ref();
@@ -382,7 +382,7 @@ TEST(a_receptionist_that_is_stopped, leaves_room_for_another_one_on_its_node) {
   EXPECT_EQ(r.refs("A"), paths{"/user/kept"});
 }
 
-TEST(a_receptionist_that_is_stopped, withdraws_many_in_several_turns_and_what_its_successor_registers_stays) {
+TEST(a_receptionist_that_is_stopped, withdraws_many_registrations_but_not_those_of_its_successor) {
   constexpr std::size_t many = 5'000;
   receptionists r;
   r.start_all(2);
@@ -402,7 +402,7 @@ TEST(a_receptionist_that_is_stopped, withdraws_many_in_several_turns_and_what_it
   EXPECT_EQ(r.at("B").lookup(service_key<word>{"k17"}).refs.size(), 1U);
 }
 
-TEST(a_system_that_shuts_down_without_leaving_first, takes_its_registrations_with_it_at_once) {
+TEST(a_system_that_shuts_down_without_leaving_first, has_its_registrations_removed_immediately) {
   receptionists r;
   r.start_all(2);
   r.add("A", "one");
@@ -447,7 +447,7 @@ TEST(the_gossip_interval, that_contradicts_the_node_is_refused) {
   EXPECT_EQ(silent->settings().gossip_interval, milliseconds{250}) << "the default is the node's interval";
 }
 
-TEST(the_gossip_interval, too_long_for_what_the_node_remembers_is_refused) {
+TEST(the_gossip_interval, that_is_too_long_for_the_removed_horizon_is_refused) {
   test_cluster c;
   c.start("A");
   const auto refused = try_start(c.system("A"), c.at("A").handle, options{}.gossip_interval(minutes{10}));
@@ -474,11 +474,11 @@ TEST(the_gossip_interval, may_be_as_long_as_the_settings_page_says) {
 
 // --- routers ---
 
-TEST(group_routers_by_hash, choose_alike_on_all_nodes) {
+TEST(group_routers_by_hash, choose_the_same_actor_on_all_nodes) {
   receptionists r;
   r.start_all(3);
   const auto by_text = group_router<word>::by_hash([](const word& sent) { return sent.text; });
-  // The nodes come to know them in different orders, and some have seen one more.
+  // The nodes learn of the actors in different orders. All but D also see an actor that is deregistered later.
   for (const std::string name : {"C", "A", "B"}) {
     (void)r.add(name, "one");
     (void)r.add(name, "two");
@@ -502,7 +502,7 @@ TEST(group_routers_by_hash, choose_alike_on_all_nodes) {
 
 // --- bounds ---
 
-TEST(a_registration_that_finds_no_room_among_all_nodes, is_taken_back_with_an_error_in_the_log) {
+TEST(a_registration_over_a_cluster_wide_limit, is_withdrawn_with_an_error_in_the_log) {
   receptionists r;
   r.c.settings.gossip.keys_max = 2;
   r.start_all(2);

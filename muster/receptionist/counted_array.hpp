@@ -35,7 +35,7 @@ class alignas(Item) counted_array {
   /// A spare bit whose meaning `Self` defines.
   [[nodiscard]] bool is_marked() const noexcept { return marked_; }
 
-  /// The items are moved from.
+  /// Creates an object and moves the items into it.
   template <typename... Args>
   [[nodiscard]] static pointer make(std::span<Item> items, bool marked, Args&&... args) {
     static_assert(std::is_nothrow_move_constructible_v<Item>);
@@ -56,15 +56,15 @@ class alignas(Item) counted_array {
   }
 
  private:
-  friend void intrusive_ptr_add_ref(const Self* of) noexcept {
-    static_cast<const counted_array*>(of)->holders_.fetch_add(1, std::memory_order_relaxed);
+  friend void intrusive_ptr_add_ref(const Self* object) noexcept {
+    static_cast<const counted_array*>(object)->holders_.fetch_add(1, std::memory_order_relaxed);
   }
-  friend void intrusive_ptr_release(const Self* of) noexcept {
-    if (static_cast<const counted_array*>(of)->holders_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-    const auto items = of->items();
+  friend void intrusive_ptr_release(const Self* object) noexcept {
+    if (static_cast<const counted_array*>(object)->holders_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+    const auto items = object->items();
     std::destroy(items.begin(), items.end());
-    of->~Self();
-    ::operator delete(const_cast<Self*>(of));
+    object->~Self();
+    ::operator delete(const_cast<Self*>(object));
   }
 
   mutable std::atomic<std::uint32_t> holders_{0};

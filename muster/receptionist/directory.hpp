@@ -20,42 +20,42 @@ struct reachability {
   enum class state : std::uint8_t {
     reachable,
     unreachable,  ///< its refs leave `refs` and stay in `all_refs`
-    gone,         ///< removed; separate changes delete its registrations. It is reachable if it rejoins.
+    gone,         ///< removed until it rejoins; separate changes delete its registrations
   };
-  gossip::origin_id origin;  ///< can be this node, while it must not serve (`registration_news::serves`)
+  gossip::origin_id origin;  ///< can also be this node; see `registration_news::serves`
   state now{state::reachable};
 };
 
 /// A local registration that `directory::add` accepted, but that later exceeded a limit.
 struct late_refusal {
   gossip::registration registration;
-  std::string why;  ///< a sentence that names the bound
+  std::string why;  ///< a sentence that names the limit
 };
 
-/// The changes of one turn of a directory.
+/// One batch of changes that a directory reports to the receptionist.
 struct directory_news {
   static constexpr bool dies_with_actor = true;
   static constexpr bool teller_may_handle = true;
 
   std::vector<gossip::change> changes{};
   std::vector<reachability> reach{};
-  /// The receptionist withdraws these and logs an error, because it may already have acknowledged them.
+  /// The receptionist withdraws these registrations and logs an error, because it may already have acknowledged them.
   std::vector<late_refusal> refused{};
-  /// No more registrations are taken.
+  /// The directory accepts no more registrations.
   struct closing {
     std::string why;         ///< a sentence
     bool is_failure{false};  ///< the existing local registrations are invalid too
   };
   std::optional<closing> closed{};
-  /// After `closed`: the directory accepts registrations again, and has forgotten the local ones.
+  /// True if a closed directory accepts registrations again. It has forgotten the earlier local registrations.
   bool reopened{false};
 };
 
-/// Port: holds the registrations of all nodes. The receptionist writes the local ones and is told about the others. The
-/// implementations are `local_directory` and `cluster_directory`.
+/// The interface to the registrations of all nodes. The receptionist writes the local registrations and is notified of
+/// those of other nodes. The implementations are `local_directory` and `cluster_directory`.
 ///
-/// The receptionist calls it only on its turns, one call at a time. Such a turn may run inside a user's `tell`, so an
-/// implementation must not block or take a lock that the sender may hold.
+/// The receptionist calls the directory only during its own turns, one call at a time. Such a turn may run inside a
+/// user's `tell`, so an implementation must not block or take a lock that the sender may hold.
 class directory {
  public:
   directory() = default;
@@ -75,19 +75,19 @@ class directory {
   /// May be called only before `attach`. Fails with `invalid_argument` or `conflict`.
   [[nodiscard]] virtual result<void> set_gossip_interval(duration) { return {}; }
 
-  /// Calls `tell` with the current state, and then with each turn's changes, in order. Calls come from any thread, but
-  /// never from inside `attach`. A call that has already begun may finish after `detach`.
+  /// Calls `tell` with the current state, and then with each batch of changes, in order. Calls come from any thread,
+  /// but never from inside `attach`. A call that has already begun may finish after `detach`.
   virtual void attach(std::function<void(directory_news)> tell) = 0;
-  /// Stops the news and withdraws all local registrations.
+  /// Stops the calls of `tell` and withdraws all local registrations.
   virtual void detach() = 0;
 
-  /// Adds a new local registration, which the next `commit` sends to other nodes. Fails with `limit_exceeded` or
-  /// `invalid_argument` and changes nothing. A limit that only the node can check is reported later, in
+  /// Adds a new local registration, which the next `commit` sends to other nodes. It can fail with `limit_exceeded` or
+  /// `invalid_argument`, and then changes nothing. A limit that only the node can check is reported later, in
   /// `directory_news::refused`.
   [[nodiscard]] virtual result<void> add(const gossip::shared_text& key, const gossip::entry& entry) = 0;
-  /// Removes a registration that `add` accepted. Does nothing if it was refused later.
+  /// Removes a registration that `add` accepted. Does nothing if the node refused that registration later.
   virtual void remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
-  /// True if it accepts registrations, even if `directory_news::reopened` has not arrived yet.
+  /// True if the directory accepts registrations, even if `directory_news::reopened` has not arrived yet.
   [[nodiscard]] virtual bool is_open() const { return true; }
   /// Forgets the local registrations after a reopening, so that they can be added again.
   virtual void forget_own() {}

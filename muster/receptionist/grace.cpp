@@ -7,7 +7,7 @@ namespace muster::receptionist {
 
 bool grace::is_empty(std::size_t column) const noexcept {
   return std::ranges::all_of(
-      stripes_, [&](const stripe& one) { return one.reading[column].load(std::memory_order_seq_cst) == 0; });
+      stripes_, [&](const stripe& counters) { return counters.reading[column].load(std::memory_order_seq_cst) == 0; });
 }
 
 void grace::sweep() {
@@ -16,7 +16,7 @@ void grace::sweep() {
     leaving_ = std::exchange(retired_, {});
     seen_empty_ = {};
   }
-  for (int look = 0; look < 2; ++look) {
+  for (int pass = 0; pass < 2; ++pass) {
     const std::size_t present = column_.load(std::memory_order_relaxed) & 1U;
     // Check the column that gets no new readers. Once it is empty, switch columns and check the other.
     const std::size_t former = present ^ 1U;
@@ -29,7 +29,7 @@ void grace::sweep() {
   }
   if (!seen_empty_[0] || !seen_empty_[1]) return;
   // Empty the list first: these tasks may release refs, which runs other code.
-  for (task& one : std::exchange(leaving_, {})) one();
+  for (task& release : std::exchange(leaving_, {})) release();
 }
 
 }  // namespace muster::receptionist

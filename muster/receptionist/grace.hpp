@@ -10,12 +10,13 @@
 
 namespace muster::receptionist {
 
-/// Deferred reclamation for one writer and many readers, none of which ever waits. A replaced object is kept until no
-/// reader can still be using it.
+/// Deferred reclamation for one writer and many readers, in which no thread ever waits. A replaced object is kept until
+/// no reader can still be using it.
 ///
 /// Each reader increments a counter in one of two columns. A retired object can be freed once every counter has been
-/// seen at zero after its retirement. New readers use only one column at a time, so the other always drains. This
-/// follows McKenney's "Sleepable RCU" (LWN, 2006), except that the writer polls instead of waiting.
+/// seen at zero after its retirement. New readers use only one column at a time, so the counters of the other column
+/// always fall to zero. This follows McKenney's "Sleepable RCU" (LWN, 2006), except that the writer polls instead of
+/// waiting.
 class grace {
   struct alignas(64) stripe {
     std::array<std::atomic<std::uint64_t>, 2> reading{};

@@ -22,7 +22,7 @@ class group_router : public router<T, group_router<T>> {
   group_router(receptionist::handle services, service_key<T> key, typename base::choice strategy = base::round_robin())
       : base{std::move(strategy)}, receptionist_{std::move(services)}, key_{std::move(key)} {}
 
-  /// The actors that it chooses from now.
+  /// Returns the actors that the router currently chooses from.
   [[nodiscard]] ref_list<T> routees() const { return receptionist_.lookup(key_).refs; }
   [[nodiscard]] const service_key<T>& key() const noexcept { return key_; }
 

@@ -57,20 +57,20 @@ TEST_F(routing, at_random_gives_each_about_its_share) {
   const group_router<api_message> router{receptionist_, api_key, group_router<api_message>::random(7)};
   for (int i = 0; i < 4; ++i) add_worker();
   for (int i = 0; i < 4000; ++i) router.tell(api_message{i});
-  for (const std::size_t one : loads()) {
-    EXPECT_GT(one, 900U);
-    EXPECT_LT(one, 1100U);
+  for (const std::size_t load : loads()) {
+    EXPECT_GT(load, 900U);
+    EXPECT_LT(load, 1100U);
   }
 }
 
-TEST_F(routing, by_broadcast_tells_all) {
+TEST_F(routing, by_broadcast_sends_to_all_actors) {
   const group_router<api_message> router{receptionist_, api_key};
   for (int i = 0; i < 3; ++i) add_worker();
   EXPECT_EQ(router.broadcast(api_message{1}), 3U);
   EXPECT_EQ(loads(), (std::vector<std::size_t>{1, 1, 1}));
 }
 
-TEST_F(routing, by_hash_gives_equal_keys_to_the_same_actor_and_moves_only_those_of_one_that_left) {
+TEST_F(routing, by_hash_maps_equal_keys_to_one_actor_and_moves_only_the_keys_of_a_stopped_actor) {
   const group_router<api_message> router{receptionist_, api_key, by_number()};
   for (int i = 0; i < 5; ++i) add_worker();
   std::map<int, actor_ref<api_message>> before;
@@ -84,16 +84,16 @@ TEST_F(routing, by_hash_gives_equal_keys_to_the_same_actor_and_moves_only_those_
   const any_ref gone = workers_[2]->ref();
   t_.system.stop(gone);
   t_.run();
-  for (const auto& [number, whom] : before) {
-    if (whom == gone) {
+  for (const auto& [number, chosen] : before) {
+    if (chosen == gone) {
       EXPECT_NE(router.pick(api_message{number}), gone);
     } else {
-      EXPECT_EQ(router.pick(api_message{number}), whom);
+      EXPECT_EQ(router.pick(api_message{number}), chosen);
     }
   }
 }
 
-TEST_F(routing, by_hash_gives_an_actor_that_comes_back_under_its_name_the_keys_that_it_had) {
+TEST_F(routing, by_hash_gives_a_restarted_actor_the_same_keys) {
   const group_router<api_message> router{receptionist_, api_key, by_number()};
   for (int i = 0; i < 5; ++i) add_worker();
   std::vector<std::string> before;
@@ -110,7 +110,7 @@ TEST_F(routing, by_hash_gives_an_actor_that_comes_back_under_its_name_the_keys_t
   EXPECT_EQ(after, before);
 }
 
-TEST_F(routing, by_hash_chooses_alike_whatever_the_order) {
+TEST_F(routing, by_hash_does_not_depend_on_the_order_of_the_refs) {
   for (int i = 0; i < 5; ++i) add_worker();
   const auto refs = receptionist_.lookup(api_key).refs;
   std::vector<actor_ref<api_message>> turned{refs.begin(), refs.end()};

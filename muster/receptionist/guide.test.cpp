@@ -1,4 +1,4 @@
-// The examples of docs/guide-receptionist.md, as they stand there but for names of the actors around them.
+// The examples of docs/guide-receptionist.md, unchanged except for the names of the surrounding actors.
 
 #include <gtest/gtest.h>
 
@@ -91,7 +91,7 @@ TEST(the_guide_to_the_receptionist, asks_for_an_outcome_and_for_a_listing) {
   EXPECT_EQ(found.get().value().refs.size(), 1U);
 }
 
-/// Waits until three are there, then says so and follows no longer.
+/// Waits until three actors are registered. Then it unsubscribes and increments `begun`.
 class starter : public muster::actor<muster::listing<greeting>> {
  public:
   starter(receptionist::handle services, int& begun) : services_{std::move(services)}, begun_{begun} {}
@@ -147,7 +147,7 @@ class customer : public muster::actor<std::variant<int, muster::terminated>> {
   std::vector<std::string>& seen_;
 };
 
-TEST(the_guide_to_the_receptionist, makes_sure_of_one_actor_by_watching_it) {
+TEST(the_guide_to_the_receptionist, watches_an_actor_to_notice_when_it_stops) {
   muster::testing::test_system t;
   auto services = receptionist::start(t.system, nullptr);
   std::vector<std::string> seen;
@@ -168,10 +168,10 @@ TEST(the_guide_to_the_receptionist, makes_sure_of_one_actor_by_watching_it) {
   EXPECT_EQ(seen[0], "nobody");
   EXPECT_EQ(seen[1], "paid 2");
   EXPECT_NE(std::find(seen.begin(), seen.end(), "terminated"), seen.end());
-  EXPECT_TRUE(services.lookup(charge_key).refs.empty()) << "who comes next does not find it";
+  EXPECT_TRUE(services.lookup(charge_key).refs.empty()) << "a later lookup does not find the stopped worker";
 }
 
-TEST(the_guide_to_the_receptionist, spreads_work_over_all_of_them) {
+TEST(the_guide_to_the_receptionist, spreads_work_over_all_registered_actors) {
   muster::testing::test_system t;
   auto services = receptionist::start(t.system, nullptr);
   std::vector<int> served(2);

@@ -2,11 +2,11 @@
 
 #include "muster/receptionist/test_receptionists.hpp"
 
-/// A node that leaves its cluster, or has to, and joins again.
+/// Tests of a node that leaves its cluster, voluntarily or by force, and joins again.
 namespace muster::receptionist::testing {
 namespace {
 
-/// Registers an actor of its own on each of three nodes.
+/// `begin` starts the nodes and registers one actor on each.
 class leaving : public ::testing::Test {
  protected:
   void begin(std::size_t count = 3) {
@@ -14,7 +14,7 @@ class leaving : public ::testing::Test {
     for (std::size_t i = 0; i < count; ++i) r_.add(test_cluster::name_of(i), "host");
     ASSERT_TRUE(r_.c.run_until([&] { return r_.everywhere(count); }, seconds{1}));
   }
-  /// Asks for a registration under `word_key`: why it is refused, or nothing.
+  /// Registers a new actor under `word_key`. Returns the reason for the refusal, or an empty string on success.
   std::string refusal_of_registration(const std::string& on) {
     const auto service = r_.c.system(on).spawn<word>("", [](const word&) {});
     auto answer = r_.c.system(on).ask<registered>(
@@ -32,7 +32,7 @@ class leaving : public ::testing::Test {
 };
 
 /// Looks up an actor every millisecond and sends it a message.
-TEST_F(leaving, loses_no_message_that_a_listing_has_sent_it) {
+TEST_F(leaving, loses_no_message_sent_to_a_listed_actor) {
   for (const bool ends_system : {false, true}) {
     receptionists r;
     r.start_all(3);
@@ -78,7 +78,7 @@ TEST_F(leaving, does_not_wait_for_a_peer_that_is_killed_before_it_confirms) {
   EXPECT_TRUE(r_.c.run_until([&] { return r_.c.at("C").last_phase == cluster::phase::ended; }, seconds{1}));
 }
 
-TEST_F(leaving, loses_no_last_word_of_a_node_that_has_registered_nothing) {
+TEST_F(leaving, delivers_the_last_message_of_a_node_without_registrations) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     receptionists r{seed};
     r.start_all(3);
@@ -93,7 +93,7 @@ TEST_F(leaving, loses_no_last_word_of_a_node_that_has_registered_nothing) {
   }
 }
 
-TEST_F(leaving, leaves_a_node_with_its_own_actors_and_the_reason_why_it_registers_no_more) {
+TEST_F(leaving, keeps_local_actors_listed_and_refuses_new_registrations_with_a_reason) {
   begin();
   (void)r_.told("C");
   r_.c.leave("C");
@@ -119,9 +119,9 @@ TEST_F(leaving, allows_joining_again) {
   r_.c.join_again("C", {"A"});
   r_.at("C").tell(register_{word_key, later.ref()});
   EXPECT_TRUE(r_.c.run_until([&] { return r_.c.all_met() && r_.refs("C").size() == 4; }, seconds{5}));
-  EXPECT_EQ(r_.told("C").back().refs.size(), 4U) << "its subscribers are told";
+  EXPECT_EQ(r_.told("C").back().refs.size(), 4U) << "its subscribers are notified";
   EXPECT_TRUE(r_.c.run_until([&] { return r_.everywhere(4); }, seconds{1}))
-      << "what was registered without while_alive() is there again, too";
+      << "the registration without while_alive() is restored too";
   EXPECT_EQ(refusal_of_registration("C"), "");
 }
 
@@ -132,7 +132,7 @@ TEST_F(leaving, by_force_empties_the_listings_until_it_has_rejoined) {
   r_.c.split({"D", "E"});
   ASSERT_TRUE(r_.c.run_until([&] { return r_.c.at("D").last_phase == cluster::phase::ended; }, seconds{30}));
   r_.c.run(milliseconds{10});
-  EXPECT_EQ(r_.all_refs("D"), paths{}) << "nor its own actors: the majority may have others in their place";
+  EXPECT_EQ(r_.all_refs("D"), paths{}) << "its own actors are hidden too: the majority may replace them";
   EXPECT_TRUE(r_.told("D").back().all_refs.empty());
   const std::string why = refusal_of_registration("D");
   EXPECT_NE(why.find("had to leave the cluster 'shop'"), std::string::npos) << why;

@@ -54,7 +54,8 @@ class ref_list {
   which of_{which::all};
 };
 
-/// A snapshot of the actors that are registered under a key. It is immutable and cheap to copy, on any thread.
+/// A snapshot of the actors that are registered under a key. It is immutable and cheap to copy, and any thread may use
+/// it.
 template <typename T>
 struct listing {
   service_key<T> key;

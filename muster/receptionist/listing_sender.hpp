@@ -14,7 +14,7 @@
 
 namespace muster::receptionist {
 
-/// Which bound a subscription would exceed.
+/// The limit that a subscription would exceed.
 enum class rejection : std::uint8_t { max_subscribers_per_key, max_subscribers_total };
 [[nodiscard]] std::string_view to_string(rejection why) noexcept;
 
@@ -47,10 +47,10 @@ class listing_sender {
   ~listing_sender() = default;
 };
 
-/// The ref for messages of type A, if that actor takes them; else null.
+/// Returns a ref that sends messages of type A to the actor, or null if the actor does not accept that type.
 template <typename A>
-[[nodiscard]] actor_ref<A> ref_for(const any_ref& of) {
-  const auto& target = actor_kernel::refs::target(of);
+[[nodiscard]] actor_ref<A> ref_for(const any_ref& untyped) {
+  const auto& target = actor_kernel::refs::target(untyped);
   const auto accept_message = target ? actor_kernel::acceptor_of<A>(*target) : nullptr;
   return accept_message ? actor_kernel::refs::typed<A>(target, accept_message) : actor_ref<A>{};
 }
@@ -91,9 +91,9 @@ class typed_sender final : public listing_sender {  // NOLINT(cppcoreguidelines-
     return std::make_unique<typed_channel<Listing>>(ref_for<Listing>(to));
   }
   bool reject(const any_ref& to, const any_key& key, rejection reason, std::size_t limit) const override {
-    const auto place = ref_for<Rejected>(to);
-    if (place) place.tell(Rejected{decltype(Rejected::key){key}, reason, limit});
-    return static_cast<bool>(place);
+    const auto recipient = ref_for<Rejected>(to);
+    if (recipient) recipient.tell(Rejected{decltype(Rejected::key){key}, reason, limit});
+    return static_cast<bool>(recipient);
   }
   [[nodiscard]] const actor_kernel::message_type& rejected_type() const noexcept override {
     return actor_kernel::type_of<Rejected>;

@@ -46,11 +46,11 @@ bool listing_table::apply(const any_key& key, row value, bool vanishes) {
 }
 
 void listing_table::change(const any_key& key, row value, bool vanishes) {
-  changes& of = touch(key);
-  of.preview = nullptr;
-  const auto [place, is_new] = of.edits.try_emplace(std::move(value), vanishes);
+  changes& unpublished = touch(key);
+  unpublished.preview = nullptr;
+  const auto [place, is_new] = unpublished.edits.try_emplace(std::move(value), vanishes);
   // This edit cancels the pending opposite one.
-  if (!is_new) of.edits.erase(place);
+  if (!is_new) unpublished.edits.erase(place);
   ++pending_;
 }
 
@@ -65,15 +65,15 @@ bool listing_table::remove_own(const any_key& key, const gossip::entry& entry) {
 std::vector<gossip::entry> listing_table::own_entries(const any_key& key, const gossip::shared_text& path,
                                                       std::uint64_t incarnation) const {
   const row first{own_, path, incarnation, {}};
-  const auto is_of_actor = [&](const row& one) {
-    return one.origin == own_ && one.incarnation == incarnation && one.path == path;
+  const auto is_of_actor = [&](const row& listed) {
+    return listed.origin == own_ && listed.incarnation == incarnation && listed.path == path;
   };
-  const auto entry_of = [](const row& one) { return gossip::entry{one.path, one.incarnation, one.type}; };
+  const auto entry_of = [](const row& listed) { return gossip::entry{listed.path, listed.incarnation, listed.type}; };
   std::vector<gossip::entry> out;
   if (const roster* const rows = published_->peek(key); rows != nullptr) {
-    rows->visit_from(first, [&](const row& one) {
-      if (is_of_actor(one)) out.push_back(entry_of(one));
-      return is_of_actor(one);
+    rows->visit_from(first, [&](const row& listed) {
+      if (is_of_actor(listed)) out.push_back(entry_of(listed));
+      return is_of_actor(listed);
     });
   }
   if (const auto found = changes_.find(key); found != changes_.end()) {
@@ -94,13 +94,13 @@ std::vector<gossip::registration> listing_table::own_registrations() const {
   }
   std::set<std::pair<any_key, row>> all;
   published_->for_each([&](const roster& rows) {
-    rows.visit_from({own_, {}, 0, {}}, [&](const row& one) {
-      if (one.origin == own_) all.emplace(any_key{rows.key()}, one);
-      return one.origin == own_;
+    rows.visit_from({own_, {}, 0, {}}, [&](const row& listed) {
+      if (listed.origin == own_) all.emplace(any_key{rows.key()}, listed);
+      return listed.origin == own_;
     });
   });
-  for (const auto& [key, of] : changes_) {
-    for (const auto& [value, vanishes] : of.edits) {
+  for (const auto& [key, unpublished] : changes_) {
+    for (const auto& [value, vanishes] : unpublished.edits) {
       if (value.origin != own_) continue;
       if (vanishes) {
         all.erase({key, value});
@@ -125,40 +125,44 @@ bool listing_table::handle_some(pending_news& batch, std::size_t changes_max) {
   const std::size_t end = batch.next + std::min(changes_max, batch.news.changes.size() - batch.next);
   while (batch.next < end) {
     // Free each change now. Freeing them all at the end would make that turn long.
-    const gossip::change one = std::exchange(batch.news.changes[batch.next++], {});
-    if (one.origin.node == own_name_ || std::ranges::find(*batch.hidden, one.origin) != batch.hidden->end()) continue;
-    known_origin& of = origin_of(one.origin);
-    if (apply(any_key{one.key}, {of.record, one.entry.path, one.entry.incarnation, one.entry.type}, one.vanished)) {
-      of.rows += one.vanished ? 0 - std::size_t{1} : 1;
+    const gossip::change incoming = std::exchange(batch.news.changes[batch.next++], {});
+    if (incoming.origin.node == own_name_ || std::ranges::find(*batch.hidden, incoming.origin) != batch.hidden->end()) {
+      continue;
+    }
+    known_origin& source = origin_of(incoming.origin);
+    if (apply(any_key{incoming.key},
+              {source.record, incoming.entry.path, incoming.entry.incarnation, incoming.entry.type},
+              incoming.vanished)) {
+      source.rows += incoming.vanished ? 0 - std::size_t{1} : 1;
     }
   }
   if (batch.next < batch.news.changes.size()) return false;
   // Apply reachability last: a removed node must not appear reachable while it still has rows.
-  for (const reachability& one : batch.news.reach) set_reach(one);
+  for (const reachability& update : batch.news.reach) set_reach(update);
   return true;
 }
 
 std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directory_news& news) {
-  std::map<gossip::origin_id, std::size_t> going;  // the number of rows that each loses
-  for (const reachability& one : news.reach) {
-    if (one.now == reachability::state::gone && origins_.contains(one.origin)) going[one.origin] = 0;
+  std::map<gossip::origin_id, std::size_t> rows_lost;  // the number of deleted rows of each removed origin
+  for (const reachability& update : news.reach) {
+    if (update.now == reachability::state::gone && origins_.contains(update.origin)) rows_lost[update.origin] = 0;
   }
   std::vector<gossip::origin_id> out;
-  if (going.empty()) return out;
+  if (rows_lost.empty()) return out;
   const gossip::origin_id* last = nullptr;
-  auto of = going.end();
-  for (const gossip::change& one : news.changes) {
-    if (last == nullptr || *last != one.origin) of = going.find(one.origin);
-    last = &one.origin;
-    if (of == going.end()) continue;
-    if (one.vanished) {
-      ++of->second;
+  auto counted = rows_lost.end();
+  for (const gossip::change& incoming : news.changes) {
+    if (last == nullptr || *last != incoming.origin) counted = rows_lost.find(incoming.origin);
+    last = &incoming.origin;
+    if (counted == rows_lost.end()) continue;
+    if (incoming.vanished) {
+      ++counted->second;
     } else {
-      of = going.erase(of);  // it has rejoined within this batch and still has registrations
-      of = going.end();
+      counted = rows_lost.erase(counted);  // the node has rejoined within this batch and still has registrations
+      counted = rows_lost.end();
     }
   }
-  for (const auto& [origin, vanishing] : going) {
+  for (const auto& [origin, vanishing] : rows_lost) {
     const auto found = origins_.find(origin);
     if (vanishing == 0 || vanishing != found->second.rows) continue;
     hide(found->second.record);
@@ -303,22 +307,22 @@ void listing_table::collect(const any_key& key, const roster_ptr& before, const 
                             std::vector<notice>& out) {
   const auto found = subscriptions_.find(key);
   if (found == subscriptions_.end()) return;
-  notice one{key, now, {}};
+  notice of_key{key, now, {}};
   // A node can be removed and rejoin with the same registrations within one turn.
   const bool hides = unreachable_ && !unreachable_->gone.empty();
   for (auto& [id, told] : found->second) {
-    // For a subscriber that last saw the published roster, comparing pointers is enough. One that subscribed during
-    // this turn needs a comparison of contents.
+    // For a subscriber that last saw the published roster, comparing pointers is enough. For a subscriber that was
+    // added during this turn, the contents must be compared.
     const bool differs = told != now && (told == before && !hides ? now != before : !same_content(told, now));
     roster_ptr last = std::exchange(told, now);
-    if (differs) one.to.push_back({id, std::move(last)});
+    if (differs) of_key.to.push_back({id, std::move(last)});
   }
-  if (!one.to.empty()) out.push_back(std::move(one));
+  if (!of_key.to.empty()) out.push_back(std::move(of_key));
 }
 
 void listing_table::drop_unused_origins() {
   if (origins_.size() <= origins_max_) return;
-  std::erase_if(origins_, [](const auto& one) { return one.second.record->use_count() == 1; });
+  std::erase_if(origins_, [](const auto& known) { return known.second.record->use_count() == 1; });
   origins_max_ = std::max<std::size_t>(64, origins_.size() * 2);
 }
 

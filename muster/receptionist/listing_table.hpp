@@ -22,16 +22,17 @@
 
 namespace muster::receptionist {
 
-/// Identifies a subscriber. The driver assigns the numbers.
+/// Identifies a subscriber. The owner of the `listing_table` assigns the numbers.
 using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
 
-/// The receptionist's sans-IO state: the registrations under each key, the subscribers, and the roster that each last
-/// received. It has one owner. Other threads read the results from `published`.
+/// The receptionist's sans-IO state: the registrations under each key (the key's *roster*), the subscribers, and the
+/// last roster that each subscriber received. Only its owner calls it. Other threads read the results from `published`.
 ///
 /// The owner passes any number of inputs (a *turn*) and then calls `poll_notices`, which publishes the changes and
 /// returns the subscribers to notify. Invariants:
-/// - `current` reflects each input at once. Published rosters change only in `poll_notices`.
-/// - A subscriber is notified exactly when the roster differs from its last one. Duplicates, and changes that cancel
+/// - `current` reflects each input immediately. Published rosters change only in `poll_notices`.
+/// - A subscriber is notified exactly when the roster differs from the last one that it received. Duplicates, and
+///   changes that cancel
 ///   out within a turn, cause no notice.
 /// - Subscriptions stay within the bounds. A rejected or ended subscription keeps no memory.
 class listing_table {
@@ -51,7 +52,7 @@ class listing_table {
   // --- registrations ---
 
   [[nodiscard]] bool has_own(const any_key& key, const gossip::entry& entry) const;
-  /// False when it is there already.
+  /// Returns false if the entry is already registered.
   bool add_own(const any_key& key, const gossip::entry& entry);
   bool remove_own(const any_key& key, const gossip::entry& entry);
   /// Unchecked versions, for a caller that already knows whether the entry exists.
@@ -62,7 +63,8 @@ class listing_table {
                                                        std::uint64_t incarnation) const;
   /// All local registrations. Takes time proportional to the number of keys.
   [[nodiscard]] std::vector<gossip::registration> own_registrations() const;
-  /// Applies the changes of other nodes, ignoring those of this node. A removed node is hidden under all keys at once.
+  /// Applies the changes of other nodes, ignoring those of this node. A removed node is hidden immediately under all
+  /// keys.
   /// Its rows are then deleted gradually, some in each `poll_notices`.
   void handle(directory_news news);
   /// A batch of news that is applied over several calls.
@@ -72,7 +74,8 @@ class listing_table {
     /// Origins that are already hidden, so that their changes can be skipped.
     std::optional<std::vector<gossip::origin_id>> hidden{};
   };
-  /// Applies up to `changes_max` changes, and returns true when the batch is done. The driver handles `refused`.
+  /// Applies up to `changes_max` changes, and returns true when the batch is done. The caller must handle
+  /// `news.refused`.
   bool handle_some(pending_news& batch, std::size_t changes_max);
 
   /// The key's roster, including unpublished changes; null if it is empty.
@@ -100,7 +103,7 @@ class listing_table {
   struct notice {
     struct addressee {
       subscriber_id id;
-      roster_ptr told;  ///< the previous roster that it received
+      roster_ptr told;  ///< the previous roster that the subscriber received
     };
     any_key key;
     roster_ptr rows;
@@ -142,12 +145,12 @@ class listing_table {
     return {own_, std::move(entry.path), entry.incarnation, std::move(entry.type)};
   }
   [[nodiscard]] bool holds(const any_key& key, const row& value) const;
-  /// True if it changes anything.
+  /// Adds or removes the row. Returns false if that changes nothing.
   bool apply(const any_key& key, row value, bool vanishes);
   /// Records an edit. A removed row must exist, and an added row must not.
   void change(const any_key& key, row value, bool vanishes);
   changes& touch(const any_key& key);
-  /// Hides and returns the origins that the news removes with all their rows.
+  /// Finds the origins that the news removes together with all their rows. Hides them and returns them.
   [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_news& news);
   void hide(const origin_ptr& which);
   /// Called when the last row of the hidden origins has been deleted.
@@ -156,7 +159,8 @@ class listing_table {
     return unreachable_ && unreachable_->is_gone(which);
   }
   void set_reach(const reachability& update);
-  /// Publishes the unreachable set. Only subscribed keys are rebuilt at once; readers correct the others on lookup.
+  /// Publishes the unreachable set. Only the rosters of subscribed keys are rebuilt immediately. Readers correct the
+  /// other rosters on lookup.
   void publish_reach();
   void renew_some();
   [[nodiscard]] roster_ptr preview(const any_key& key, changes& of);

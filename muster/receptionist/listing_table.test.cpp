@@ -20,7 +20,7 @@ gossip::entry entry_of(std::string_view path, std::uint64_t incarnation = 1, std
   return {gossip::shared_text{path}, incarnation, gossip::shared_text{type}};
 }
 
-/// Paths of the rows, with a question mark behind those that cannot be reached.
+/// Returns the paths of the rows. An unreachable row ends with a question mark.
 std::vector<std::string> shown(const roster_ptr& rows) {
   std::vector<std::string> out;
   if (!rows) return out;
@@ -44,7 +44,7 @@ class a_listing_table : public ::testing::Test {
   void reach(std::string_view node, reachability::state now) {
     table_->handle({{}, {{gossip::make_origin(node, 1), now}}, {}});
   }
-  /// One line for each notice: who is told what.
+  /// Returns the subscriber ids and the listed paths of each notice.
   std::vector<std::pair<std::vector<std::uint64_t>, paths>> poll() {
     std::vector<std::pair<std::vector<std::uint64_t>, paths>> out;
     for (const auto& one : table_->poll_notices()) {
@@ -62,7 +62,7 @@ class a_listing_table : public ::testing::Test {
   const any_key api_{"api"};
 };
 
-TEST_F(a_listing_table, shows_a_registration_at_once_and_publishes_it_with_the_turn) {
+TEST_F(a_listing_table, shows_a_registration_immediately_and_publishes_it_at_the_end_of_the_turn) {
   EXPECT_TRUE(table_->add_own(api_, entry_of("/user/a")));
   EXPECT_EQ(shown(table_->current(api_)), paths{"own/user/a"});
   EXPECT_EQ(shown_->find(api_), nullptr);
@@ -70,12 +70,12 @@ TEST_F(a_listing_table, shows_a_registration_at_once_and_publishes_it_with_the_t
   EXPECT_EQ(shown(shown_->find(api_)), paths{"own/user/a"});
 }
 
-TEST_F(a_listing_table, gives_a_subscriber_what_is_there_and_then_each_change) {
+TEST_F(a_listing_table, gives_a_subscriber_the_current_roster_and_then_each_change) {
   (void)table_->add_own(api_, entry_of("/a"));
   const auto first = table_->subscribe(api_, subscriber_id{1});
   EXPECT_EQ(first.status, listing_table::outcome::subscribed);
   EXPECT_EQ(shown(first.rows), paths{"own/a"});
-  EXPECT_TRUE(poll().empty()) << "it has been given that already";
+  EXPECT_TRUE(poll().empty()) << "the subscriber already has this roster";
   remote("api", "n2", "/b");
   EXPECT_EQ(poll(), (told{{{1}, {"n2/b", "own/a"}}}));
   EXPECT_TRUE(poll().empty());
@@ -105,7 +105,7 @@ TEST_F(a_listing_table, updates_a_subscriber_that_joined_during_the_turn) {
   (void)table_->add_own(api_, entry_of("/a"));
   EXPECT_EQ(shown(table_->subscribe(api_, subscriber_id{2}).rows), paths{"own/a"});
   (void)table_->remove_own(api_, entry_of("/a"));
-  EXPECT_EQ(poll(), (told{{{2}, {}}})) << "the other one has seen nothing of it";
+  EXPECT_EQ(poll(), (told{{{2}, {}}})) << "subscriber 1 never saw the registration";
 }
 
 TEST_F(a_listing_table, ignores_duplicates_and_removals_of_absent_rows) {
@@ -124,7 +124,7 @@ TEST_F(a_listing_table, ignores_news_about_its_own_node) {
   EXPECT_EQ(table_->current(api_), nullptr);
 }
 
-TEST_F(a_listing_table, keeps_rows_of_an_unreachable_node_but_shows_that_it_is) {
+TEST_F(a_listing_table, keeps_the_rows_of_an_unreachable_node_and_marks_them) {
   remote("api", "n2", "/a");
   remote("api", "n3", "/b");
   remote("other", "n3", "/c");
@@ -150,7 +150,7 @@ TEST_F(a_listing_table, sends_no_notice_for_a_node_that_flaps_within_a_turn) {
   EXPECT_TRUE(poll().empty());
 }
 
-TEST_F(a_listing_table, shows_what_comes_of_an_unreachable_node_as_unreachable) {
+TEST_F(a_listing_table, marks_new_rows_of_an_unreachable_node_as_unreachable) {
   reach("n2", reachability::state::unreachable);
   (void)poll();
   remote("api", "n2", "/a");
@@ -158,7 +158,7 @@ TEST_F(a_listing_table, shows_what_comes_of_an_unreachable_node_as_unreachable) 
   EXPECT_EQ(shown(shown_->find(api_)), paths{"n2/a?"});
 }
 
-TEST_F(a_listing_table, shows_that_a_node_of_30000_keys_is_unreachable_in_one_turn_that_looks_at_none_of_them) {
+TEST_F(a_listing_table, marks_30000_keys_unreachable_in_one_turn_and_rebuilds_them_later) {
   constexpr int keys = 30'000;
   std::vector<any_key> all;
   for (int i = 0; i < keys; ++i) {
@@ -180,11 +180,11 @@ TEST_F(a_listing_table, shows_that_a_node_of_30000_keys_is_unreachable_in_one_tu
   std::size_t turns = 0;
   for (; table_->has_changes(); ++turns) EXPECT_TRUE(poll().empty());
   EXPECT_GT(turns, 4U) << "no turn is long";
-  for (const auto& one : all) ASSERT_EQ(shown_->find(one), shown_->find(one)) << "put anew";
-  EXPECT_EQ(shown(before), paths{"n2/a"}) << "what was given away does not change";
+  for (const auto& one : all) ASSERT_EQ(shown_->find(one), shown_->find(one)) << "the stored roster was rebuilt";
+  EXPECT_EQ(shown(before), paths{"n2/a"}) << "an earlier snapshot does not change";
 }
 
-TEST_F(a_listing_table, forgets_half_of_a_renewal_when_the_node_is_back_before_its_end) {
+TEST_F(a_listing_table, is_correct_if_a_node_becomes_reachable_while_its_rosters_are_rebuilt) {
   for (int i = 0; i < 20'000; ++i) remote(std::to_string(i), "n2", "/a");
   (void)poll();
   reach("n2", reachability::state::unreachable);
@@ -214,7 +214,7 @@ TEST_F(a_listing_table, makes_one_smaller_listing_of_a_node_that_is_removed) {
   EXPECT_EQ(poll(), (told{{{1}, {"own/c"}}}));
 }
 
-/// A node with registrations under many keys, two under each, of which subscriber 1 follows the first three.
+/// Node n2 has two registrations under each of many keys. Subscriber 1 subscribes to the first three keys.
 class removal_of_a_large_node : public a_listing_table {
  protected:
   static constexpr std::size_t keys = 6'000;
@@ -250,23 +250,23 @@ class removal_of_a_large_node : public a_listing_table {
   }
   std::size_t turns_until_done() {
     std::size_t turns = 0;
-    for (; table_->has_changes(); ++turns) EXPECT_TRUE(poll().empty()) << "it was told already";
+    for (; table_->has_changes(); ++turns) EXPECT_TRUE(poll().empty()) << "the subscriber was already notified";
     return turns;
   }
 };
 
-TEST_F(removal_of_a_large_node, is_seen_by_all_in_the_turn_that_hears_of_it_and_tidied_up_in_later_ones) {
+TEST_F(removal_of_a_large_node, is_visible_in_the_same_turn_and_cleaned_up_in_later_turns) {
   table_->handle(removal());
   EXPECT_EQ(sorted(poll()), (told{{{1}, {}}, {{1}, {}}, {{1}, {"n3/stays"}}}));
   EXPECT_EQ(found(), 1U);
-  EXPECT_GT(shown_->key_count(), keys / 3) << "to take all of them out at once would take long";
+  EXPECT_GT(shown_->key_count(), keys / 3) << "deleting all keys in one turn would take too long";
   EXPECT_GT(turns_until_done(), 1U);
   EXPECT_EQ(shown_->key_count(), 1U);
   EXPECT_EQ(table_->row_count(), 1U);
   EXPECT_EQ(shown(table_->current(key(0))), paths{"n3/stays"});
 }
 
-TEST_F(removal_of_a_large_node, does_not_disturb_its_next_life) {
+TEST_F(removal_of_a_large_node, does_not_affect_its_next_incarnation) {
   table_->handle(removal());
   (void)table_->poll_notices();
   table_->handle(changes("n2", 2, false));
@@ -276,12 +276,12 @@ TEST_F(removal_of_a_large_node, does_not_disturb_its_next_life) {
   EXPECT_EQ(table_->row_count(), keys * 2 + 1);
   for (std::size_t i = 0; i < keys; ++i) {
     shown_->find(key(i))->for_each([](const row& one) {
-      EXPECT_TRUE(one.origin->id != gossip::make_origin("n2", 1)) << "of the life that was removed";
+      EXPECT_TRUE(one.origin->id != gossip::make_origin("n2", 1)) << "a row of the removed incarnation";
     });
   }
 }
 
-TEST_F(removal_of_a_large_node, does_not_disturb_the_same_life_met_again) {
+TEST_F(removal_of_a_large_node, does_not_affect_the_same_incarnation_when_it_rejoins) {
   table_->handle(removal());
   (void)table_->poll_notices();
   remote("k1", "n2", "/again");
@@ -305,7 +305,7 @@ TEST_F(removal_of_a_large_node, shows_no_removed_rows_to_a_new_subscriber) {
   (void)turns_until_done();
 }
 
-TEST_F(removal_of_a_large_node, that_is_met_again_within_the_turn_with_some_of_them_leaves_these) {
+TEST_F(removal_of_a_large_node, that_rejoins_within_the_turn_keeps_its_remaining_rows) {
   directory_news news = removal();
   std::erase_if(news.changes, [](const gossip::change& one) { return one.key == key(1).text(); });
   news.changes.push_back({key(2).text(), gossip::make_origin("n2", 1), entry_of("/new"), false});
@@ -315,7 +315,7 @@ TEST_F(removal_of_a_large_node, that_is_met_again_within_the_turn_with_some_of_t
   EXPECT_EQ(table_->row_count(), 4U);
 }
 
-TEST_F(a_listing_table, handles_news_in_pieces_as_at_once) {
+TEST_F(a_listing_table, applies_a_batch_of_news_in_pieces) {
   listing_table::pending_news work{{}};
   for (int i = 0; i < 10; ++i) {
     work.news.changes.push_back({api_.text(), gossip::make_origin("n2", 1), entry_of("/" + std::to_string(i)), false});
@@ -324,13 +324,13 @@ TEST_F(a_listing_table, handles_news_in_pieces_as_at_once) {
   EXPECT_FALSE(table_->handle_some(work, 4));
   EXPECT_EQ(table_->current(api_)->size(), 4U);
   EXPECT_FALSE(table_->handle_some(work, 4));
-  EXPECT_TRUE(table_->current(api_)->is_reachable(table_->current(api_)->front())) << "that comes after the changes";
+  EXPECT_TRUE(table_->current(api_)->is_reachable(table_->current(api_)->front())) << "reachability is applied last";
   EXPECT_TRUE(table_->handle_some(work, 4));
   EXPECT_EQ(table_->current(api_)->size(), 10U);
   EXPECT_FALSE(table_->current(api_)->is_reachable(table_->current(api_)->front()));
 }
 
-TEST_F(a_listing_table, gives_no_second_place_to_a_subscriber_but_the_listing_again) {
+TEST_F(a_listing_table, counts_a_repeated_subscription_once_and_returns_the_roster_again) {
   make({1, 1});
   EXPECT_EQ(table_->subscribe(api_, subscriber_id{1}).status, listing_table::outcome::subscribed);
   (void)table_->add_own(api_, entry_of("/a"));
@@ -341,7 +341,7 @@ TEST_F(a_listing_table, gives_no_second_place_to_a_subscriber_but_the_listing_ag
   EXPECT_TRUE(poll().empty());
 }
 
-TEST_F(a_listing_table, looks_at_the_bound_per_key_before_the_total) {
+TEST_F(a_listing_table, checks_the_limit_per_key_before_the_total_limit) {
   make({2, 2});
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)table_->subscribe(api_, subscriber_id{2});
@@ -377,7 +377,7 @@ TEST_F(a_listing_table, keeps_nothing_of_10000_rejected_subscriptions_to_fresh_k
   EXPECT_FALSE(table_->has_changes());
 }
 
-TEST_F(a_listing_table, finds_what_an_actor_has_registered_under_whatever_type) {
+TEST_F(a_listing_table, finds_the_registrations_of_an_actor_with_any_type) {
   (void)table_->add_own(api_, entry_of("/a", 1, "x"));
   (void)poll();
   (void)table_->add_own(api_, entry_of("/a", 1, "y"));
@@ -389,7 +389,7 @@ TEST_F(a_listing_table, finds_what_an_actor_has_registered_under_whatever_type) 
             (std::vector<gossip::entry>{entry_of("/a", 1, "y")}));
 }
 
-TEST_F(a_listing_table, lets_go_of_nodes_that_have_nothing_registered) {
+TEST_F(a_listing_table, forgets_nodes_without_registrations) {
   for (int i = 0; i < 1000; ++i) {
     const std::string node = "n" + std::to_string(i);
     remote("api", node, "/a");
@@ -398,7 +398,7 @@ TEST_F(a_listing_table, lets_go_of_nodes_that_have_nothing_registered) {
     (void)poll();
   }
   EXPECT_LE(table_->origin_count(), 130U);
-  EXPECT_LE(shown_->kept(), 4U) << "what readers no longer see is given back as it goes";
+  EXPECT_LE(shown_->kept(), 4U) << "retired objects are freed continuously";
 }
 
 /// For any inputs and turns, the published state and each subscriber's last listing match a simple model. Listings are
@@ -422,7 +422,7 @@ RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t 
   for (int step = 0; step < (tests::sanitized ? 150 : 400); ++step) {
     const std::string key = "k" + std::to_string(random.below(3));
     const std::string node = nodes[random.below(3)];
-    // Some paths have the same length, so that their order is that of numbers and of texts.
+    // All paths have the same length, so that numeric order and text order agree.
     const std::string path = "/" + std::to_string(1000 + random.below(wide ? 900 : 6));
     const subscriber_id listener{random.below(5)};
     switch (random.below(8)) {

@@ -5,7 +5,7 @@
 namespace muster::receptionist {
 
 result<std::unique_ptr<local_directory>> local_directory::make(const gossip::options& bounds, std::string_view name) {
-  if (auto sound = bounds.check(); !sound) return fail(std::move(sound).error());
+  if (auto valid = bounds.check(); !valid) return fail(std::move(valid).error());
   if (name.empty() || name.size() > bounds.node_bytes_max) {
     return fail(errc::invalid_argument, "the node's name has {} bytes; allowed are 1 to {}", name.size(),
                 bounds.node_bytes_max);
@@ -14,9 +14,9 @@ result<std::unique_ptr<local_directory>> local_directory::make(const gossip::opt
 }
 
 result<void> local_directory::add(const gossip::shared_text& key, const gossip::entry& entry) {
-  auto judged = gossip::check_own_bounds(bounds_, key, entry, count_);
-  if (judged) ++count_;
-  return judged;
+  auto checked = gossip::check_own_bounds(bounds_, key, entry, count_);
+  if (checked) ++count_;
+  return checked;
 }
 
 void local_directory::remove(const gossip::shared_text&, const gossip::entry&) { --count_; }

@@ -12,7 +12,7 @@ gossip::entry entry_of_actor(std::string_view path) {
 }
 gossip::shared_text text_of(std::string_view text) { return gossip::shared_text{text}; }
 
-TEST(local_directory, holds_the_bounds_that_a_node_has_in_a_cluster) {
+TEST(local_directory, enforces_the_limits_that_a_node_has_in_a_cluster) {
   const auto alone = local_directory::make({.registrations_per_origin_max = 2, .key_bytes_max = 10}, "alone").value();
   EXPECT_EQ(alone->add(text_of(""), entry_of_actor("/user/a")).error().code, errc::invalid_argument);
   EXPECT_EQ(alone->add(text_of("a key too long"), entry_of_actor("/user/a")).error().message,

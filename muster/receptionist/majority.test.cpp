@@ -45,7 +45,7 @@ TEST_F(election, has_no_two_leaders_when_the_first_is_on_the_smaller_side_of_a_s
     ASSERT_EQ(leaders(), std::set<std::string>{"A"});
     r_->c.split({"A", "E"});
     expect_one_at_most(seconds{20}, seed);
-    EXPECT_EQ(leaders(), std::set<std::string>{"B"}) << "the majority goes on, seed " << seed;
+    EXPECT_EQ(leaders(), std::set<std::string>{"B"}) << "the majority has a new leader, seed " << seed;
     EXPECT_TRUE(r_->refs("A").empty());
     r_->c.network.heal_all();
     expect_one_at_most(seconds{20}, seed);
@@ -63,13 +63,13 @@ TEST_F(election, has_no_second_leader_when_the_smaller_side_joins_again_during_t
   EXPECT_TRUE(r_->c.run_until([&] { return r_->everywhere(5); }, seconds{60}));
 }
 
-TEST_F(election, has_the_next_leader_at_once_when_the_first_is_killed) {
+TEST_F(election, has_a_new_leader_immediately_when_the_leader_is_killed) {
   begin(1, 5);
   r_->kill("A");
   EXPECT_TRUE(r_->c.run_until([&] { return leaders() == std::set<std::string>{"B"}; }, seconds{1}));
 }
 
-TEST_F(election, comes_back_to_all_when_a_short_split_heals) {
+TEST_F(election, lists_all_candidates_again_when_a_short_split_heals) {
   begin(1, 5);
   r_->c.split({"A", "B"});
   expect_one_at_most(seconds{5}, 1);

@@ -42,8 +42,8 @@ enum class refusal : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(refusal why) noexcept;
 
-/// The registration failed. If `reply_to` does not accept this type, an `ask` fails with an error; for an actor it
-/// becomes a dead letter.
+/// The registration failed. If `reply_to` does not accept this type, an `ask` fails with an error instead. If
+/// `reply_to` is an actor, this answer becomes a dead letter.
 struct register_refused {
   any_key key;
   any_ref ref;
@@ -51,8 +51,8 @@ struct register_refused {
   std::string sentence;
 };
 
-/// A subscriber limit was reached, so no listing will come. If the subscriber does not accept this type, it becomes a
-/// dead letter and an error is logged.
+/// A subscriber limit was reached, so no listing will come. If the subscriber does not accept this type, this answer
+/// becomes a dead letter and an error is logged.
 template <typename T>
 struct subscribe_rejected {
   service_key<T> key;
@@ -60,7 +60,7 @@ struct subscribe_rejected {
   std::size_t limit{0};
 };
 
-/// The same, for a subscription to `any_listing`.
+/// Like `subscribe_rejected`, for a subscription to `any_listing`.
 struct any_subscribe_rejected {
   any_key key;
   rejection reason{};
@@ -73,7 +73,7 @@ inline constexpr typed_sender<listing<T>, subscribe_rejected<T>> sender_of{};
 
 // --- requests ---
 
-/// Registers a local actor under a key, for all nodes to find. The answer is `registered`, also for a repeated
+/// Registers a local actor under a key, so that all nodes can find it. The answer is `registered`, also for a repeated
 /// registration. A key may have many actors, and an actor many keys.
 ///
 ///     receptionist.tell(register_{api_key, api}.while_alive());
@@ -102,7 +102,7 @@ class register_ {  // NOLINT(readability-identifier-naming): `register` is a key
   bool ends_with_actor{false};
 };
 
-/// Removes a registration; the actor keeps running. The answer is `deregistered`, even if there was none.
+/// Removes a registration; the actor keeps running. The answer is `deregistered`, even if the actor was not registered.
 class deregister {
  public:
   static constexpr bool teller_may_handle = true;
@@ -132,11 +132,13 @@ class find {
   const listing_sender* kind;
 };
 
-/// Requests a `listing<T>` now and after each change. At a limit, the only answer is `subscribe_rejected<T>`.
+/// Requests a `listing<T>` now and after each change. If a subscriber limit is reached, the only answer is
+/// `subscribe_rejected<T>`.
 /// Subscribing again resends the current listing and counts only once. A subscriber that stops is unsubscribed.
 ///
-/// An actor that takes `any_listing` subscribes to registrations of every type by an `any_key`, under the same rules
-/// and bounds. One actor has one subscription to a key, of the kind that it asked for last.
+/// With an `any_key`, an actor that accepts `any_listing` subscribes to the registrations of every type. The same rules
+/// and limits apply. An actor has at most one subscription to a key; its latest request decides which kind of listing
+/// it gets.
 class subscribe {
  public:
   static constexpr bool teller_may_handle = true;

@@ -26,7 +26,7 @@ struct local_wish {
 };
 using post = std::variant<wish, complaint>;
 
-/// It works without being called.
+/// The key in this function makes its message types decodable, although the function is never called.
 [[maybe_unused]] bool never_called() { return service_key<post>{"post"}.id().empty(); }
 
 class kept_route final : public remote_route {
@@ -64,19 +64,19 @@ class message_by_key : public ::testing::Test {
   }
 };
 
-TEST_F(message_by_key, can_be_read_here_since_the_program_was_loaded) {
+TEST_F(message_by_key, is_decodable_from_the_start_of_the_program) {
   EXPECT_NE(muster::message::find_inbound("test.wish"), nullptr);
   EXPECT_NE(muster::message::find_inbound("test.complaint"), nullptr) << "each alternative of a variant";
   EXPECT_NE(muster::message::find_inbound("test.api"), nullptr);
   EXPECT_EQ(muster::message::find_inbound("test.local_wish"), nullptr);
 }
 
-TEST_F(message_by_key, goes_to_actors_of_other_nodes_by_its_members) {
+TEST_F(message_by_key, is_encoded_member_by_member_for_a_remote_actor) {
   found(service_key<wish>{"wishes"}).tell({"tea"});
   EXPECT_EQ(route_->sent, std::vector<std::string>{"n2/user/x#5 test.wish 01 04 03 74 65 61"});
 }
 
-TEST_F(message_by_key, that_cannot_be_written_is_a_dead_letter_that_says_so) {
+TEST_F(message_by_key, that_cannot_be_encoded_becomes_an_unsendable_dead_letter) {
   const auto there = found(service_key<local_wish>{"local"});
   there.tell({});
   EXPECT_TRUE(route_->sent.empty());

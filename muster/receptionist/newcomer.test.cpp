@@ -6,7 +6,7 @@
 namespace muster::receptionist::testing {
 namespace {
 
-/// Tells each actor a word as soon as a listing shows it, and keeps what it has told.
+/// Sends a greeting to each actor as soon as a listing shows that actor, and records the greetings that it has sent.
 class greeter {
  public:
   greeter(receptionists& in, const std::string& on)
@@ -29,8 +29,8 @@ class greeter {
 
 std::string node_number(std::size_t number) { return "N" + std::to_string(number); }
 
-/// Starts nodes that each register an actor and greet every listed actor. The first `settled` nodes meet first; the
-/// rest join at once. Checks that every node's greeting reaches every actor.
+/// Starts nodes that each register an actor and greet every listed actor. The first `settled` nodes form the cluster;
+/// then the others join simultaneously. Checks that every node's greeting reaches every actor.
 void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t newcomers, bool in_order) {
   receptionists r{seed};
   r.c.network.link_faults.in_order = in_order;
@@ -64,7 +64,7 @@ TEST(a_newcomer, exchanges_messages_with_all_actors_of_its_first_listing) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_all_greetings(seed, 9, 1, true);
 }
 
-TEST(a_newcomer, is_heard_though_its_messages_overtake_the_news_of_it) {
+TEST(a_newcomer, loses_no_message_that_arrives_before_the_news_of_its_joining) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_all_greetings(seed, 9, 1, false);
 }
 

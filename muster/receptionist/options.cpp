@@ -66,9 +66,10 @@ class reader {
 
   /// An unknown property name is probably a typo.
   void refuse_unknown() {
-    for (auto one = all_.lower_bound(prefix); one != all_.end() && one->first.starts_with(prefix); ++one) {
-      if (known_.contains(one->first) || one->second.empty()) continue;
-      reject(one->first, one->second,
+    for (auto property = all_.lower_bound(prefix); property != all_.end() && property->first.starts_with(prefix);
+         ++property) {
+      if (known_.contains(property->first) || property->second.empty()) continue;
+      reject(property->first, property->second,
              "only max-subscribers-per-key, max-subscribers-total, gossip-interval and watch-registered below "
              "cluster.receptionist");
     }

@@ -16,7 +16,7 @@ namespace muster::receptionist {
 /// The validated options, with defaults filled in.
 struct settings {
   std::size_t max_subscribers_per_key{1'000};
-  std::size_t max_subscribers_total{10'000};  ///< pairs of a key and a subscriber
+  std::size_t max_subscribers_total{10'000};  ///< counts each pair of key and subscriber
   duration gossip_interval{std::chrono::seconds{1}};
   /// Treats every registration as if it had `while_alive()`.
   bool watch_registered{false};

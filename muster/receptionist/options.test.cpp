@@ -39,7 +39,7 @@ TEST(receptionist_options, an_explicit_option_beats_even_a_bad_property) {
       options{}.configuration({{"cluster.receptionist.gossip-interval", "soon"}}).gossip_interval(2s).resolve());
 }
 
-TEST(receptionist_options, an_empty_property_is_none) {
+TEST(receptionist_options, an_empty_property_counts_as_unset) {
   const auto found = options{}.configuration({{"cluster.receptionist.max-subscribers-total", ""}}).resolve();
   ASSERT_TRUE(found);
   EXPECT_EQ(found->max_subscribers_total, 10'000U);
@@ -59,7 +59,7 @@ TEST(receptionist_options, take_durations_with_their_units) {
   }
 }
 
-TEST(receptionist_options, a_bad_value_is_told_with_its_name_and_what_is_allowed) {
+TEST(receptionist_options, an_error_names_the_setting_and_the_allowed_values) {
   EXPECT_EQ(options{}.max_subscribers_per_key(0).resolve().error().message,
             "cluster.receptionist.max-subscribers-per-key is '0'; allowed is a number from 1 to 1000000000");
   EXPECT_EQ(options{}.max_subscribers_total(-3).resolve().error().message,

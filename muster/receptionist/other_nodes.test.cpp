@@ -29,7 +29,7 @@ class other_nodes : public ::testing::Test {
   listing<api_message> current() { return receptionist_.lookup(api_key); }
 };
 
-TEST_F(other_nodes, get_what_is_registered_here_before_it_is_acknowledged) {
+TEST_F(other_nodes, receive_a_local_registration_before_it_is_acknowledged) {
   const auto answers =
       t_.system.spawn<registered>("answers", [this](const registered&) { cluster_->log.emplace_back("acknowledged"); });
   receptionist_.tell(register_{api_key, api_.ref(), answers});
@@ -75,7 +75,7 @@ TEST_F(other_nodes, that_cannot_be_reached_leave_refs_and_stay_in_all_refs) {
   EXPECT_EQ(subscriber_.messages().size(), 1U);
 }
 
-TEST_F(other_nodes, that_flap_make_no_storm) {
+TEST_F(other_nodes, that_flap_within_a_turn_cause_no_listing) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x");
   t_.run();
@@ -126,8 +126,8 @@ TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
   t_.run();
   EXPECT_TRUE(receptionist_.lookup(last_key).all_refs.empty());
   ASSERT_EQ(asker.messages().size(), 2U);
-  EXPECT_EQ(asker.messages()[0].all_refs.size(), 0U) << "it was answered before all had come";
-  EXPECT_EQ(asker.messages()[1].all_refs.size(), 1U) << "and before all had gone";
+  EXPECT_EQ(asker.messages()[0].all_refs.size(), 0U) << "the find was answered before all rows were added";
+  EXPECT_EQ(asker.messages()[1].all_refs.size(), 1U) << "the find was answered before all rows were removed";
 }
 
 TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged_once) {
@@ -171,27 +171,27 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
   const service_key<other_message> other_key{"api-service"};
   const auto odd = t_.system.spawn<other_message>("odd", [](const other_message&) {});
   receptionist_.tell(register_{other_key, odd});
-  EXPECT_EQ(heard(), both(0, 1)) << "the first of all";
+  EXPECT_EQ(heard(), both(0, 1)) << "the key's first registration has another type";
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U) << "counted although no listing is sent";
   EXPECT_EQ(t_.log.values("service_type_differs", "first_left_out").size(), 1U);
   EXPECT_EQ(receptionist_.counters().listings_told, 3U);
   receptionist_.tell(register_{api_key, api_.ref()});
   EXPECT_EQ(heard(), both(1, 1));
   cluster_->tell("api-service", "n2", "/user/x", false, "test.other");
-  EXPECT_EQ(heard(), both(0, 1)) << "among others";
+  EXPECT_EQ(heard(), both(0, 1)) << "a remote registration of another type";
   cluster_->tell("n2", reachability::state::unreachable);
-  EXPECT_EQ(heard(), both(0, 1)) << "reachability of others";
+  EXPECT_EQ(heard(), both(0, 1)) << "an actor of another type becomes unreachable";
   cluster_->tell("api-service", "n3", "/user/y");
   EXPECT_EQ(heard(), both(1, 1));
   cluster_->tell("n3", reachability::state::unreachable);
-  EXPECT_EQ(heard(), both(1, 1)) << "reachability of its own";
+  EXPECT_EQ(heard(), both(1, 1)) << "an actor of the subscribed type becomes unreachable";
   receptionist_.tell(deregister{api_key, odd});
   receptionist_.tell(deregister{api_key, api_.ref()});
   EXPECT_EQ(heard(), both(1, 1));
   cluster_->tell("api-service", "n3", "/user/y", true);
-  EXPECT_EQ(heard(), both(1, 1)) << "the last of its own";
+  EXPECT_EQ(heard(), both(1, 1)) << "the last registration of the subscribed type is removed";
   cluster_->tell("api-service", "n2", "/user/x", true, "test.other");
-  EXPECT_EQ(heard(), both(0, 1)) << "the last of all";
+  EXPECT_EQ(heard(), both(0, 1)) << "the key's last registration is removed";
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
 }
 
@@ -207,7 +207,7 @@ TEST_F(other_nodes, that_mix_types_under_a_large_key_keep_unread_listings_cheap)
   cluster_->tell(std::move(many));
   t_.run();
   const auto changes_cost = [&] {
-    const std::clock_t begin = std::clock();  // of this process alone
+    const std::clock_t begin = std::clock();  // the CPU time of this process
     for (int i = 0; i < 100; ++i) {
       cluster_->tell("api-service", "n3", "/user/x", i % 2 == 1);
       t_.run();
@@ -222,7 +222,7 @@ TEST_F(other_nodes, that_mix_types_under_a_large_key_keep_unread_listings_cheap)
   (void)subscriber_.take();
   EXPECT_EQ(t_.log.values("service_type_differs", "first_left_out"), paths{"n1/user/odd#5"});
   const auto of_two_types = changes_cost();
-  EXPECT_LT(of_two_types, 20 * of_one_type + CLOCKS_PER_SEC / 100) << "all refs were made for each listing";
+  EXPECT_LT(of_two_types, 20 * of_one_type + CLOCKS_PER_SEC / 100) << "unread listings must not build refs";
   EXPECT_EQ(current().refs.size(), 20'000U);
 }
 
@@ -236,7 +236,7 @@ TEST_F(other_nodes, whose_type_has_no_name_are_left_out) {
   EXPECT_EQ(t_.log.values("service_stays_on_this_node", "key"), paths{"unnamed"});
 }
 
-TEST_F(other_nodes, never_hear_of_a_registration_over_the_limit) {
+TEST_F(other_nodes, never_receive_a_registration_over_the_limit) {
   probe<outcome> answers{t_.system};
   cluster_->refuses = true;
   receptionist_.tell(register_{api_key, api_.ref(), answers.ref()});
@@ -244,27 +244,27 @@ TEST_F(other_nodes, never_hear_of_a_registration_over_the_limit) {
   ASSERT_EQ(answers.messages().size(), 1U);
   const auto& refused = std::get<register_refused>(answers.messages()[0]);
   EXPECT_EQ(refused.reason, refusal::over_bound);
-  EXPECT_EQ(refused.sentence, "as many registrations as may be");
+  EXPECT_EQ(refused.sentence, "too many registrations");
   EXPECT_TRUE(current().refs.empty());
   EXPECT_TRUE(cluster_->log.empty());
 }
 
-TEST_F(other_nodes, whose_bound_is_only_found_to_be_exceeded_later_take_a_registration_back) {
+TEST_F(other_nodes, cause_a_withdrawal_if_a_limit_is_found_to_be_exceeded_later) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   t_.run();
   (void)subscriber_.take();
   const gossip::entry entry{gossip::shared_text{"/user/api"}, api_.ref().address().incarnation.value(),
                             gossip::shared_text{api_message::message_name}};
-  cluster_->tell({{}, {}, {{{api_key.text(), entry}, "all nodes together have as many as may be"}}});
+  cluster_->tell({{}, {}, {{{api_key.text(), entry}, "the cluster has too many registrations"}}});
   t_.run();
   EXPECT_EQ(subscriber_.messages().size(), 1U);
   EXPECT_TRUE(current().refs.empty());
-  EXPECT_EQ(t_.log.values("registration_withdrawn", "cause"), paths{"all nodes together have as many as may be"});
+  EXPECT_EQ(t_.log.values("registration_withdrawn", "cause"), paths{"the cluster has too many registrations"});
   EXPECT_EQ(receptionist_.counters().refused, 1U);
 }
 
-TEST_F(other_nodes, whose_directory_fails_cost_neither_the_receptionist_nor_a_registration) {
+TEST_F(other_nodes, whose_directory_throws_do_not_stop_the_receptionist_or_lose_a_registration) {
   probe<outcome> answers{t_.system};
   cluster_->fails = true;
   receptionist_.tell(register_{api_key, api_.ref(), answers.ref()});
@@ -272,18 +272,18 @@ TEST_F(other_nodes, whose_directory_fails_cost_neither_the_receptionist_nor_a_re
   EXPECT_EQ(answers.messages().size(), 1U);
   EXPECT_EQ(current().refs.size(), 1U);
   EXPECT_EQ(receptionist_.counters().failures, 1U);
-  EXPECT_EQ(t_.log.values("receptionist_failed", "cause"), paths{"as told"});
+  EXPECT_EQ(t_.log.values("receptionist_failed", "cause"), paths{"simulated failure"});
   EXPECT_FALSE(receptionist_.ref().is_stopped());
 }
 
-TEST_F(other_nodes, cannot_be_told_what_has_no_codec) {
+TEST_F(other_nodes, cannot_be_sent_a_message_without_a_route) {
   cluster_->tell("api-service", "n2", "/user/x");
   t_.run();
   current().refs[0].tell(api_message{1});
   EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unreachable), 1U);
 }
 
-TEST_F(other_nodes, are_heard_no_more_after_the_receptionist_has_stopped) {
+TEST_F(other_nodes, are_ignored_after_the_receptionist_has_stopped) {
   EXPECT_TRUE(cluster_->is_attached());
   t_.system.stop(receptionist_.ref());
   t_.run();

@@ -12,11 +12,11 @@ published::published() : table_{new table{buckets_least}} {}
 
 published::~published() {
   // No readers are left. Free the tables, then the retired objects.
-  for (table* one = table_.load(); one != nullptr;) {
-    const std::unique_ptr<table> last{std::exchange(one, one->next.load())};
+  for (table* remaining = table_.load(); remaining != nullptr;) {
+    const std::unique_ptr<table> last{std::exchange(remaining, remaining->next.load())};
     for (auto& bucket : last->buckets) {
-      for (node* each = bucket.load(); each != nullptr && each != &has_moved; each = each->next.load()) {
-        release(each->rows.load());
+      for (node* link = bucket.load(); link != nullptr && link != &has_moved; link = link->next.load()) {
+        release(link->rows.load());
       }
       delete_chain(bucket.load());
     }
@@ -40,19 +40,19 @@ std::atomic<published::node*>& published::bucket_for(table& in, std::uint64_t ha
 }
 
 const roster* published::find_in(table& in, const any_key& key, std::memory_order order) noexcept {
-  const node* one = nullptr;
+  const node* link = nullptr;
   // The bucket may move between the two loads.
   do {
-    one = bucket_for(in, key.hash(), order).load(order);
-  } while (one == &has_moved);
-  while (one != nullptr && !is_of(*one, key, order)) one = one->next.load(order);
-  return one == nullptr ? nullptr : one->rows.load(order);
+    link = bucket_for(in, key.hash(), order).load(order);
+  } while (link == &has_moved);
+  while (link != nullptr && !is_of(*link, key, order)) link = link->next.load(order);
+  return link == nullptr ? nullptr : link->rows.load(order);
 }
 
 roster_ptr published::find(const any_key& key) const {
   const grace::reading here{grace_};
   roster_ptr rows{find_in(*table_.load(std::memory_order_seq_cst), key, std::memory_order_seq_cst)};
-  // Load this after the rows: the writer publishes the set first, so it is at least as new as they are.
+  // Load this after the rows: the writer publishes the set first, so the set is at least as new as the rows.
   const unreachable_origins* const now = unreachable_.load(std::memory_order_seq_cst);
   if (!rows || !reach_differs(*rows, now)) return rows;
   return seen_with(rows, unreachable_ptr{now});
@@ -69,9 +69,9 @@ published::outdated published::find_outdated(std::size_t from_bucket, std::size_
   const unreachable_origins* const now = unreachable_.load(std::memory_order_relaxed);
   const std::size_t end = std::min(in.buckets.size(), from_bucket + buckets_max);
   for (std::size_t i = from_bucket; i < end; ++i) {
-    for (const node* one = in.buckets[i].load(std::memory_order_relaxed); one != nullptr;
-         one = one->next.load(std::memory_order_relaxed)) {
-      const roster& rows = *one->rows.load(std::memory_order_relaxed);
+    for (const node* link = in.buckets[i].load(std::memory_order_relaxed); link != nullptr;
+         link = link->next.load(std::memory_order_relaxed)) {
+      const roster& rows = *link->rows.load(std::memory_order_relaxed);
       if (reach_differs(rows, now)) out.keys.emplace_back(rows.key());
     }
   }
@@ -84,7 +84,7 @@ const roster* published::peek(const any_key& key) const noexcept {
 }
 
 void published::put(const any_key& key, roster_ptr now) {
-  // Enough to finish one resize before the next is due.
+  // This rate is enough to finish one resize before the next one is needed.
   constexpr std::size_t moved_with_each_put = 16;
   move_buckets(moved_with_each_put);
   table& in = *table_.load(std::memory_order_relaxed);
@@ -137,10 +137,11 @@ void published::move_buckets(std::size_t most) {
     std::atomic<node*>& bucket = from->buckets[from->moved];
     node* const chain = bucket.load(std::memory_order_relaxed);
     // Copy the nodes, because readers may still walk the old chain. Each copy takes over the reference to its roster.
-    for (const node* one = chain; one != nullptr; one = one->next.load(std::memory_order_relaxed)) {
-      std::atomic<node*>& first = to->bucket_of(one->hash);
-      first.store(new node{one->hash, one->rows.load(std::memory_order_relaxed), first.load(std::memory_order_relaxed)},
-                  std::memory_order_seq_cst);
+    for (const node* link = chain; link != nullptr; link = link->next.load(std::memory_order_relaxed)) {
+      std::atomic<node*>& first = to->bucket_of(link->hash);
+      first.store(
+          new node{link->hash, link->rows.load(std::memory_order_relaxed), first.load(std::memory_order_relaxed)},
+          std::memory_order_seq_cst);
     }
     bucket.store(&has_moved, std::memory_order_seq_cst);
     if (chain != nullptr) grace_.retire([chain] { delete_chain(chain); });

@@ -15,11 +15,11 @@ namespace muster::receptionist {
 
 /// The current rosters by key: a hash table with one writer, which any thread reads without blocking.
 ///
-/// It resizes a few buckets with each change, so no change takes long. A moved bucket holds a marker that sends readers
-/// to the next table.
+/// During a resize, each change moves only a few buckets to the new table, so no change takes long. A moved bucket
+/// holds a marker that sends readers to the next table.
 ///
-/// The set of unreachable nodes is stored once, so it changes for all keys at once. `find` corrects a roster that was
-/// built with an older set.
+/// The set of unreachable nodes is stored once, so it changes for all keys at the same moment. `find` corrects a roster
+/// that was built with an older set.
 class published {
  public:
   published();
@@ -40,7 +40,7 @@ class published {
   /// Replaces the set of unreachable nodes.
   void set_unreachable(unreachable_ptr now);
   /// The keys in a range of buckets whose rosters have outdated reachability. The writer rebuilds them, so that readers
-  /// need not. `next` is the bucket at which to continue, or 0 at the end.
+  /// do not have to correct them. `next` is the bucket at which to continue, or 0 at the end.
   struct outdated {
     std::vector<any_key> keys;
     std::size_t next{0};
@@ -50,9 +50,9 @@ class published {
   template <typename Visit>
   void for_each(Visit&& visit) const {
     for (const auto& bucket : table_.load(std::memory_order_relaxed)->buckets) {
-      for (const node* one = bucket.load(std::memory_order_relaxed); one != nullptr;
-           one = one->next.load(std::memory_order_relaxed)) {
-        visit(*one->rows.load(std::memory_order_relaxed));
+      for (const node* link = bucket.load(std::memory_order_relaxed); link != nullptr;
+           link = link->next.load(std::memory_order_relaxed)) {
+        visit(*link->rows.load(std::memory_order_relaxed));
       }
     }
   }
@@ -84,14 +84,14 @@ class published {
     }
   };
 
-  [[nodiscard]] static bool is_of(const node& one, const any_key& key, std::memory_order order) noexcept {
-    return one.hash == key.hash() && one.rows.load(order)->key() == key.text();
+  [[nodiscard]] static bool is_of(const node& link, const any_key& key, std::memory_order order) noexcept {
+    return link.hash == key.hash() && link.rows.load(order)->key() == key.text();
   }
   /// The marker in a bucket that has moved.
   static inline node has_moved{0, nullptr, nullptr};
 
   [[nodiscard]] static const roster* find_in(table& in, const any_key& key, std::memory_order order) noexcept;
-  /// The bucket where a key is to be found now.
+  /// Returns the bucket that currently holds the keys with this hash, following moved buckets to the next table.
   [[nodiscard]] static std::atomic<node*>& bucket_for(table& in, std::uint64_t hash, std::memory_order order) noexcept;
   void resize(std::size_t buckets);
   void move_buckets(std::size_t most);

@@ -2,7 +2,7 @@
 
 #include "muster/receptionist/test_receptionists.hpp"
 
-/// Questions to actors of other nodes.
+/// Tests of `ask` with actors on other nodes.
 namespace muster::receptionist::testing {
 namespace {
 
@@ -17,7 +17,7 @@ class questions : public ::testing::Test {
  protected:
   questions() { r_.start_all(3); }
 
-  /// Registers an actor of B, and gives A's ref to it.
+  /// Registers an actor on node B, and returns the ref to it that node A looks up.
   template <typename Function>
   actor_ref<question> offer(Function&& function) {
     const auto asked = r_.c.system("B").spawn<question>("", std::forward<Function>(function));
@@ -42,7 +42,7 @@ class questions : public ::testing::Test {
   receptionists r_;
 };
 
-TEST_F(questions, are_answered_when_the_asked_actor_hands_them_on_and_stops) {
+TEST_F(questions, are_answered_when_the_asked_actor_forwards_them_and_stops) {
   muster::testing::probe<question> worker{r_.c.system("B")};
   const auto front = offer([to = worker.ref()](actor_context<question>& self, const question& received) {
     to.tell(received);
@@ -56,7 +56,7 @@ TEST_F(questions, are_answered_when_the_asked_actor_hands_them_on_and_stops) {
   EXPECT_EQ(**got, 42);
 }
 
-TEST_F(questions, end_at_once_when_the_asked_actor_stops_without_an_answer) {
+TEST_F(questions, fail_immediately_when_the_asked_actor_stops_without_an_answer) {
   const auto rude = offer([](actor_context<question>& self, const question&) { self.stop(); });
   auto answer = ask(rude);
   const auto got = outcome_within(answer, seconds{1});
@@ -69,14 +69,14 @@ TEST_F(questions, end_at_once_when_the_asked_actor_stops_without_an_answer) {
   EXPECT_EQ(refused->error().code, errc::unavailable);
 }
 
-TEST_F(questions, to_a_silent_actor_take_their_time) {
+TEST_F(questions, to_a_silent_actor_time_out) {
   auto answer = ask(offer([](const question&) {}));
   const auto got = outcome_within(answer, minutes{2});
   ASSERT_TRUE(got && !*got);
   EXPECT_EQ(got->error().code, errc::timed_out);
 }
 
-TEST_F(questions, to_a_killed_node_end_at_once_and_so_do_new_ones) {
+TEST_F(questions, to_a_killed_node_fail_immediately_whether_pending_or_new) {
   muster::testing::probe<question> keeper{r_.c.system("B")};
   const auto far = offer([to = keeper.ref()](const question& received) { to.tell(received); });
   auto waiting = ask(far);

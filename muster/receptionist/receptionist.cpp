@@ -16,8 +16,8 @@ namespace {
 constexpr std::string_view receptionist_path = "/system/cluster/receptionist";
 constexpr std::string_view name = "cluster/receptionist";
 
-/// The receptionists of this process, so that a second start returns the first. An expired entry belongs to a destroyed
-/// system, whose address may have been reused.
+/// The receptionists of this process, so that a second `start` returns the running receptionist. An expired entry
+/// belongs to a destroyed system, whose address may have been reused.
 using running_map = std::map<const actor_kernel::kernel_state*, std::weak_ptr<shared_state>>;
 
 actor_kernel::guarded<running_map>& running_receptionists() {
@@ -25,26 +25,26 @@ actor_kernel::guarded<running_map>& running_receptionists() {
   return all;
 }
 
-result<handle> present(const std::shared_ptr<shared_state>& at, const actor_ref<message>& target,
+result<handle> present(const std::shared_ptr<shared_state>& state, const actor_ref<message>& target,
                        const actor_system& system, const directory* wanted) {
-  if (wanted != nullptr && at->is_local) {
+  if (wanted != nullptr && state->is_local) {
     return fail(errc::conflict,
                 "the receptionist of '{}' was started for this node alone and cannot join a cluster now: start it with "
                 "the cluster first",
                 system.name());
   }
-  if (wanted != nullptr && !wanted->is_same(*at->directory)) {
+  if (wanted != nullptr && !wanted->is_same(*state->directory)) {
     return fail(errc::conflict, "the receptionist of '{}' was started with another node of a cluster", system.name());
   }
-  return handle{at, target};
+  return handle{state, target};
 }
 
 result<handle> start_new(actor_system& system, std::shared_ptr<directory> registrations, const settings& requested,
                          std::weak_ptr<shared_state>& place) {
-  auto at = std::make_shared<shared_state>();
-  at->settings = requested;
-  at->is_local = registrations == nullptr;
-  if (at->is_local) {
+  auto state = std::make_shared<shared_state>();
+  state->settings = requested;
+  state->is_local = registrations == nullptr;
+  if (state->is_local) {
     // Apply a cluster's checks to the interval, even without a cluster.
     gossip::options bounds;
     bounds.gossip_interval = requested.gossip_interval;
@@ -57,14 +57,14 @@ result<handle> start_new(actor_system& system, std::shared_ptr<directory> regist
       return fail(std::move(set).error());
     }
   }
-  at->directory = std::move(registrations);
-  at->resolver = std::make_shared<row_resolver>(system.kernel());
-  at->rosters = std::make_shared<published>();
+  state->directory = std::move(registrations);
+  state->resolver = std::make_shared<row_resolver>(system.kernel());
+  state->rosters = std::make_shared<published>();
   auto target =
-      system.try_spawn_system<receptionist_actor>(spawn_options{.name = std::string{name}, .is_brief = true}, at);
+      system.try_spawn_system<receptionist_actor>(spawn_options{.name = std::string{name}, .is_brief = true}, state);
   if (!target) return fail(std::move(target).error());
-  place = at;
-  return handle{std::move(at), *std::move(target)};
+  place = state;
+  return handle{std::move(state), *std::move(target)};
 }
 
 }  // namespace
@@ -89,7 +89,7 @@ const std::shared_ptr<actor_kernel::kernel_state>& handle::kernel() const noexce
 }
 
 counters handle::counters() const {
-  const auto read = [](const std::atomic<std::uint64_t>& one) { return one.load(std::memory_order_relaxed); };
+  const auto read = [](const std::atomic<std::uint64_t>& counter) { return counter.load(std::memory_order_relaxed); };
   const shared_state::atomic_counters& from = shared_->counted;
   return {.registered = read(from.registered),
           .deregistered = read(from.deregistered),
@@ -105,14 +105,14 @@ result<handle> try_start(actor_system& system, std::shared_ptr<directory> regist
   const auto settings =
       requested.resolve(registrations ? registrations->gossip_interval() : receptionist::settings{}.gossip_interval);
   if (!settings) return fail(settings.error());
-  // Lock order: this lock, then the kernel's locks. Callers hold none of those.
+  // Lock order: this lock, then the kernel's locks. Callers hold no kernel lock.
   return running_receptionists().with([&](running_map& all) -> result<handle> {
-    std::erase_if(all, [](const auto& one) { return one.second.expired(); });
+    std::erase_if(all, [](const auto& running) { return running.second.expired(); });
     std::weak_ptr<shared_state>& place = all[system.kernel().get()];
-    if (const auto at = place.lock()) {
+    if (const auto state = place.lock()) {
       // Null if the receptionist has stopped; a new one then replaces it.
       const any_ref found = system.find(receptionist_path);
-      if (auto target = ref_for<message>(found)) return present(at, target, system, registrations.get());
+      if (auto target = ref_for<message>(found)) return present(state, target, system, registrations.get());
     }
     return start_new(system, std::move(registrations), *settings, place);
   });

@@ -18,7 +18,8 @@ namespace muster::receptionist {
 class directory;
 struct shared_state;
 
-/// The receptionist of an actor system: a small value, copied and used on any thread. It may outlive the system.
+/// A handle to the receptionist of an actor system. It is a small value that any thread may copy and use. It may
+/// outlive the system.
 class handle {
  public:
   handle(std::shared_ptr<shared_state> of, actor_ref<request> target);
@@ -28,8 +29,8 @@ class handle {
   /// The receptionist's ref, for `ask` and `watch`.
   [[nodiscard]] actor_ref<request> ref() const { return ref_; }
 
-  /// Returns the listing as of the receptionist's last turn, without sending a message. Any thread; never blocks. Once
-  /// `registered` has arrived, the listing includes that actor.
+  /// Returns the listing as of the receptionist's last turn, without sending a message. Any thread may call it, and it
+  /// never blocks. Once `registered` has arrived, the listing includes that actor.
   template <typename T>
   [[nodiscard]] listing<T> lookup(const service_key<T>& key) const {
     return listing<T>{key, rows_of(key)};
@@ -55,7 +56,7 @@ class handle {
 };
 
 /// Starts the system's receptionist at /system/cluster/receptionist. With a null node it serves only this process. If
-/// it is already running, this returns it with its options unchanged. Any thread.
+/// the receptionist is already running, the call returns it and does not change its options. Any thread may call it.
 ///
 /// A gossip interval in the options is applied to the node. The errors are:
 /// - `invalid_argument`: an option is invalid.

@@ -14,7 +14,7 @@ namespace {
 /// A turn ends after this many changes even if more messages are queued, so that acknowledgements are not delayed.
 /// Larger batches are split into pieces of this size.
 constexpr std::size_t turn_changes_max = 1024;
-/// Publishing costs more with many rows, so the limit grows with the row count, up to this value.
+/// Publishing costs more with many rows, so the limit of changes per turn grows with the row count, up to this value.
 constexpr std::size_t turn_changes_most = 8192;
 
 void add_one(std::atomic<std::uint64_t>& to) noexcept { to.fetch_add(1, std::memory_order_relaxed); }
@@ -54,9 +54,11 @@ void receptionist_actor::on_stop(context& self) {
 }
 
 void receptionist_actor::receive(context& self, message incoming) {
-  std::visit([&]<typename Message>(
-                 Message& one) { guard(self, actor_kernel::type_of<Message>.in_log, [&] { handle(self, one); }); },
-             incoming);
+  std::visit(
+      [&]<typename Message>(Message& content) {
+        guard(self, actor_kernel::type_of<Message>.in_log, [&] { handle(self, content); });
+      },
+      incoming);
   guard(self, "the end of a turn", [&] { schedule(self); });
 }
 
@@ -90,9 +92,9 @@ void receptionist_actor::end_turn(context& self) {
   const std::vector<answer> answers = std::exchange(answers_, {});
   // The next turn probably has a similar number of answers.
   answers_.reserve(std::min<std::size_t>(answers.size(), 64));
-  for (const answer& one : answers) {
+  for (const answer& queued : answers) {
     guard(self, "an acknowledgement",
-          [&] { std::visit([](const auto& reply) { reply.first.tell(reply.second); }, one); });
+          [&] { std::visit([](const auto& reply) { reply.first.tell(reply.second); }, queued); });
   }
   for (const listing_table::notice& notice : notices) {
     for (const auto& to : notice.to) {
@@ -113,7 +115,7 @@ void receptionist_actor::handle(context& self, go_on&) {
 void receptionist_actor::handle(context& self, directory_news& news) {
   const bool is_first = news_.empty();
   news_.push_back({std::move(news)});
-  // Apply it without ending the turn, so that consecutive small batches produce one listing.
+  // Apply the news without ending the turn, so that consecutive small batches produce one listing.
   if (is_first) process_backlog(self, turn_changes_max);
 }
 
@@ -139,14 +141,14 @@ void receptionist_actor::process_backlog(context& self, std::size_t changes_max)
 }
 
 void receptionist_actor::end_news(context& self, const directory_news& news) {
-  for (const late_refusal& one : news.refused) {
-    if (!table_.remove_own(any_key{one.registration.key}, one.registration.entry)) continue;
+  for (const late_refusal& rejected : news.refused) {
+    if (!table_.remove_own(any_key{rejected.registration.key}, rejected.registration.entry)) continue;
     add_one(shared_->counted.refused);
     add_one(shared_->counted.deregistered);
     self.write(event{severity::error, "registration_withdrawn"}
-                   .with("key", one.registration.key)
-                   .with("path", one.registration.entry.path)
-                   .with("cause", one.why));
+                   .with("key", rejected.registration.key)
+                   .with("path", rejected.registration.entry.path)
+                   .with("cause", rejected.why));
   }
   if (news.reopened) reopen(self);
   if (news.closed) close(*news.closed);
@@ -156,21 +158,21 @@ void receptionist_actor::close(const directory_news::closing& closing) {
   closed_ = closing.why;
   if (!closing.is_failure || !withheld_.empty()) return;
   withheld_ = table_.own_registrations();
-  for (const gossip::registration& one : withheld_) table_.remove_present_own(any_key{one.key}, one.entry);
+  for (const gossip::registration& own : withheld_) table_.remove_present_own(any_key{own.key}, own.entry);
 }
 
 void receptionist_actor::reopen(context& self) {
   closed_.clear();
   shared_->directory->forget_own();
-  for (const gossip::registration& one : std::exchange(withheld_, {})) {
+  for (const gossip::registration& own : std::exchange(withheld_, {})) {
     // Skip actors that have stopped meanwhile.
-    if (shared_->resolver->system()->find(one.entry.path.view(), actor_incarnation{one.entry.incarnation})) {
-      table_.add_new_own(any_key{one.key}, one.entry);
+    if (shared_->resolver->system()->find(own.entry.path.view(), actor_incarnation{own.entry.incarnation})) {
+      table_.add_new_own(any_key{own.key}, own.entry);
     }
   }
-  for (const gossip::registration& one : table_.own_registrations()) {
-    if (const auto added = shared_->directory->add(one.key, one.entry); !added) {
-      end_news(self, {.refused = {{one, added.error().message}}});
+  for (const gossip::registration& own : table_.own_registrations()) {
+    if (const auto added = shared_->directory->add(own.key, own.entry); !added) {
+      end_news(self, {.refused = {{own, added.error().message}}});
     }
   }
 }
@@ -241,10 +243,10 @@ void receptionist_actor::warn_of_unnamed(context& self, const register_& command
 void receptionist_actor::refuse(context& self, const register_& command, refusal why, std::string sentence) {
   add_one(shared_->counted.refused);
   if (!command.reply_to) return self.unhandled<register_>();
-  if (const auto place = command.reply_to.as<register_refused>()) {
-    return place->tell(register_refused{command.key, command.ref, why, std::move(sentence)});
+  if (const auto recipient = command.reply_to.as<register_refused>()) {
+    return recipient->tell(register_refused{command.key, command.ref, why, std::move(sentence)});
   }
-  // If `reply_to` belongs to an `ask`, fail that with an error.
+  // If `reply_to` belongs to an `ask`, fail the `ask` with an error.
   const errc code = why == refusal::over_bound ? errc::limit_exceeded
                     : why == refusal::closed   ? errc::unavailable
                                                : errc::invalid_argument;
@@ -261,12 +263,12 @@ void receptionist_actor::withdraw(const any_key& key, const any_ref& ref) {
   const auto& target = actor_kernel::refs::target(ref);
   if (!target || target->is_remote() || &target->kernel() != shared_->resolver->system().get()) return;
   const gossip::shared_text path = path_of(ref);
-  std::erase_if(withheld_, [&](const gossip::registration& one) {
-    return one.entry.incarnation == target->incarnation().value() && one.key == key.text() && one.entry.path == path;
+  std::erase_if(withheld_, [&](const gossip::registration& own) {
+    return own.entry.incarnation == target->incarnation().value() && own.key == key.text() && own.entry.path == path;
   });
-  for (gossip::entry& one : table_.own_entries(key, path, target->incarnation().value())) {
-    shared_->directory->remove(key.text(), one);
-    table_.remove_present_own(key, std::move(one));
+  for (gossip::entry& own : table_.own_entries(key, path, target->incarnation().value())) {
+    shared_->directory->remove(key.text(), own);
+    table_.remove_present_own(key, std::move(own));
     add_one(shared_->counted.deregistered);
   }
 }

@@ -21,7 +21,8 @@
 
 namespace muster::receptionist {
 
-/// The receptionist sends itself this to continue a large job after the messages that have arrived meanwhile.
+/// The receptionist sends this message to itself to continue a large job. Messages that are already queued are handled
+/// first.
 struct go_on {
   static constexpr bool dies_with_actor = true;
   static constexpr bool teller_may_handle = true;
@@ -109,7 +110,7 @@ class receptionist_actor final : public actor<message> {
   std::deque<listing_table::pending_news> news_;
   std::deque<std::pair<any_ref, std::set<any_key>>> to_withdraw_;
   bool goes_on_{false};                                    // a `go_on` is queued
-  std::map<std::string_view, gossip::shared_text> types_;  // keys live as long as the process
+  std::map<std::string_view, gossip::shared_text> types_;  // the keys point to static strings
   std::array<gossip::shared_text, 16> recent_paths_;
   std::set<any_key> warned_of_;
   std::string closed_;                          ///< why registrations are refused; empty while open

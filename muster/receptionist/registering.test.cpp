@@ -44,7 +44,7 @@ TEST_F(registering, is_done_by_an_actor_at_its_well_known_path) {
   EXPECT_EQ(t_.system.find("/system/cluster/receptionist"), receptionist_.ref());
 }
 
-TEST_F(registering, is_answered_once_the_actor_can_be_found_by_any_way) {
+TEST_F(registering, is_acknowledged_when_both_find_and_lookup_show_the_actor) {
   receptionist_.tell(register_{api_key, api_.ref(), answers_.ref()});
   t_.run();
   ASSERT_EQ(answers_.messages().size(), 1U);
@@ -56,7 +56,7 @@ TEST_F(registering, is_answered_once_the_actor_can_be_found_by_any_way) {
   EXPECT_EQ(receptionist_.counters().registered, 1U);
 }
 
-TEST_F(registering, answers_not_before_the_lookup_shows_it) {
+TEST_F(registering, is_not_acknowledged_before_lookup_shows_the_actor) {
   std::size_t seen = 0;
   const auto asker = t_.system.spawn<registered>(
       "asker", [&](const registered&) { seen = receptionist_.lookup(api_key).refs.size(); });
@@ -65,8 +65,8 @@ TEST_F(registering, answers_not_before_the_lookup_shows_it) {
   EXPECT_EQ(seen, 1U);
 }
 
-/// Looks around at the very moment at which a message becomes a dead letter: within the `tell`, where an actor would
-/// look at its next turn only.
+/// Calls `look` at the moment when a message becomes a dead letter, which is inside the `tell`. An actor could check
+/// the state only later, in its next turn.
 class letters_seen final : public event_log {
  public:
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
@@ -76,7 +76,7 @@ class letters_seen final : public event_log {
   std::function<void()> look;
 };
 
-TEST(an_acknowledgement, is_told_when_other_nodes_and_lookups_know_and_no_sooner) {
+TEST(an_acknowledgement, is_sent_only_after_the_change_is_committed_and_published) {
   letters_seen letters;
   const auto executor = std::make_shared<muster::testing::manual_executor>();
   const auto cluster = std::make_shared<fake_directory>();
@@ -101,7 +101,7 @@ TEST(an_acknowledgement, is_told_when_other_nodes_and_lookups_know_and_no_sooner
   EXPECT_EQ(seen, paths{"remove api-service /user/api, commit, and 0 in the lookup"});
 }
 
-TEST_F(registering, may_be_asked_for_from_outside) {
+TEST_F(registering, works_with_an_ask_from_outside_any_actor) {
   auto answer = t_.system.ask<outcome>(
       receptionist_.ref(),
       [&](auto reply_to) {
@@ -143,7 +143,7 @@ TEST_F(registering, twice_is_acknowledged_and_sends_no_new_listing) {
   EXPECT_EQ(answers_.messages().size(), 1U);
 }
 
-TEST_F(registering, takes_many_actors_a_key_and_many_keys_an_actor) {
+TEST_F(registering, allows_many_actors_per_key_and_many_keys_per_actor) {
   const service_key<api_message> other{"other"};
   probe<api_message> second{t_.system, {.name = "second"}};
   for (const auto& key : {api_key, other}) {
@@ -155,7 +155,7 @@ TEST_F(registering, takes_many_actors_a_key_and_many_keys_an_actor) {
   EXPECT_EQ(shown(receptionist_.lookup(other).refs), (paths{"/user/api", "/user/second"}));
 }
 
-TEST_F(registering, takes_an_actor_of_several_messages_by_the_one_that_matters) {
+TEST_F(registering, accepts_an_actor_whose_variant_includes_the_type_of_the_key) {
   using wide = std::variant<int, api_message>;
   probe<wide> actor{t_.system, {.name = "wide"}};
   receptionist_.tell(register_{api_key, actor.ref()});
@@ -179,10 +179,10 @@ TEST_F(registering, ends_by_deregister_while_the_actor_lives_on) {
   EXPECT_EQ(answers.messages()[0].ref, api_.ref());
   receptionist_.tell(register_{api_key, api_.ref()});
   t_.run();
-  EXPECT_EQ(found(), paths{"/user/api"}) << "a registration after a deregistration is not held up by it";
+  EXPECT_EQ(found(), paths{"/user/api"}) << "a deregistered actor can register again";
 }
 
-TEST_F(registering, deregister_of_what_is_not_there_does_nothing_and_is_acknowledged) {
+TEST_F(registering, deregister_of_an_absent_registration_does_nothing_and_is_acknowledged) {
   probe<deregistered> answers{t_.system};
   receptionist_.tell(deregister{api_key, api_.ref(), answers.ref()});
   receptionist_.tell(deregister{any_key{}, any_ref{}, answers.ref()});
@@ -249,7 +249,7 @@ TEST_F(registering, logs_a_refusal_that_reply_to_does_not_accept_and_makes_a_dea
   EXPECT_EQ(t_.system.dead_letters().count(dead_letter_reason::unhandled), 1U);
 }
 
-TEST_F(registering, outlives_the_actor_by_default_and_what_is_told_to_it_becomes_dead_letters) {
+TEST_F(registering, outlives_the_actor_by_default_and_messages_to_it_become_dead_letters) {
   receptionist_.tell(register_{api_key, api_.ref()});
   t_.system.stop(api_.ref());
   t_.run();
@@ -298,7 +298,7 @@ TEST_F(registering, again_with_while_alive_ties_the_registration_to_the_actor) {
   EXPECT_TRUE(found().empty());
 }
 
-TEST_F(registering, a_respawned_name_registers_anew) {
+TEST_F(registering, a_respawned_actor_registers_again_under_the_same_name) {
   receptionist_.tell(register_{api_key, api_.ref()}.while_alive());
   t_.run();
   t_.system.stop(api_.ref());
@@ -324,7 +324,7 @@ TEST(registering_by_option, watches_every_registered_actor) {
   EXPECT_TRUE(receptionist.lookup(api_key).all_refs.empty());
 }
 
-TEST_F(registering, 100000_actors_under_one_key_takes_a_time_that_grows_no_faster_than_their_number) {
+TEST_F(registering, 100000_actors_under_one_key_causes_few_listings) {
   constexpr std::size_t count = tests::sanitized ? 10'000 : 100'000;
   probe<listing<api_message>> subscriber{t_.system};
   receptionist_.tell(subscribe{api_key, subscriber.ref()});
@@ -339,14 +339,14 @@ TEST_F(registering, 100000_actors_under_one_key_takes_a_time_that_grows_no_faste
   t_.run();
   const auto listings = subscriber.take();
   ASSERT_FALSE(listings.empty());
-  EXPECT_LE(listings.size(), 100U) << "many changes make one listing, and those that wait are replaced";
+  EXPECT_LE(listings.size(), 100U) << "changes are batched, and queued listings are replaced";
   EXPECT_EQ(listings.back().refs.size(), count);
   EXPECT_EQ(receptionist_.counters().registered, count);
 }
 
 // --- starting ---
 
-TEST(starting_a_receptionist, twice_gives_the_same) {
+TEST(starting_a_receptionist, twice_returns_the_same_receptionist) {
   test_system t;
   const auto first = start(t.system, nullptr);
   const auto second = start(t.system, nullptr);
@@ -384,7 +384,7 @@ TEST(starting_a_receptionist, with_a_cluster_and_then_without_or_with_the_same_g
   EXPECT_FALSE(try_start(t.system, std::make_shared<fake_directory>()));
 }
 
-TEST(starting_a_receptionist, with_invalid_options_fails_in_one_sentence_and_leaves_nothing) {
+TEST(starting_a_receptionist, with_invalid_options_fails_and_starts_no_actor) {
   test_system t;
   const auto started = try_start(t.system, nullptr, options{}.max_subscribers_total(0));
   ASSERT_FALSE(started);

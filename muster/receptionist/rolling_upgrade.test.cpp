@@ -27,8 +27,8 @@ struct order {
 }  // namespace
 }  // namespace muster::receptionist::testing
 
-/// One process has one table of the messages that it reads. Here it is that of the later build; the node of the earlier
-/// one is given its own by hand.
+/// A process has a single table of message decoders, and here it holds those of the later build. This specialization
+/// keeps the earlier type out of it. The test gives the node of the earlier build a separate table.
 template <>
 struct muster::message::known<muster::receptionist::testing::earlier::order> {
   static inline const bool is_known = true;
@@ -65,7 +65,7 @@ class rolling_upgrade : public ::testing::Test {
   std::unique_ptr<probe<later::order>> new_;
 };
 
-TEST_F(rolling_upgrade, leaves_one_service_of_which_both_builds_see_all) {
+TEST_F(rolling_upgrade, lets_both_builds_see_all_actors_of_the_service) {
   EXPECT_EQ(shown(on_a()), (paths{"/user/old", "B/user/new"}));
   EXPECT_EQ(shown(on_b()), (paths{"A/user/old", "/user/new"}));
   for (const std::string name : {"A", "B"}) {
@@ -74,7 +74,7 @@ TEST_F(rolling_upgrade, leaves_one_service_of_which_both_builds_see_all) {
   }
 }
 
-TEST_F(rolling_upgrade, has_each_build_understand_the_other) {
+TEST_F(rolling_upgrade, lets_each_build_decode_the_messages_of_the_other) {
   ASSERT_EQ(on_a().size(), 2U);
   ASSERT_EQ(on_b().size(), 2U);
   for (const auto& to : on_a()) to.tell(earlier::order{"ann"});
@@ -82,7 +82,7 @@ TEST_F(rolling_upgrade, has_each_build_understand_the_other) {
   EXPECT_TRUE(r_.c.run_until([&] { return old_->messages().size() == 2 && new_->messages().size() == 2; }, seconds{1}));
   EXPECT_EQ(old_->messages()[0].customer + old_->messages()[1].customer, "annbob");
   for (const auto& got : new_->messages()) {
-    EXPECT_EQ(got.currency, got.customer == "ann" ? "EUR" : "USD") << "what was added is as a new value has it";
+    EXPECT_EQ(got.currency, got.customer == "ann" ? "EUR" : "USD") << "a missing member gets its default value";
   }
 }
 

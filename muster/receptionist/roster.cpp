@@ -21,7 +21,7 @@ class builder {
   explicit builder(std::size_t chunks_before) { chunks_.reserve(chunks_before + 1); }
 
   [[nodiscard]] bool wants_more() const noexcept { return !rows_.empty() && rows_.size() < chunk_rows_least; }
-  void add(const row& one) { rows_.push_back(one); }
+  void add(const row& value) { rows_.push_back(value); }
   void add_all(std::span<const row> rows) { rows_.insert(rows_.end(), rows.begin(), rows.end()); }
   void share(const chunk_ptr& whole) {
     cut();
@@ -49,13 +49,13 @@ class builder {
   std::vector<row> rows_;
 };
 
-/// Identifies a roster's rows from removed origins, of which there are few.
+/// Identifies the rows of a roster that belong to removed origins. There are only a few such origins.
 class hidden_rows {
  public:
   hidden_rows(const roster_ptr& in, const unreachable_ptr& now) {
     if (!in || !now) return;
-    for (const origin_ptr& one : now->gone) {
-      if (in->has_rows_of(one)) of_.push_back(one);
+    for (const origin_ptr& removed : now->gone) {
+      if (in->has_rows_of(removed)) of_.push_back(removed);
     }
   }
   [[nodiscard]] bool contain(const row& which) const noexcept {
@@ -63,9 +63,9 @@ class hidden_rows {
   }
   /// The rows of one origin are adjacent, so a binary search finds them.
   [[nodiscard]] bool are_in(std::span<const row> rows) const noexcept {
-    return std::ranges::any_of(of_, [&](const origin_ptr& one) {
-      const auto found = std::ranges::lower_bound(rows, row{one, {}, 0, {}});
-      return found != rows.end() && found->origin == one;
+    return std::ranges::any_of(of_, [&](const origin_ptr& removed) {
+      const auto found = std::ranges::lower_bound(rows, row{removed, {}, 0, {}});
+      return found != rows.end() && found->origin == removed;
     });
   }
 
@@ -74,19 +74,19 @@ class hidden_rows {
 };
 
 void merge(builder& into, std::span<const row> rows, std::span<const edit> edits, const hidden_rows& hidden) {
-  const auto keep = [&](const row& one) {
-    if (!hidden.contain(one)) into.add(one);
+  const auto keep = [&](const row& old_row) {
+    if (!hidden.contain(old_row)) into.add(old_row);
   };
-  auto one = rows.begin();
+  auto old_row = rows.begin();
   for (const edit& change : edits) {
-    while (one != rows.end() && *one < change.value) keep(*one++);
+    while (old_row != rows.end() && *old_row < change.value) keep(*old_row++);
     if (!change.vanishes) {
       into.add(change.value);
-    } else if (one != rows.end() && *one == change.value) {
-      ++one;
+    } else if (old_row != rows.end() && *old_row == change.value) {
+      ++old_row;
     }
   }
-  for (; one != rows.end(); ++one) keep(*one);
+  for (; old_row != rows.end(); ++old_row) keep(*old_row);
 }
 
 /// Compares by value: two records of the same origin are equal.
@@ -102,7 +102,7 @@ std::strong_ordering order_of_content(const row& a, const row& b) noexcept {
 }
 
 /// An unnamed type from another node matches no type.
-bool is_named(const row& one) noexcept { return one.origin->is_own || !one.type.empty(); }
+bool is_named(const row& value) noexcept { return value.origin->is_own || !value.type.empty(); }
 
 }  // namespace
 
@@ -117,7 +117,8 @@ std::strong_ordering operator<=>(const row& a, const row& b) noexcept {
 chunk::pointer chunk::of(std::span<row> rows) { return make(rows, have_one_type(rows)); }
 
 bool chunk::have_one_type(std::span<const row> rows) noexcept {
-  return std::ranges::all_of(rows, [&](const row& one) { return is_named(one) && one.type == rows.front().type; });
+  return std::ranges::all_of(rows,
+                             [&](const row& value) { return is_named(value) && value.type == rows.front().type; });
 }
 
 bool unreachable_origins::contains(const origin_ptr& which) const noexcept {
@@ -156,10 +157,10 @@ roster_ptr roster::merged(const gossip::shared_text& key, const roster_ptr& base
   std::vector<chunk_ptr>& chunks = made.chunks();
   if (chunks.empty()) return nullptr;
   std::size_t rows = 0;
-  for (const chunk_ptr& one : chunks) rows += one->items().size();
+  for (const chunk_ptr& part : chunks) rows += part->items().size();
   const row& first = chunks.front()->items().front();
   const bool mixed = !std::ranges::all_of(
-      chunks, [&](const chunk_ptr& one) { return one->has_one_type() && one->items().front().type == first.type; });
+      chunks, [&](const chunk_ptr& part) { return part->has_one_type() && part->items().front().type == first.type; });
   return make(chunks, mixed, key, rows, std::move(unreachable));
 }
 
@@ -168,8 +169,8 @@ roster_ptr roster::merged_with(const gossip::shared_text& key, const roster_ptr&
   // Fast paths for adding or removing a key's only row.
   if (!base) return of_one(key, value, std::move(unreachable));
   if (base->is_single() && vanishes) return nullptr;
-  const edit one{value, vanishes};
-  return merged(key, base, {&one, 1}, std::move(unreachable));
+  const edit single_edit{value, vanishes};
+  return merged(key, base, {&single_edit, 1}, std::move(unreachable));
 }
 
 roster_ptr roster::of_one(const gossip::shared_text& key, row value, unreachable_ptr unreachable) {
@@ -188,9 +189,9 @@ roster::~roster() {
 roster::position roster::lower_bound(const row& which) const noexcept {
   if (is_single()) return {0, front() < which ? std::size_t{1} : std::size_t{0}};
   const auto chunks = items();
-  // The last chunk that begins at or before it.
-  const auto after = std::ranges::upper_bound(chunks, which, std::ranges::less{},
-                                              [](const chunk_ptr& one) -> const row& { return one->items().front(); });
+  // Find the last chunk that begins at or before the row.
+  const auto after = std::ranges::upper_bound(
+      chunks, which, std::ranges::less{}, [](const chunk_ptr& part) -> const row& { return part->items().front(); });
   if (after == chunks.begin()) return {0, 0};
   const auto number = static_cast<std::size_t>(std::distance(chunks.begin(), after)) - 1;
   const auto rows = chunks[number]->items();
@@ -200,8 +201,8 @@ roster::position roster::lower_bound(const row& which) const noexcept {
 
 bool roster::contains(const row& which) const noexcept {
   bool found = false;
-  visit_from(which, [&](const row& one) {
-    found = one == which;
+  visit_from(which, [&](const row& candidate) {
+    found = candidate == which;
     return false;
   });
   return found;
@@ -209,8 +210,8 @@ bool roster::contains(const row& which) const noexcept {
 
 bool roster::has_rows_of(const origin_ptr& which) const noexcept {
   bool found = false;
-  visit_from(row{which, {}, 0, {}}, [&](const row& one) {
-    found = one.origin == which;
+  visit_from(row{which, {}, 0, {}}, [&](const row& candidate) {
+    found = candidate.origin == which;
     return false;
   });
   return found;
@@ -225,8 +226,8 @@ const roster_view* roster::find_view(const void* kind) const noexcept {
 const roster_view& roster::keep_view(std::unique_ptr<roster_view> made) const noexcept {
   const roster_view* first = views_.load(std::memory_order_acquire);
   while (true) {
-    for (const roster_view* one = first; one != nullptr; one = one->next_) {
-      if (one->kind_ == made->kind_) return *one;
+    for (const roster_view* cached = first; cached != nullptr; cached = cached->next_) {
+      if (cached->kind_ == made->kind_) return *cached;
     }
     made->next_ = first;
     if (views_.compare_exchange_weak(first, made.get(), std::memory_order_acq_rel, std::memory_order_acquire)) {
@@ -257,9 +258,11 @@ bool same_content(const roster_ptr& a, const roster_ptr& b) noexcept {
       ++i, ++j;
       continue;
     }
-    const row& one = a->rows_of(i)[at];
-    const row& other = b->rows_of(j)[bt];
-    if (order_of_content(one, other) != 0 || a->is_reachable(one) != b->is_reachable(other)) return false;
+    const row& row_of_a = a->rows_of(i)[at];
+    const row& row_of_b = b->rows_of(j)[bt];
+    if (order_of_content(row_of_a, row_of_b) != 0 || a->is_reachable(row_of_a) != b->is_reachable(row_of_b)) {
+      return false;
+    }
     if (++at == a->rows_of(i).size()) ++i, at = 0;
     if (++bt == b->rows_of(j).size()) ++j, bt = 0;
   }
@@ -267,7 +270,7 @@ bool same_content(const roster_ptr& a, const roster_ptr& b) noexcept {
 }
 
 bool differs_for(const roster_ptr& a, const roster_ptr& b, std::string_view type) noexcept {
-  const auto is_seen = [&](const row& one) { return is_named(one) && one.type.view() == type; };
+  const auto is_seen = [&](const row& value) { return is_named(value) && value.type.view() == type; };
   const auto is_seen_whole = [&](const roster_ptr& of) { return !of || (!of->is_mixed() && is_seen(of->front())); };
   if (is_seen_whole(a) && is_seen_whole(b)) return true;
 

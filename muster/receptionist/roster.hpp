@@ -32,8 +32,8 @@ struct origin_record : boost::intrusive_ref_counter<origin_record> {
 };
 using origin_ptr = boost::intrusive_ptr<const origin_record>;
 
-/// One registration under a key. Rows sort by node and then path, the same on all nodes. If a removed node rejoins, the
-/// rows of its old and new record do not interleave.
+/// One registration under a key. Rows are sorted by node and then path, so the order is the same on all nodes. If a
+/// removed node rejoins, the rows of its old and new record do not interleave.
 struct row {
   origin_ptr origin;
   gossip::shared_text path;
@@ -50,7 +50,7 @@ struct edit {
   bool vanishes{false};
 };
 
-/// The origins that cannot be reached now. Null stands for none.
+/// The origins that cannot be reached now. A null pointer stands for the empty set.
 struct unreachable_origins : boost::intrusive_ref_counter<unreachable_origins> {
   std::vector<origin_ptr> origins;  ///< sorted by pointer
   /// Removed origins, also sorted by pointer. Their rows are hidden until they are deleted.
@@ -81,11 +81,11 @@ using unreachable_ptr = boost::intrusive_ptr<const unreachable_origins>;
 /// Up to 256 rows. Successive versions of a roster share their unchanged chunks.
 class chunk final : public counted_array<chunk, row> {
  public:
-  /// The rows are moved from.
+  /// Moves the rows into a new chunk.
   [[nodiscard]] static pointer of(std::span<row> rows);
 
   ~chunk() = default;
-  /// All rows have the type of the first.
+  /// True if all rows have the same message type.
   [[nodiscard]] bool has_one_type() const noexcept { return is_marked(); }
 
  private:
@@ -110,8 +110,8 @@ class roster_view {
 };
 
 /// An immutable snapshot of all registrations under one key. It is never empty; null stands for an empty roster. A new
-/// version of n rows copies only about n/128 pointers and the changed chunks, so even a key with 100,000 rows can be
-/// published after every change. Most keys have a single row, which is stored inline without a chunk.
+/// version of a roster with n rows copies only about n/128 pointers and the changed chunks, so even a key with 100,000
+/// rows can be published after every change. Most keys have a single row, which is stored inline without a chunk.
 class roster final : public counted_array<roster, chunk_ptr> {
  public:
   /// Applies sorted `edits` to `base`, and drops the rows of removed origins. A removed row must be in `base`, and an
@@ -142,8 +142,8 @@ class roster final : public counted_array<roster, chunk_ptr> {
     const auto [number, offset] = lower_bound(from);
     std::size_t begin = offset;
     for (std::size_t i = number; i < chunk_count(); ++i, begin = 0) {
-      for (const row& one : rows_of(i).subspan(begin)) {
-        if (!visit(one)) return;
+      for (const row& value : rows_of(i).subspan(begin)) {
+        if (!visit(value)) return;
       }
     }
   }
@@ -163,8 +163,8 @@ class roster final : public counted_array<roster, chunk_ptr> {
     }
   }
 
-  /// Returns the cached view of that kind, creating it on first use. Any thread. If two threads create it at once, one
-  /// result is kept.
+  /// Returns the cached view of that kind, creating it on first use. Any thread may call it. If two threads create the
+  /// view concurrently, only one result is kept.
   template <typename Make>
   [[nodiscard]] const roster_view& view(const void* kind, Make&& make) const {
     if (const roster_view* const found = find_view(kind)) return *found;

@@ -45,7 +45,7 @@ TEST_F(a_roster, of_100000_rows_shares_all_but_one_chunk_with_its_successor) {
   const auto after = with(before, {{row_of(77'777), false}});
   EXPECT_EQ(after->size(), 100'001U);
   EXPECT_TRUE(after->contains(row_of(77'777)));
-  EXPECT_FALSE(before->contains(row_of(77'777))) << "what was given away does not change";
+  EXPECT_FALSE(before->contains(row_of(77'777))) << "an earlier snapshot does not change";
   EXPECT_EQ(shared_chunks(before, after) + 1, after->items().size());
   EXPECT_LE(after->items().size(), 100'000U / 100);
 }
@@ -61,12 +61,12 @@ TEST_F(a_roster, that_has_lost_most_rows_has_few_chunks) {
   EXPECT_LE(after->items().size(), 1000U / 32 + 1);
 }
 
-TEST_F(a_roster, that_has_lost_all_rows_is_none) {
+TEST_F(a_roster, that_has_lost_all_rows_is_null) {
   EXPECT_EQ(with(of(1), {{row_of(0), true}}), nullptr);
   EXPECT_EQ(with(nullptr, {}), nullptr);
 }
 
-TEST_F(a_roster, of_one_row_needs_no_chunk_and_is_like_any_other_else) {
+TEST_F(a_roster, of_one_row_needs_no_chunk_and_behaves_like_any_other) {
   const auto one = with(nullptr, {{row_of(5), false}});
   EXPECT_TRUE(one->items().empty());
   EXPECT_EQ(one->size(), 1U);
@@ -91,11 +91,11 @@ TEST_F(a_roster, of_one_row_needs_no_chunk_and_is_like_any_other_else) {
   const auto unreached = roster::merged(key_, one, {}, down);
   EXPECT_EQ(unreached->front(), row_of(5));
   EXPECT_FALSE(unreached->is_reachable(row_of(5)));
-  EXPECT_TRUE(one->is_reachable(row_of(5))) << "what was given away does not change";
+  EXPECT_TRUE(one->is_reachable(row_of(5))) << "an earlier snapshot does not change";
   EXPECT_FALSE(same_content(unreached, one));
 }
 
-TEST_F(a_roster, equals_another_one_by_what_it_lists_however_it_came_about) {
+TEST_F(a_roster, is_compared_by_content_regardless_of_its_history) {
   const auto a = of(1000);
   const auto b = with(with(a, {{row_of(501), false}}), {{row_of(501), true}});
   EXPECT_TRUE(same_content(a, b));
@@ -114,7 +114,7 @@ TEST_F(a_roster, knows_whether_its_rows_are_of_one_type) {
   const auto two = with(one, {{row_of(333, "other"), false}});
   EXPECT_TRUE(two->is_mixed());
   EXPECT_FALSE(with(two, {{row_of(333, "other"), true}})->is_mixed());
-  EXPECT_TRUE(with(nullptr, {{row_of(1, ""), false}})->is_mixed()) << "another node's type without a name is no type";
+  EXPECT_TRUE(with(nullptr, {{row_of(1, ""), false}})->is_mixed()) << "a remote unnamed type matches no type";
 }
 
 TEST_F(a_roster, keeps_the_first_view_of_each_kind) {
@@ -144,7 +144,8 @@ TEST_F(a_roster, differs_for_one_type_exactly_if_the_rows_of_that_type_do) {
   prng random{11};
   std::array<std::size_t, 2> outcomes{};
   for (int round = 0; round < 300; ++round) {
-    // Long runs of one type, so that chunks are of one type, of the other, and of both; and small ones.
+    // Use long runs of one type, so that some chunks have a single type and others have both. Every third roster is
+    // tiny.
     const std::uint64_t size = round % 3 == 0 ? random.below(4) : random.below(1500);
     const std::uint64_t run = 1 + random.below(400);
     const auto any_row = [&](std::uint64_t number) {

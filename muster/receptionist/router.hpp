@@ -21,8 +21,8 @@ namespace muster {
 /// is destroyed. Keep it until the answer arrives, for example in the callback of an `ask`.
 using in_flight = std::shared_ptr<const void>;
 
-/// What `group_router` and `path_router` share: the ways to choose among routees and send to them. A router is not an
-/// actor: any thread may use it, and it never blocks.
+/// The base of `group_router` and `path_router`. It chooses among the routees (the possible recipients) and sends to
+/// them. A router is not an actor: any thread may use it, and it never blocks.
 ///
 /// `Derived` supplies `routees()`, `publish_unrouted()` and `no_actor_error()`.
 template <typename T, typename Derived>
@@ -80,7 +80,7 @@ class router {
   std::size_t broadcast(const T& message) const requires std::copy_constructible<T> {
     const auto refs = derived().routees();
     const auto to = refs.view();
-    for (const auto& one : to) one.tell(message);
+    for (const auto& routee : to) routee.tell(message);
     if (to.empty()) derived().publish_unrouted();
     return to.size();
   }
@@ -92,7 +92,7 @@ class router {
   }
 
   /// Ignores the strategy and chooses the actor with the fewest messages in flight from this router and its copies. The
-  /// returned token counts as one more. Returns a null ref if there is no actor.
+  /// returned token counts as one more message in flight. Returns a null ref if there is no actor.
   [[nodiscard]] std::pair<actor_ref<T>, in_flight> pick_least_in_flight() const {
     const auto refs = derived().routees();
     const auto all = refs.view();

@@ -11,42 +11,42 @@ std::uint64_t rendezvous_rank(std::uint64_t key_hash, const actor_address& of) n
 }
 
 std::size_t load_table::take_least(std::span<const any_ref> candidates) {
-  return state_.with([&](state& of) {
-    const std::size_t first = of.next % candidates.size();
+  return state_.with([&](state& loads) {
+    const std::size_t first = loads.next % candidates.size();
     std::size_t best = first;
     std::size_t least = static_cast<std::size_t>(-1);
     for (std::size_t i = 0; i < candidates.size(); ++i) {
       const std::size_t which = (first + i) % candidates.size();
-      const auto found = of.counts.find(candidates[which]);
-      const std::size_t count = found == of.counts.end() ? 0 : found->second;
+      const auto found = loads.counts.find(candidates[which]);
+      const std::size_t count = found == loads.counts.end() ? 0 : found->second;
       if (count < least) {
         least = count;
         best = which;
       }
       if (least == 0) break;
     }
-    of.next = best + 1;
-    ++of.counts[candidates[best]];
+    loads.next = best + 1;
+    ++loads.counts[candidates[best]];
     return best;
   });
 }
 
 void load_table::give_back(const any_ref& ref) {
-  state_.with([&](state& of) {
-    const auto found = of.counts.find(ref);
-    if (found != of.counts.end() && --found->second == 0) of.counts.erase(found);
+  state_.with([&](state& loads) {
+    const auto found = loads.counts.find(ref);
+    if (found != loads.counts.end() && --found->second == 0) loads.counts.erase(found);
   });
 }
 
 std::size_t load_table::in_flight(const any_ref& ref) const {
-  return state_.with([&](const state& of) {
-    const auto found = of.counts.find(ref);
-    return found == of.counts.end() ? 0 : found->second;
+  return state_.with([&](const state& loads) {
+    const auto found = loads.counts.find(ref);
+    return found == loads.counts.end() ? 0 : found->second;
   });
 }
 
 std::size_t load_table::size() const {
-  return state_.with([](const state& of) { return of.counts.size(); });
+  return state_.with([](const state& loads) { return loads.counts.size(); });
 }
 
 }  // namespace muster::receptionist

@@ -10,14 +10,15 @@
 
 namespace muster::receptionist {
 
-/// A number that ranks one actor for one key: the same on every node for the same actor, and unrelated between keys.
+/// Returns the rank of an actor for a key in rendezvous hashing. Every node computes the same rank. The ranks for
+/// different keys are independent.
 [[nodiscard]] std::uint64_t rendezvous_rank(std::uint64_t key_hash, const actor_address& of) noexcept;
 
-/// Counts the messages in flight to each actor. Any thread.
+/// Counts the messages in flight to each actor. Any thread may use it.
 class load_table {
  public:
-  /// Returns the index of the least loaded candidate and increments its count. Ties go round robin. `candidates` must
-  /// not be empty.
+  /// Returns the index of the least loaded candidate and increments its count. Ties are broken round robin.
+  /// `candidates` must not be empty.
   [[nodiscard]] std::size_t take_least(std::span<const any_ref> candidates);
   void give_back(const any_ref& ref);
   [[nodiscard]] std::size_t in_flight(const any_ref& ref) const;

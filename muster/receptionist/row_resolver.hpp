@@ -24,10 +24,10 @@ struct counters {
   std::uint64_t listings_told{0};         ///< answers and notifications
   std::uint64_t mismatched_types{0};      ///< distinct combinations of key, requested type and registered type
   std::uint64_t messages_without_use{0};  ///< `find` or `subscribe` with a null ref
-  std::uint64_t failures{0};              ///< exceptions while a message was handled: each is an error in the log
+  std::uint64_t failures{0};              ///< exceptions while handling a message; each is logged as an error
 };
 
-/// Connects listings to their actor system: resolves rows to actors, and logs type mismatches. Any thread.
+/// Connects listings to their actor system: resolves rows to actors, and logs type mismatches. Any thread may use it.
 class row_resolver {
  public:
   explicit row_resolver(std::shared_ptr<actor_kernel::kernel_state> system) noexcept;
@@ -37,7 +37,7 @@ class row_resolver {
 
   [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& system() const noexcept { return system_; }
   [[nodiscard]] actor_address address_of(const row& which) const;
-  /// The actor of a row of this node, or null if it has stopped.
+  /// Returns the local actor that the row names, or null if that actor has stopped.
   [[nodiscard]] actor_kernel::endpoint_ptr find_own(const row& which) const;
 
   /// Records a registration whose type differs from the requested one. Logs once for each combination of key and types.

@@ -25,7 +25,7 @@ class any_key {
 
   [[nodiscard]] std::string_view id() const noexcept { return id_.view(); }
   [[nodiscard]] const gossip::shared_text& text() const noexcept { return id_; }
-  /// The same on all nodes.
+  /// The hash is the same on all nodes.
   [[nodiscard]] std::uint64_t hash() const noexcept { return hash_; }
 
   friend bool operator==(const any_key& a, const any_key& b) noexcept { return a.hash_ == b.hash_ && a.id_ == b.id_; }
@@ -41,8 +41,8 @@ class any_key {
 ///
 ///     inline const muster::service_key<api_message> api_key{"api-service"};
 ///
-/// Keys with equal ids are the same key. If their message types differ, each sees only the registrations with its own
-/// `message_name<T>`. Defining a key also enables the program to decode T from other nodes (message/inbound.hpp).
+/// Keys with equal ids are the same key. If their message types differ, each key finds only the registrations with its
+/// own `message_name<T>`. Defining a key also enables the program to decode T from other nodes (message/inbound.hpp).
 template <typename T>
 class service_key : public any_key {
  public:

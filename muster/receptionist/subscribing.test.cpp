@@ -20,7 +20,7 @@ class subscribing : public ::testing::Test {
   actor_ref<api_message> spawn(const std::string& name) {
     return t_.system.spawn<api_message>(name, [](const api_message&) {});
   }
-  /// One line for each listing that the subscriber has got since the last call.
+  /// Returns the paths in each listing that the subscriber has received since the last call.
   std::vector<paths> heard() {
     std::vector<paths> out;
     for (const auto& one : subscriber_.take()) out.push_back(shown(std::get<listing<api_message>>(one).refs));
@@ -71,7 +71,7 @@ TEST_F(subscribing, makes_one_listing_of_the_changes_of_a_turn) {
   EXPECT_EQ(all[0].size(), 50U);
 }
 
-TEST_F(subscribing, makes_none_when_a_registration_came_and_went) {
+TEST_F(subscribing, sends_no_listing_when_a_registration_is_added_and_removed_in_one_turn) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   t_.run();
   (void)heard();
@@ -95,7 +95,7 @@ TEST_F(subscribing, and_registering_at_the_same_instant_notifies) {
   }
 }
 
-TEST_F(subscribing, again_takes_no_second_place_and_brings_the_current_listing_again) {
+TEST_F(subscribing, again_counts_once_and_resends_the_current_listing) {
   receptionist_.tell(register_{api_key, spawn("a")});
   for (int i = 0; i < 10; ++i) receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   t_.run();
@@ -150,7 +150,7 @@ TEST_F(subscribing, over_the_total_bound_says_so_unless_the_bound_per_key_is_exc
   EXPECT_EQ(to_string(total.reason), "max_subscribers_total");
 }
 
-TEST_F(subscribing, goes_by_the_id_of_a_key_whatever_its_type) {
+TEST_F(subscribing, uses_only_the_id_of_a_key_and_not_its_type) {
   const auto others = fill(api_key, 3);
   probe<listing<int>> odd{t_.system};
   receptionist_.tell(subscribe{service_key<int>{"api-service"}, odd.ref()});
@@ -177,7 +177,7 @@ TEST_F(subscribing, logs_an_error_and_a_dead_letter_if_the_subscriber_cannot_tak
   EXPECT_EQ(letters.messages()[0].to, plain.ref());
 }
 
-TEST_F(subscribing, ends_with_the_subscriber_whose_places_are_free_at_once) {
+TEST_F(subscribing, ends_when_the_subscriber_stops_and_frees_its_slots) {
   auto others = fill(api_key, 2);
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   receptionist_.tell(subscribe{service_key<api_message>{"other"}, subscriber_.ref()});
@@ -219,7 +219,7 @@ TEST_F(subscribing, leaves_no_watch_when_it_ends_or_is_rejected) {
 /// The heap use of this process. It stays constant under sanitizers, which have their own allocator.
 std::size_t bytes_in_use() { return ::mallinfo2().uordblks; }
 
-TEST_F(subscribing, of_10000_that_are_rejected_on_fresh_keys_leaves_memory_flat) {
+TEST_F(subscribing, uses_no_memory_for_10000_rejected_subscriptions_to_new_keys) {
   const auto full = fill(api_key, 3);
   const auto full_too = fill(service_key<api_message>{"other"}, 2);
   std::size_t rejections = 0;
@@ -235,13 +235,13 @@ TEST_F(subscribing, of_10000_that_are_rejected_on_fresh_keys_leaves_memory_flat)
     receptionist_.tell(subscribe{service_key<api_message>{"fresh-" + std::to_string(i)}, rejected[i]});
     t_.run();
   }
-  EXPECT_LT(bytes_in_use(), before + 10 * rejected.size()) << "they live on; kept of each is less than a pointer to it";
+  EXPECT_LT(bytes_in_use(), before + 10 * rejected.size()) << "a rejected subscriber must leave no memory behind";
   EXPECT_EQ(rejections, 10'000U);
   t_.system.stop(full[0]->ref());
   t_.run();
   receptionist_.tell(subscribe{service_key<api_message>{"fresh-1"}, subscriber_.ref()});
   t_.run();
-  EXPECT_EQ(heard().size(), 1U) << "a place that is free is given";
+  EXPECT_EQ(heard().size(), 1U) << "a freed slot can be used again";
 }
 
 TEST_F(subscribing, by_a_null_ref_is_a_dead_letter) {
@@ -258,7 +258,7 @@ TEST_F(subscribing, replaces_a_listing_that_still_waits_in_the_mailbox) {
   const auto slow = t_.system.spawn<std::variant<int, listing<api_message>>>(
       "slow", [&, this](std::variant<int, listing<api_message>> message) {
         if (auto* news = std::get_if<listing<api_message>>(&message)) return sizes.push_back(news->refs.size());
-        // While it is busy with this, the others go on.
+        // Run the other actors while this actor is busy with the message.
         for (int i = 0; i < 20; ++i) {
           receptionist_.tell(register_{api_key, spawn("")});
           for (int turns = 0; turns < 10; ++turns) (void)t_.executor->step();
@@ -279,7 +279,7 @@ TEST_F(subscribing, delays_no_other_subscriber_when_it_is_slow) {
   const auto slow = t_.system.spawn<std::variant<int, listing<api_message>>>(
       "slow", [&, this](const std::variant<int, listing<api_message>>& message) {
         if (message.index() != 0) return;
-        // While it is busy with this, the others go on.
+        // Run the other actors while this actor is busy with the message.
         for (int i = 0; i < 3; ++i) {
           receptionist_.tell(register_{api_key, spawn("")});
           t_.run();
@@ -295,7 +295,7 @@ TEST_F(subscribing, delays_no_other_subscriber_when_it_is_slow) {
   EXPECT_EQ(heard_meanwhile, (std::vector<std::size_t>{1, 2, 3}));
 }
 
-TEST_F(subscribing, hears_the_newest_listing_last_even_if_it_also_asks) {
+TEST_F(subscribing, delivers_the_newest_listing_last_even_if_the_subscriber_also_sends_find) {
   std::vector<std::size_t> sizes;
   const auto both = t_.system.spawn<std::variant<int, listing<api_message>>>(
       "both", [&, this](std::variant<int, listing<api_message>> message) {

@@ -36,7 +36,7 @@ class fake_directory final : public directory {
   void attach(std::function<void(directory_news)> tell) override { tell_ = std::move(tell); }
   void detach() override { tell_ = nullptr; }
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry) override {
-    if (refuses) return fail(errc::limit_exceeded, "as many registrations as may be");
+    if (refuses) return fail(errc::limit_exceeded, "too many registrations");
     log.push_back("add " + std::string{key.view()} + " " + std::string{entry.path.view()});
     return {};
   }
@@ -45,7 +45,7 @@ class fake_directory final : public directory {
   }
   void commit() override {
     log.push_back("commit");
-    if (fails) throw std::runtime_error{"as told"};
+    if (fails) throw std::runtime_error{"simulated failure"};
   }
 
   void tell(directory_news news) const { tell_(std::move(news)); }
@@ -70,11 +70,11 @@ class fake_directory final : public directory {
   std::function<void(directory_news)> tell_;
 };
 
-/// Paths of refs, with the node before those of other nodes.
+/// Returns the paths of the refs. The path of a remote ref is prefixed with the name of its node.
 template <typename T>
 [[nodiscard]] std::vector<std::string> shown(const ref_list<T>& refs) {
   std::vector<std::string> out;
-  for (const auto& one : refs) out.push_back((one.is_remote() ? one.address().node.name : "") + one.path());
+  for (const auto& listed : refs) out.push_back((listed.is_remote() ? listed.address().node.name : "") + listed.path());
   return out;
 }
 

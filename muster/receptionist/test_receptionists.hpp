@@ -26,18 +26,18 @@ struct word {
 };
 inline const service_key<word> word_key{"words"};
 
-/// A cluster whose nodes have receptionists, each with a subscriber to `word_key` that keeps all it is told.
+/// A cluster whose nodes have receptionists, each with a subscriber to `word_key` that records all its listings.
 class receptionists {
  public:
   explicit receptionists(std::uint64_t seed = 1) : c{seed} { c.codecs = muster::message::inbound_messages(); }
 
-  /// A process that joins by these seeds, and its receptionist.
+  /// Starts a process that joins through these seeds, and starts its receptionist.
   void start(const std::string& name, const std::vector<std::string>& seeds = {}, const options& limits = {}) {
     forget(name);
     c.start(name, seeds);
     open(name, limits);
   }
-  /// For a process that runs already.
+  /// Starts the receptionist and the subscriber of a process that is already running.
   void open(const std::string& name, const options& limits = {}) {
     handles_.insert_or_assign(name, receptionist::start(c.system(name), c.at(name).handle, limits));
     subscribers_.insert_or_assign(name, std::make_unique<probe<listing<word>>>(c.system(name)));
@@ -57,7 +57,7 @@ class receptionists {
   [[nodiscard]] probe<listing<word>>& subscriber(const std::string& name) { return *subscribers_.at(name); }
   /// The listings that the node's subscriber received since the last call.
   [[nodiscard]] std::vector<listing<word>> told(const std::string& name) {
-    (void)c.executor->run();  // its turn may still wait
+    (void)c.executor->run();  // the subscriber may not have had its turn yet
     return subscriber(name).take();
   }
 
@@ -81,9 +81,9 @@ class receptionists {
                 .first->second;
   }
   probe<word>& add(const std::string& on, const std::string& name) {
-    probe<word>& one = actor(on, name);
-    at(on).tell(register_{word_key, one.ref()});
-    return one;
+    probe<word>& spawned = actor(on, name);
+    at(on).tell(register_{word_key, spawned.ref()});
+    return spawned;
   }
 
   /// The longest time for one frame to be sent and handled.

@@ -15,7 +15,7 @@
 
 namespace muster::receptionist {
 
-/// The rows of a roster whose actors take messages of type T, as refs.
+/// The refs to those actors of a roster that accept messages of type T.
 template <typename T>
 class typed_rows final : public roster_view {
  public:
@@ -25,20 +25,20 @@ class typed_rows final : public roster_view {
 
   /// Logs type mismatches without building refs or visiting every row.
   static void note_left_out(const roster& rows) {
-    left_out of{rows};
-    rows.for_each_type([&](const row& one) {
-      if (!has_type(one)) of.note(one);
+    left_out mismatches{rows};
+    rows.for_each_type([&](const row& listed) {
+      if (!has_type(listed)) mismatches.note(listed);
     });
   }
 
   explicit typed_rows(const roster& rows) : roster_view{&kind} {
     all_.reserve(rows.size());
     const bool some_unreachable = rows.unreachable() != nullptr;
-    left_out of{rows};
-    rows.for_each([&](const row& one) {
-      actor_ref<T> ref = has_type(one) ? ref_of(one) : actor_ref<T>{};
-      if (!ref) return of.note(one);
-      if (some_unreachable && rows.is_reachable(one)) reachable_.push_back(ref);
+    left_out mismatches{rows};
+    rows.for_each([&](const row& listed) {
+      actor_ref<T> ref = has_type(listed) ? ref_of(listed) : actor_ref<T>{};
+      if (!ref) return mismatches.note(listed);
+      if (some_unreachable && rows.is_reachable(listed)) reachable_.push_back(ref);
       all_.push_back(std::move(ref));
     });
     all_reachable_ = !some_unreachable || reachable_.size() == all_.size();
@@ -49,16 +49,16 @@ class typed_rows final : public roster_view {
   [[nodiscard]] std::span<const actor_ref<T>> reachable() const noexcept { return all_reachable_ ? all_ : reachable_; }
 
  private:
-  static constexpr char kind{0};  // its address stands for T
+  static constexpr char kind{0};  // its address identifies the type T
 
   /// Reports rows that a listing of T leaves out. Adjacent rows of one type are reported once.
   class left_out {
    public:
     explicit left_out(const roster& of) noexcept : of_{of} {}
-    void note(const row& one) {
-      if (last_ != nullptr && last_->type == one.type) return;
-      last_ = &one;
-      one.origin->resolver->note_mismatch(of_.key(), actor_kernel::type_of<T>.in_log, one);
+    void note(const row& listed) {
+      if (last_ != nullptr && last_->type == listed.type) return;
+      last_ = &listed;
+      listed.origin->resolver->note_mismatch(of_.key(), actor_kernel::type_of<T>.in_log, listed);
     }
 
    private:
@@ -66,21 +66,23 @@ class typed_rows final : public roster_view {
     const row* last_{nullptr};
   };
 
-  /// A type without a name is known in its own process only.
-  [[nodiscard]] static bool has_type(const row& one) noexcept {
-    return one.type.view() == message_name<T> && (one.origin->is_own || !one.type.empty());
+  /// True if the row has the type T. An unnamed type matches only in rows of this node.
+  [[nodiscard]] static bool has_type(const row& listed) noexcept {
+    return listed.type.view() == message_name<T> && (listed.origin->is_own || !listed.type.empty());
   }
 
   /// Returns null if a local actor does not accept T, although the type names match.
-  [[nodiscard]] static actor_ref<T> ref_of(const row& one) {
+  [[nodiscard]] static actor_ref<T> ref_of(const row& listed) {
     using namespace actor_kernel;
-    const auto& system = one.origin->resolver->system();
-    if (!one.origin->is_own) return muster::message::remote_ref_of<T>(system, one.origin->resolver->address_of(one));
-    if (const endpoint_ptr found = one.origin->resolver->find_own(one)) {
+    const auto& system = listed.origin->resolver->system();
+    if (!listed.origin->is_own) {
+      return muster::message::remote_ref_of<T>(system, listed.origin->resolver->address_of(listed));
+    }
+    if (const endpoint_ptr found = listed.origin->resolver->find_own(listed)) {
       const auto accept_message = acceptor_of<T>(*found);
       return accept_message ? refs::typed<T>(found, accept_message) : actor_ref<T>{};
     }
-    return refs::typed<T>(endpoint_ptr{new departed<T>{system, one.origin->resolver->address_of(one)}},
+    return refs::typed<T>(endpoint_ptr{new departed<T>{system, listed.origin->resolver->address_of(listed)}},
                           &departed<T>::template accept<T>);
   }
 
