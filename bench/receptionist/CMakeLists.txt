@@ -1,5 +1,5 @@
-# bin/bench-receptionist: muster's receptionist beside Erlang's pg (./dev bench receptionist). The program is also each
-# of muster's nodes; those of Erlang run pg_peer.erl, which it compiles with erlc when it runs.
+# bin/bench-receptionist: compares Muster's receptionist with Erlang's pg (./dev bench receptionist). The same program
+# also runs as each Muster node. The Erlang nodes run pg_peer.erl, which the program compiles with erlc at run time.
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_executable(bench-receptionist EXCLUDE_FROM_ALL ${sources})
 add_dependencies(benchmarks bench-receptionist)

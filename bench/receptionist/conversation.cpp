@@ -46,7 +46,7 @@ void conversation::say(std::string_view line) {
   for (std::size_t done = 0; done < all.size();) {
     const auto written = ::write(pipes_.to_child[1], all.data() + done, all.size() - done);
     if (written < 0 && errno == EINTR) continue;
-    if (written < 0) throw_error("takes no more commands");
+    if (written < 0) throw_error("accepts no more commands");
     done += static_cast<std::size_t>(written);
   }
 }

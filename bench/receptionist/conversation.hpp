@@ -11,8 +11,8 @@
 
 namespace muster::bench {
 
-/// A child process that answers each command line with one line: "ok" and numbers, or "error" and a reason. An error is
-/// thrown as an exception.
+/// A child process that answers each command line with one line: "ok" and numbers, or "error" and a reason. An "error"
+/// answer is thrown as an exception.
 class conversation {
  public:
   conversation(std::string name, const std::vector<std::string>& command, const std::filesystem::path& log);
@@ -33,7 +33,7 @@ class conversation {
   [[nodiscard]] process& child() noexcept { return process_; }
 
  private:
-  /// The constructor closes the child's ends after starting it.
+  /// The constructor of `conversation` closes the child's ends of the pipes after it has started the child.
   struct pipes {
     pipes();
     int to_child[2] = {-1, -1};

@@ -24,7 +24,7 @@ inline void poll_until(const std::function<bool()>& condition) {
   }
 }
 
-/// A cluster in this process, over loopback. Its actors count their messages together.
+/// A cluster in this process, over loopback. Its actors count their messages in one shared counter.
 struct counting_cluster {
   explicit counting_cluster(std::size_t size) {
     std::vector<std::string> seeds;
@@ -66,7 +66,7 @@ struct counting_cluster {
     env.rows.push_back(std::move(line));
   }
 
-  /// The frames with messages for actors that all nodes have sent.
+  /// Returns the number of frames with actor messages, summed over all sending nodes.
   [[nodiscard]] std::uint64_t message_frames() const {
     std::uint64_t sum = 0;
     for (const muster_node& member : nodes) {

@@ -12,7 +12,7 @@ void offer_clock(muster_node& node);
 struct message_times {
   std::int64_t first_ns{0};       ///< one way, for a message sent as soon as a listing shows the actor
   std::int64_t later_ns{0};       ///< one way, the median of later messages
-  std::int64_t round_trip_ns{0};  ///< the median of later messages
+  std::int64_t round_trip_ns{0};  ///< there and back, the median of later messages
 };
 
 /// Sends messages to the actor of `offer_clock` on another node, one at a time. Throws if one is lost.

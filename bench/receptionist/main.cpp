@@ -1,5 +1,5 @@
-// ./dev bench receptionist: muster's receptionist beside Erlang's pg, in one run on one machine. This program starts
-// all nodes. With --peer it is a muster node itself; pg_peer.erl is the Erlang node.
+// ./dev bench receptionist: compares Muster's receptionist with Erlang's pg, in one run on one machine. This program
+// starts all nodes. With --peer it is a muster node itself; pg_peer.erl is the Erlang node.
 #include <signal.h>
 
 #include <algorithm>
@@ -25,18 +25,18 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"one-change", "register -> listing at a remote subscriber, one change at a time", measure_one_change},
       {"many-changes", "100,000 registrations under different keys -> all visible at a remote node",
        measure_many_changes},
-      {"first-message", "a newcomer's first message, beside a known peer's", measure_first_message},
+      {"first-message", "a newcomer's first message, compared with a known peer's", measure_first_message},
       {"reads", "lookup and find of a key with 100 remote members", measure_reads},
       {"throughput", "register and deregister on one node, acknowledged", measure_throughput},
       {"loss", "kill -9 of a node with 10 and 200,000 registrations", measure_loss},
       {"idle", "traffic of an idle node with 1,000 and 100,000 registrations", measure_idle_traffic},
-      {"memory", "memory a registration, local and remote", measure_memory},
-      {"messages", "tell and ping-pong within a process, beside a bare post to a strand", measure_messages},
-      {"path-router", "a message through a path router, beside one by its ref", measure_path_router},
+      {"memory", "memory per registration, local and remote", measure_memory},
+      {"messages", "tell and ping-pong within a process, compared with a post to a strand", measure_messages},
+      {"path-router", "a message through a path router, compared with a direct ref", measure_path_router},
       {"topic", "the frames of a message to 1,000 subscribers on four nodes", measure_topic},
-      {"entities", "the memory of an entity; a message to one, beside one by a ref", measure_entities},
+      {"entities", "memory per entity; a message to an entity, compared with a direct ref", measure_entities},
       {"singleton", "kill -9 of a singleton's node -> it answers again", measure_singleton},
-      {"turns", "the longest turn while a node comes or goes with 200,000 registrations", measure_turns},
+      {"turns", "the longest turn while a node joins or leaves with 200,000 registrations", measure_turns},
   };
   return all;
 }
@@ -57,7 +57,7 @@ struct arguments {
 };
 
 std::optional<int> read(int argc, char** argv, arguments& into) {
-  CLI::App app{"Measures muster's receptionist beside Erlang's pg, interleaved, and prints a table of ratios.",
+  CLI::App app{"Measures Muster's receptionist and Erlang's pg alternately, and prints a table of ratios.",
                "bench-receptionist"};
   const auto is_known = [](const std::string& name) {
     std::string known;
@@ -69,9 +69,9 @@ std::optional<int> read(int argc, char** argv, arguments& into) {
   };
   app.add_option("--only", into.only, "Only these measurements (may be repeated); see --list")
       ->check(CLI::Validator{is_known, "NAME"});
-  app.add_flag("--list", into.lists, "List the measurements and end");
-  app.add_flag("--quick", into.quick, "A tenth of the data: to see that everything works");
-  app.add_option("--pairs", into.pairs, "How often each pair is measured")
+  app.add_flag("--list", into.lists, "List the measurements and exit");
+  app.add_flag("--quick", into.quick, "Use a tenth of the data, to check that everything works");
+  app.add_option("--pairs", into.pairs, "How many times each measurement is repeated")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
   app.add_option("--json", into.json,
@@ -79,10 +79,10 @@ std::optional<int> read(int argc, char** argv, arguments& into) {
   app.add_option("--directory", into.directory, "The folder for the nodes' temporary logs")
       ->check(CLI::ExistingDirectory)
       ->capture_default_str();
-  app.add_option("--products", into.products, "Only pg, or only muster")
+  app.add_option("--products", into.products, "Measure only pg, or only muster")
       ->check(CLI::IsMember({"pg", "muster"}))
       ->delimiter(',');
-  app.add_option("--pg-source", into.pg_source, "The program of Erlang's nodes")
+  app.add_option("--pg-source", into.pg_source, "The source file of the Erlang nodes")
       ->check(CLI::ExistingFile)
       ->capture_default_str();
   // Hidden options for child processes.

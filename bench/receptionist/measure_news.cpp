@@ -20,8 +20,8 @@ std::vector<double> p50_and_p99(const std::vector<double>& samples) {
   return {quantile(samples, 0.5), quantile(samples, 0.99)};
 }
 
-// The time from registering on a until the subscriber on b has the listing. Each registration is withdrawn before the
-// next one.
+// The time from registering on node a until the subscriber on node b has the listing. Each registration is withdrawn
+// before the next one.
 std::vector<double> one_change_at_a_time(receptionist_context& env, side contender) {
   peer_group nodes{env, contender};
   auto& a = nodes[0];
@@ -67,7 +67,7 @@ void measure_one_change(receptionist_context& env) {
                     .unit = "µs",
                     .targets = {at_most(1), at_most(3, target::kind::of_constant)}});
   }
-  // The bare transport is a third side here.
+  // The bare transport is measured in turn with pg and Muster, as a baseline.
   interleaved(env.pairs, env.sides.size() + 1, [&](std::size_t n) {
     const bool is_raw = n == env.sides.size();
     const auto samples = is_raw ? raw_one_way(env) : one_change_at_a_time(env, env.sides[n]);
@@ -114,10 +114,10 @@ void measure_many_changes(receptionist_context& env) {
     b.say(fmt::format("await {} 1", last));
     const auto took = a.ask(fmt::format("fill fill- {}", count));
     const auto end = b.read_answer().at(0);
-    // Changes of one node become visible in their order, so the last one stands for all.
+    // Changes of one node become visible in their order, so all are visible when the last one is.
     const auto seen = b.ask(fmt::format("count fill- {}", count)).at(0);
     if (seen != static_cast<std::int64_t>(count)) {
-      throw std::runtime_error{fmt::format("{}: the last key was there before {} others", to_text(contender),
+      throw std::runtime_error{fmt::format("{}: the last key was visible before {} others", to_text(contender),
                                            static_cast<std::int64_t>(count) - seen)};
     }
     return std::vector{static_cast<double>(end - took.at(0)) / per_ms,

@@ -26,7 +26,8 @@ struct by_key {
   void tell(work item) const { carts.tell("4711", item); }
 };
 
-/// All nodes but the first are hosts. Returns the handle of the first when it knows them all.
+/// Makes every node except the first a host of entities. Returns the first node's handle once that node knows all
+/// hosts.
 entities<work> start_carts(counting_cluster& group) {
   for (std::size_t i = 1; i < group.nodes.size(); ++i) {
     entities<work>{group.nodes[i].system(), group.nodes[i].node(), "cart"}.host<counting_entity>(&group.received);
@@ -65,7 +66,7 @@ double failover_ms(receptionist_context& env, bool keep_majority) {
   peer_group nodes{env, side::muster, 3,
                    keep_majority ? std::vector<std::string>{"--keep-majority"} : std::vector<std::string>{}};
   for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i].ask("host");
-  // tidy: allow, because members count as new for this time, and nothing reports its end
+  // tidy: allow, because members count as new during `majority_delay`, and no event reports the end of that delay
   if (keep_majority) std::this_thread::sleep_for(muster_node_options::majority_delay);
   nodes[2].ask("singleton a");
   const auto begin = now_ns();

@@ -16,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Bytes per second (one gossip interval): of all frames, and of gossip alone.
+// Returns the bytes sent per second, which is one gossip interval: first for all frames, then for gossip alone.
 std::vector<double> traffic_of(conversation& node, std::chrono::seconds window) {
   const auto before = node.ask("traffic");
   std::this_thread::sleep_for(window);  // tidy: allow, because idle traffic is measured
@@ -86,7 +86,7 @@ void measure_memory(receptionist_context& env) {
       peer_group nodes{env, contender};
       auto& a = nodes[0];
       auto& b = nodes[1];
-      // Not counted: the actors themselves.
+      // Spawn the actors first, so that their own memory is not counted.
       if (has_own_actor) a.ask(fmt::format("spawn {}", count));
       const auto a_before = memory_of(a);
       const auto b_before = memory_of(b);

@@ -1,5 +1,5 @@
-// The longest turn while a node with many registrations joins or leaves. Drives the sans-IO objects directly, as their
-// actors do.
+// Measures the longest turn while a node with many registrations joins or leaves. It calls the sans-IO objects
+// directly, in the same way as their actors do.
 #include <algorithm>
 #include <chrono>
 #include <iterator>
@@ -99,9 +99,9 @@ std::vector<double> turns_of_gossip(std::size_t count) {
     now += std::chrono::seconds{1};
     left->handle_tick(now);
     gone->handle_tick(now);
-    for (bool goes_on = true; goes_on;) {
-      const bool said = deliver(*left, *gone);
-      goes_on = deliver(*gone, *left) || said;
+    for (bool has_traffic = true; has_traffic;) {
+      const bool has_sent = deliver(*left, *gone);
+      has_traffic = deliver(*gone, *left) || has_sent;
     }
   }
   longest forgetting;

@@ -17,11 +17,11 @@ struct work {
   std::uint64_t number{0};
 };
 
-/// The words after `--peer` on the command line.
+/// The command-line options of a node that is started with `--peer`.
 struct muster_node_options {
   std::string name;
-  std::string listen;              ///< empty: this node alone, without a cluster
-  std::vector<std::string> seeds;  ///< endpoints of others
+  std::string listen;              ///< if empty, the node runs without a cluster
+  std::vector<std::string> seeds;  ///< endpoints of other nodes
   bool keep_majority{false};
   static constexpr std::chrono::seconds majority_delay{2};
 };

@@ -257,7 +257,7 @@ muster_peer::numbers muster_peer::lookup(const std::string& key, std::size_t cou
   const auto begin = now_ns();
   for (std::size_t i = 0; i < count; ++i) {
     if (node_.services().lookup(service).refs.size() != size) {
-      throw std::runtime_error{"the listing has changed meanwhile"};
+      throw std::runtime_error{"the listing changed during the lookups"};
     }
   }
   return {now_ns() - begin, static_cast<std::int64_t>(size)};

@@ -13,14 +13,14 @@
 
 namespace muster::bench {
 
-/// A muster node that the measurements control. Its commands, which pg_peer.erl has too:
+/// A muster node that the measurements control. It accepts these commands, as does pg_peer.erl:
 ///
 ///     members N          waits for N members
 ///     spawn N            starts N actors for the commands below
 ///     follow KEY         subscribes
 ///     await KEY N        waits for a listing with N actors; returns its arrival time
 ///     register KEY       registers the first actor and waits for the acknowledgement; returns the start time
-///     deregister KEY     the reverse
+///     deregister KEY     like register, but deregisters the actor
 ///     fill PREFIX N      registers the actors in turn under N keys of 16 characters; returns start and end times
 ///     crowd KEY          registers all actors under one key
 ///     count PREFIX N     returns how many of these keys have an actor
@@ -71,7 +71,7 @@ class muster_peer {
   actor_ref<name_request> singleton_;
 };
 
-/// Answers standard input until it ends.
+/// Answers the commands on standard input until the input ends.
 int serve_as_muster_peer(const muster_node_options& settings);
 
 }  // namespace muster::bench

@@ -1,9 +1,9 @@
-%% One node with Erlang's pg, as bench-receptionist drives it: a command a line on standard input, and for each exactly
-%% one line on standard output, "ok NUMBER..." or "error WHAT". muster_peer.cpp takes the same commands, and says what
-%% each of them means; this file implements them with pg.
+%% One node with Erlang's pg, controlled by bench-receptionist. It reads one command per line from standard input. For
+%% each command it writes one line to standard output: "ok NUMBER..." or "error REASON". muster_peer.hpp describes the
+%% commands; this file implements them with pg.
 %%
-%% Times are os:perf_counter/1, which on Linux is CLOCK_MONOTONIC: the clock of std::chrono::steady_clock, so that a
-%% time of this process may be compared with one of another.
+%% Times come from os:perf_counter/1, which is CLOCK_MONOTONIC on Linux. std::chrono::steady_clock uses the same clock,
+%% so times from different processes can be compared.
 %%
 %%   erl -noinput -name a@127.0.0.1 -setcookie COOKIE -pa DIR -s pg_peer main -extra OTHER...
 -module(pg_peer).
@@ -39,7 +39,7 @@ serve(Input, State) ->
 text({error, Why}) -> io_lib:format("error ~0p", [Why]);
 text(Numbers) -> ["ok" | [[$\s, integer_to_binary(N)] || N <- Numbers]].
 
-%% A number, or a name.
+%% Converts a word to an integer if it is a number.
 word(Word) ->
     try binary_to_integer(Word) catch error:badarg -> Word end.
 
@@ -112,7 +112,7 @@ do([<<"heap">>], State) ->
 spawn_actors(Count) ->
     list_to_tuple([spawn(fun() -> receive stop -> ok end end) || _ <- lists:seq(1, Count)]).
 
-%% 16 characters: the prefix, and a number with zeroes before it.
+%% A key has 16 characters: the prefix, then the number with leading zeros.
 key(Prefix, Number) ->
     Digits = integer_to_binary(Number),
     Zeroes = binary:copy(<<"0">>, 16 - byte_size(Prefix) - byte_size(Digits)),
@@ -124,7 +124,7 @@ until(Condition) ->
         false -> timer:sleep(?POLL_MS), until(Condition)
     end.
 
-%% Runs in a new process with a fresh heap. Returns the time in nanoseconds.
+%% Runs the function in a new process with a fresh heap. Returns the time in nanoseconds.
 apart(Function) ->
     Self = self(),
     Process = spawn_link(fun() ->
@@ -168,7 +168,8 @@ await(Key, Size, State) ->
     State#state.follower ! {await, self(), Key, Size},
     receive {reached, Key, Time} -> Time end.
 
-%% Known: the size of each key and its time. Asked: the processes that wait for a size.
+%% Known maps each key to its member count and the time of its last change. Asked lists the processes that wait for a
+%% count.
 follow(Keys, Known, Asked) ->
     receive
         {follow, Key} ->

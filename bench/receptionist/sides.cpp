@@ -23,7 +23,7 @@ std::filesystem::path compile(work_directory& folder, const std::filesystem::pat
   auto into = folder.make("pg");
   const auto command =
       fmt::format("erlc -o '{}' '{}' >'{}' 2>&1", into.string(), source.string(), (into / "log").string());
-  if (std::system(command.c_str()) != 0) {  // NOLINT(concurrency-mt-unsafe): there is one thread yet
+  if (std::system(command.c_str()) != 0) {  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
     throw std::runtime_error{
         fmt::format("{} does not compile (see {}/log); is erlang-base installed?", source.string(), into.string())};
   }

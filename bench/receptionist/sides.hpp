@@ -43,7 +43,7 @@ class pg_environment {
 struct receptionist_context {
   int pairs = 5;
   bool quick = false;
-  std::string own;  ///< this program: it is muster's peer, too
+  std::string own;  ///< the path of this program, which also runs as each Muster node
   std::vector<side> sides{side::pg, side::muster};
   std::filesystem::path pg_source;
   work_directory& folder;
@@ -61,7 +61,7 @@ class peer_group {
 
   [[nodiscard]] conversation& operator[](std::size_t number) { return nodes_[number]; }
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
-  /// Starts one more node of muster, whose only seed is a. Does not wait until it has joined.
+  /// Starts one more Muster node, whose only seed is node a. Does not wait until it has joined.
   [[nodiscard]] conversation& add_newcomer(receptionist_context& env);
 
  private:
@@ -69,7 +69,7 @@ class peer_group {
   std::string first_address_;
 };
 
-/// Fills the rows with samples from each side, in alternating order.
+/// Fills the rows with samples from each side (pg and Muster), in alternating order.
 void measure_in_turns(receptionist_context& env, std::vector<row> rows,
                       const std::function<std::vector<double>(side)>& sample);
 
