@@ -16,12 +16,13 @@ struct account {
   gid_t group{};
 };
 
-/// The account that a server with this `user` must switch to; nothing if it runs under the node's own. Under root, an
-/// empty `user` means `nobody`. Blocks while the name service is asked. `invalid_argument` if there is no such account,
-/// `permission_denied` if the node cannot or may not use it.
+/// Returns the account that a server with this `user` must switch to, or nothing if the server runs under the node's
+/// account. If the node runs as root, an empty `user` means `nobody`. The call blocks while it queries the name
+/// service. It fails with `invalid_argument` if there is no such account, and with `permission_denied` if the node
+/// cannot or may not use the account.
 [[nodiscard]] result<std::optional<account>> account_for(const std::string& user, bool allows_root);
 
-/// The groups that initgroups(3) would set. Blocks while the name service is asked.
+/// The groups that initgroups(3) would set. The call blocks while it queries the name service.
 [[nodiscard]] std::vector<gid_t> groups_of(const account& member);
 
 }  // namespace muster::os

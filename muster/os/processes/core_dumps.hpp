@@ -6,8 +6,9 @@
 
 namespace muster::os {
 
-/// When a thread, or a child that shares the memory, switches its user, the kernel makes the process undumpable. The
-/// last of these objects to end gives the process its core dumps back.
+/// When a thread, or a child that shares the memory, switches its user, the kernel makes the process undumpable. Keep
+/// one of these objects alive during such a switch. When the last one is destroyed, it enables core dumps again if they
+/// were enabled before.
 class core_dumps_restored {
  public:
   core_dumps_restored() {

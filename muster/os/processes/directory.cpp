@@ -57,7 +57,7 @@ tl::unexpected<error> directory::failure(std::string_view verb, std::string_view
 }
 
 result<std::vector<std::string>> directory::names() const {
-  // Each listing needs a position of its own in the directory.
+  // Open the directory again, because each listing needs its own read position.
   const int again = ::openat(fd(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (again < 0) return failure("list", "");
   const std::unique_ptr<DIR, int (*)(DIR*)> listing{::fdopendir(again), &::closedir};

@@ -12,11 +12,11 @@
 
 namespace muster::os {
 
-/// Refuses a name that is not exactly one step of a path, such as `..` or `a/b`.
+/// Refuses a name that is not exactly one component of a path, such as `..` or `a/b`.
 [[nodiscard]] result<void> check_file_name(const std::string& name);
 
-/// An open directory. No operation follows a symbolic link in it, so a root node can work in a directory that a server
-/// may change at any time. Names must have passed `check_file_name`. Any thread may use it.
+/// An open directory. No operation follows a symbolic link in it, so a node that runs as root can work in a directory
+/// that a server may change at any time. Names must have passed `check_file_name`. Any thread may use it.
 class directory {
  public:
   /// Servers under other accounts must be able to reach their files, whatever the node's umask is.
@@ -27,27 +27,28 @@ class directory {
   [[nodiscard]] static result<directory> open(const std::filesystem::path& location, mode_t mode = open_to_all);
 
   [[nodiscard]] int fd() const { return fd_.get(); }
-  /// Absolute.
+  /// The absolute path.
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] std::string path_of(std::string_view name) const;
 
   [[nodiscard]] result<std::vector<std::string>> names() const;
-  /// Opens a subdirectory. `not_found` if nothing has the name.
+  /// Opens a subdirectory. Fails with `not_found` if no entry has this name.
   [[nodiscard]] result<directory> child(const std::string& name) const;
-  /// Makes a subdirectory, unless something has the name.
+  /// Makes a subdirectory, unless an entry with this name exists.
   [[nodiscard]] result<void> make(const std::string& name, const std::optional<account>& owner) const;
-  /// `make`, then `child`.
+  /// Makes the subdirectory if necessary, and opens it.
   [[nodiscard]] result<directory> made_child(const std::string& name, const std::optional<account>& owner) const;
 
   /// Opens a file with these flags of open(2), without waiting if it is a pipe. Sets `errno` if it fails.
   [[nodiscard]] file_descriptor file(const std::string& name, int flags) const;
   /// The first bytes of a file; empty if it cannot be read.
   [[nodiscard]] std::string read(const std::string& name, std::size_t bytes_max) const;
-  /// Replaces a file atomically, unless it has this content. Does not wait for the disk. One caller at a time.
+  /// Replaces a file atomically, unless it already has this content. Does not sync to disk. Only one thread at a time
+  /// may write in a directory.
   [[nodiscard]] result<void> write(const std::string& name, std::string_view content,
                                    const std::optional<account>& owner) const;
 
-  /// The error for the present `errno`: "cannot <verb> '<path>': <reason>".
+  /// Builds the error for the current `errno`: "cannot <verb> '<path>': <reason>".
   [[nodiscard]] tl::unexpected<error> failure(std::string_view verb, std::string_view name) const;
 
  private:

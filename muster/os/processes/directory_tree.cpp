@@ -9,7 +9,7 @@
 namespace muster::os {
 namespace {
 
-/// Each level takes an open file and some stack.
+/// The depth is limited because each level needs a file descriptor and stack space.
 constexpr int levels_max = 256;
 
 result<std::vector<std::string>> names_at_level(const directory& here, int level) {

@@ -7,13 +7,15 @@
 
 namespace muster::os {
 
-/// Deletes a file, or a directory with its content. Follows no link and enters no mounted file system. A missing name
-/// is no error. After a failure it deletes the rest; once `is_cancelled` is set, it fails soon.
+/// Deletes a file, or a directory with its content. It does not follow symbolic links or enter mounted file systems. A
+/// missing name is not an error. If one entry cannot be deleted, it still deletes the others. It stops with an error
+/// soon after `is_cancelled` is set.
 [[nodiscard]] result<void> remove_tree(const directory& parent, const std::string& name,
                                        const std::atomic<bool>& is_cancelled);
 
-/// Gives a directory with its content to `owner`, unless the directory has this owner already. Follows no link. The
-/// directory itself changes last, so the next call completes an interrupted one.
+/// Changes the owner of a directory and its content to `owner`, unless the directory already has this owner. It does
+/// not follow symbolic links. The directory itself changes last, so the next call completes the work of an interrupted
+/// call.
 [[nodiscard]] result<void> hand_over_tree(const directory& top, const account& owner);
 
 }  // namespace muster::os

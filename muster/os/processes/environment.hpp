@@ -12,7 +12,7 @@ namespace muster::os {
 /// The variables of a process's environment, as a value.
 class environment {
  public:
-  /// This process's variables, except for those by which a service manager talks to this process alone.
+  /// This process's variables, except those that a service manager sets for this process only, such as NOTIFY_SOCKET.
   [[nodiscard]] static environment inherited();
 
   /// A copy with changes: `NAME=value` sets a variable, and `NAME` alone removes it. `$NAME` and `${NAME}` in a value

@@ -20,7 +20,7 @@ using node_protocol::file_position;
 constexpr std::uint64_t preceding_bytes_max = 256;
 constexpr std::uint64_t scan_block_bytes = 65536;
 
-/// Whether the text is only the beginning of a character. The writer may still add the rest.
+/// True if the text is only the beginning of a UTF-8 character. The writer may still add the rest.
 bool is_unfinished_character(std::string_view text) {
   const auto leading_ones = [](char byte) { return std::countl_one(static_cast<unsigned char>(byte)); };
   const int length = leading_ones(text.front());
@@ -82,12 +82,13 @@ class text_file {
     return position_at(0);
   }
 
-  /// Reads from the position, or from the beginning if this file does not have it.
+  /// Reads from the position, or from the beginning if the file was truncated or replaced since then.
   [[nodiscard]] result<file_chunk> read_on(const file_position& from, std::uint32_t room) const {
     const auto present = position_at(std::min(from.offset, size_));
     if (!present) return fail(present.error());
-    const bool goes_on = present->file == from.file && from.offset <= size_ && present->preceding == from.preceding;
-    const std::uint64_t offset = goes_on ? from.offset : 0;
+    const bool is_same_content =
+        present->file == from.file && from.offset <= size_ && present->preceding == from.preceding;
+    const std::uint64_t offset = is_same_content ? from.offset : 0;
     auto text = read(offset, std::min<std::uint64_t>(room, size_ - offset));
     if (!text) return fail(text.error());
     const bool is_full = fit_text(*text, room);

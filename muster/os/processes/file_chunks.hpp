@@ -13,7 +13,7 @@ namespace muster::os {
 ///   stem: `app.log.1` or `app-20240101.log` for `app.log`.
 /// - No character is cut in two. Bytes that are not UTF-8 become `?`, because most Ice clients cannot decode them.
 ///
-/// `unavailable` if the file cannot be read or is no regular file.
+/// Fails with `unavailable` if the file cannot be read or is not a regular file.
 [[nodiscard]] result<node_protocol::file_chunk> read_chunk(const std::filesystem::path& path,
                                                            const node_protocol::file_read& wanted);
 

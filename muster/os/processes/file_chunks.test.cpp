@@ -53,7 +53,7 @@ TEST_F(followed_file, begins_with_its_last_lines_of_any_length) {
   for (const auto all : {4, 5, -1}) EXPECT_EQ(last(all), "\n" + wide + "\n\nend\n");
 }
 
-TEST_F(followed_file, has_whole_characters_in_chunks_of_any_size) {
+TEST_F(followed_file, never_splits_a_character_between_chunks) {
   append(path_, "aä€😀\n\n😀😀\xff\xe4 z\n");
   for (auto size = node_protocol::chunk_bytes_min; size < 50; ++size) {
     open(-1);
@@ -86,7 +86,7 @@ TEST_F(followed_file, loses_no_line_in_a_rotation) {
   EXPECT_EQ(rest(), "2\n3\n");
 }
 
-TEST_F(followed_file, fails_while_it_is_deleted_and_goes_on_with_its_successor) {
+TEST_F(followed_file, fails_while_it_is_deleted_and_continues_with_the_new_file) {
   append(path_, "1\n");
   open(0);
   std::filesystem::remove(path_);

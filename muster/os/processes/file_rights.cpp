@@ -16,7 +16,7 @@ bool set_file_rights(uid_t user, gid_t group, const std::vector<gid_t>& groups) 
 #endif
   ::setfsgid(group);
   ::setfsuid(user);
-  // These two report no failure, only the previous id.
+  // setfsgid and setfsuid return the previous id and report no failure, so call them again to check the result.
   return has_groups && static_cast<gid_t>(::setfsgid(group)) == group && static_cast<uid_t>(::setfsuid(user)) == user;
 }
 

@@ -7,7 +7,8 @@
 
 namespace muster::os {
 
-/// While it lives, the calling thread opens files with the rights of another account. The process must run as root.
+/// While this object exists, the calling thread opens files with the rights of another account. The process must run as
+/// root.
 class file_rights {
  public:
   explicit file_rights(const account& user);

@@ -46,7 +46,7 @@ void job_queues::enter_lane(queue_map::iterator queue) {
 
 void job_queues::make_runnable(queue_map::iterator queue) {
   runnable_.push_back(queue);
-  // Without another thread, the job waits for a busy one.
+  // If no thread can be added, the job waits until a busy thread is free.
   if (runnable_.size() > thread_count_ - busy_count_) add_thread();
   changed_.notify_one();
 }

@@ -27,10 +27,10 @@ class job_queues {
   job_queues& operator=(const job_queues&) = delete;
   ~job_queues() { stop(); }
 
-  /// Starts a thread that stays, so that jobs run even when the process can get no more threads.
+  /// Starts one permanent thread, so that jobs run even when the process cannot create more threads.
   [[nodiscard]] result<void> start();
   void post(const std::string& queue, std::string lane, task work);
-  /// Waits for the posted jobs, and drops later ones. A job must not call it.
+  /// Waits for the posted jobs, and drops jobs that are posted later. A job must not call it.
   void stop();
 
  private:
@@ -46,7 +46,7 @@ class job_queues {
   };
 
   void run_jobs();
-  // These need the mutex.
+  // The caller of these functions must hold the mutex.
   bool add_thread();
   void enter_lane(queue_map::iterator queue);
   void make_runnable(queue_map::iterator queue);

@@ -13,7 +13,7 @@ namespace muster::os {
 [[nodiscard]] descriptor::node_facts machine_facts(std::string node_name, const std::filesystem::path& data_directory,
                                                    std::int32_t processor_sockets);
 
-/// One system call that never blocks. Any thread.
+/// Returns the load averages. It makes one system call, which never blocks. Any thread may call it.
 [[nodiscard]] node_protocol::load_averages machine_load();
 
 }  // namespace muster::os

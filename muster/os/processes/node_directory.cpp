@@ -63,7 +63,7 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
   if (!held) return fail(held.error());
 
   auto of_servers = directory::open(top->path_of("servers"));
-  auto of_distributions = directory::open(top->path_of("distrib"));  // ${application.distrib} leads there
+  auto of_distributions = directory::open(top->path_of("distrib"));  // ${application.distrib} points here
   auto of_disabled = own->made_child("disabled", std::nullopt);
   auto of_processes = own->made_child("processes", std::nullopt);
   auto of_trash = own->made_child("trash", std::nullopt);

@@ -7,8 +7,8 @@
 
 namespace muster::os {
 
-/// IceGrid.Node.Data, open and locked. The node keeps its own state in `muster/`, where servers of other accounts
-/// cannot change it.
+/// The node's data directory (IceGrid.Node.Data), open and locked. The node keeps its own state in `muster/`, where
+/// servers of other accounts cannot change it.
 struct node_directory {
   std::filesystem::path path;  ///< absolute
   file_descriptor lock;        ///< `muster/lock`, held with flock(2); it contains the holder's pid
@@ -17,10 +17,10 @@ struct node_directory {
   directory processes;         ///< `muster/processes/`: a record for each running server
   directory trash;             ///< `muster/trash/`: data of removed servers, until it is deleted
 
-  /// `locked` if another node has the directory.
+  /// Fails with `locked` if another node uses the directory.
   [[nodiscard]] static result<node_directory> open(const std::filesystem::path& location);
 
-  /// Returns when the change is on the disk.
+  /// Stores whether the server is enabled. Returns after the change is synced to disk.
   [[nodiscard]] result<void> store_enabled(const std::string& server, bool is_enabled) const;
 };
 

@@ -16,7 +16,7 @@ namespace muster::os {
 result<process> process::open(pid_t pid) {
   file_descriptor opened{static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))};
   if (opened) return process{pid, std::move(opened)};
-  // The last two mean that a thread has the number now.
+  // EINVAL and ENOENT mean that the pid has been reused as the id of a thread.
   const bool is_gone = errno == ESRCH || errno == EINVAL || errno == ENOENT;
   return fail(is_gone ? errc::not_found : errc::unavailable, "cannot watch the process {} with pidfd_open: {}", pid,
               system_message(errno));
@@ -29,7 +29,7 @@ bool process::has_ended() const {
 
 result<void> process::signal(int number) const {
   const auto send = [&](int sent) { return ::syscall(SYS_pidfd_send_signal, fd(), sent, nullptr, 0) == 0; };
-  // While the process exists, no other group can have its number.
+  // While the process exists, no other process group can reuse its group id.
   if (number == SIGKILL && send(0)) ::killpg(group_, SIGKILL);
   if (send(number) || errno == ESRCH) return {};
   const std::string reason = system_message(errno);
@@ -52,7 +52,7 @@ std::optional<process> process::terminate_next_in_group() const {
   for (const listed_process& listed : list_processes()) {
     if (listed.group != group_) continue;
     auto member = open(listed.pid);
-    // If the process still runs after its group was read, the group was its own.
+    // Check last that the process still runs. Then its pid was not reused, and getpgid described this process.
     if (!member || ::getpgid(listed.pid) != group_ || member->has_ended()) continue;
     member->group_ = group_;
     if (member->signal(SIGTERM)) return *std::move(member);

@@ -19,20 +19,21 @@ struct process_end {
 /// The destructor leaves it running.
 class process {
  public:
-  /// The process must lead its process group. `not_found` if no process has the pid.
+  /// The process must lead its process group. Fails with `not_found` if no process has the pid.
   [[nodiscard]] static result<process> open(pid_t pid);
 
   [[nodiscard]] pid_t pid() const { return pid_; }
-  /// Becomes readable when the process has ended.
+  /// This descriptor becomes readable when the process has ended.
   [[nodiscard]] int fd() const { return fd_.get(); }
   [[nodiscard]] bool has_ended() const;
 
-  /// SIGKILL goes to the whole group, because a wrapper script cannot pass it on. An ended process is no error.
+  /// SIGKILL goes to the whole group, because a wrapper script cannot pass it on. It is not an error if the process has
+  /// ended.
   [[nodiscard]] result<void> signal(int number) const;
 
-  /// Call it once, after the process has ended. Only its parent learns the cause.
+  /// Call it once, after the process has ended. The exit status is known only if the process is a child of this one.
   [[nodiscard]] process_end reap() const;
-  /// After `reap`: sends SIGTERM to one process that is left in the group, and returns it.
+  /// Sends SIGTERM to one process that is left in the group, and returns that process. Call it after `reap`.
   [[nodiscard]] std::optional<process> terminate_next_in_group() const;
 
  private:

@@ -14,10 +14,11 @@ struct listed_process {
   std::string name{};  ///< the first 15 bytes of its program's file name
 };
 
-/// The processes that /proc shows to this one, by ascending pid. Any of them may have ended when this returns.
+/// Returns the processes that are visible in /proc, by ascending pid. Any of them may have ended when this returns.
 [[nodiscard]] std::vector<listed_process> list_processes();
 
-/// Empty if the process has ended. It may block for as long as the process waits for its memory.
+/// Returns an empty list if the process has ended. The call reads the memory of that process, so it may block while
+/// that memory is locked or being paged in.
 [[nodiscard]] std::vector<std::string> command_line_of(pid_t pid);
 
 }  // namespace muster::os

@@ -15,8 +15,9 @@ struct surviving_process {
   std::int32_t deactivation_timeout_s{};
 };
 
-/// A file for each running server, by which a restarted node finds its predecessor's processes. A record is
-/// `<boot id> <deactivation timeout> <the process's /proc/self/stat>`. Boot id, pid and start time identify a process.
+/// Keeps one file for each running server, so that a restarted node can find the processes that it started before. A
+/// record is `<boot id> <deactivation timeout> <the process's /proc/self/stat>`. Boot id, pid and start time identify a
+/// process.
 /// Records are not synced, because no process survives a power cut. Calls for different servers may run concurrently.
 class process_records {
  public:
@@ -30,7 +31,7 @@ class process_records {
   [[nodiscard]] result<std::vector<surviving_process>> survivors() const;
 
  private:
-  /// `not_found` if the record is incomplete or its process has ended.
+  /// Fails with `not_found` if the record is incomplete or its process has ended.
   [[nodiscard]] result<surviving_process> find(const std::string& server) const;
 
   const directory& files_;

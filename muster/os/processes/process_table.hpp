@@ -23,7 +23,7 @@ class process_table {
   process_table& operator=(const process_table&) = delete;
   ~process_table() { stop(); }
 
-  /// Call it first.
+  /// Starts the thread. Call it before any other function.
   [[nodiscard]] result<void> start(end_handler ended);
   /// Ends the thread. The table stays usable.
   void stop();
@@ -33,10 +33,11 @@ class process_table {
   /// Null if the server has no process. Valid until `reap`.
   [[nodiscard]] const process* find(const std::string& server) const;
   [[nodiscard]] std::size_t size() const;
-  /// A server without a process is no error.
+  /// Does nothing if the server has no process.
   [[nodiscard]] result<void> signal(const std::string& server, int number);
   /// Removes a process whose end was reported. SIGTERM ends a wrapper script without reaching the program that it runs.
-  /// So after SIGTERM, another process of the group gets the signal and takes its place; nothing is returned then.
+  /// So if the process had received SIGTERM and its group has another process, that process gets SIGTERM too and
+  /// replaces it in the table. In that case the function returns nothing.
   [[nodiscard]] std::optional<process_end> reap(const std::string& server);
 
  private:
@@ -44,7 +45,7 @@ class process_table {
     process running;
     std::string failure_hint;
     bool has_had_sigterm{false};
-    std::optional<process_end> first_end{};  ///< of the process that the node started
+    std::optional<process_end> first_end{};  ///< how the process that the node started has ended
   };
   using entry_map = std::map<std::string, entry>;
 
@@ -55,7 +56,7 @@ class process_table {
   file_descriptor poller_;
   file_descriptor stop_event_;
   mutable std::mutex mutex_;
-  entry_map entries_;  ///< under the mutex
+  entry_map entries_;  ///< guarded by the mutex
   thread_group thread_{"server-watch"};
 };
 

@@ -67,7 +67,8 @@ result<void> install_database(const directory& home, const descriptor::database_
   return own->write("DB_CONFIG", grid_node::configuration_text(database), owner);
 }
 
-/// The owner of the directory, if this process is root and so has to give new files away.
+/// Returns the owner of the directory if this process runs as root, because new files must then be assigned to that
+/// owner.
 std::optional<account> inherited_owner(const directory& home) {
   struct stat status {};
   if (::geteuid() != 0 || ::fstat(home.fd(), &status) != 0) return std::nullopt;
@@ -116,9 +117,10 @@ result<void> server_files::discard(const directory& parent, const std::string& n
   if (::fstatat(parent.fd(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) {
     return errno == ENOENT ? result<void>{} : parent.failure("delete", name);
   }
-  // The inode number is a name that no other directory in the trash can have.
+  // Use the inode number as the name, because it is unique in the trash.
   if (::renameat(parent.fd(), name.c_str(), trash_.fd(), std::to_string(status.st_ino).c_str()) == 0) return {};
-  // The trash may be on another file system. No later node would finish this deletion, so it cannot be cancelled.
+  // The trash may be on another file system. Then delete in place. This must not be cancelled, because a restarted node
+  // would not finish the deletion.
   return remove_tree(parent, name, std::atomic<bool>{false});
 }
 

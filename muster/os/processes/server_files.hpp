@@ -15,11 +15,11 @@ class server_files {
  public:
   explicit server_files(const node_directory& node) : servers_{node.servers}, trash_{node.trash} {}
 
-  /// Makes missing directories, writes changed configuration files and removes those of former services. Nothing waits
-  /// for the disk, because a node installs all servers again when it starts.
+  /// Makes missing directories, writes changed configuration files and removes those of former services. Nothing is
+  /// synced to disk, because a node installs all servers again when it starts.
   [[nodiscard]] result<void> install(const descriptor::server_plan& plan, const std::optional<account>& owner) const;
 
-  /// Installs the server if its configuration is missing, and makes sure that `owner` has its files.
+  /// Installs the server if its configuration is missing, and makes sure that its files belong to `owner`.
   [[nodiscard]] result<void> prepare_start(const descriptor::server_plan& plan,
                                            const std::optional<account>& owner) const;
 
@@ -28,9 +28,9 @@ class server_files {
   /// Moves the server's directory, or the data of one service, to the trash.
   [[nodiscard]] result<void> erase(const std::string& server, const std::string& service) const;
 
-  /// May take long. The next call tries again to delete the remains.
+  /// Deletes the content of the trash, which may take a long time. If some files remain, the next call tries again.
   [[nodiscard]] result<void> empty_trash() const;
-  /// Makes present and future calls of `empty_trash` return soon, without an error.
+  /// Makes running and future calls of `empty_trash` return soon, without an error.
   void cancel_emptying() { is_cancelled_ = true; }
 
  private:

@@ -67,7 +67,7 @@ TEST_F(hosted_files, that_a_stopped_node_left_in_the_trash_are_deleted) {
   EXPECT_TRUE(tests::eventually([&] { return is_empty(data / "muster/trash"); }));
 }
 
-TEST_F(hosted_files, have_no_names_that_lead_elsewhere) {
+TEST_F(hosted_files, cannot_have_names_that_escape_their_directory) {
   const auto is_refused = HasSubstr("cannot be the name of a file");
   for (const char* id : {"", ".", "..", "../x"}) {
     EXPECT_THAT(install({.id = id}), is_refused);

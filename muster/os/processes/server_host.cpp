@@ -17,7 +17,7 @@
 namespace muster::os {
 namespace {
 
-/// The lanes of `job_queues`. Jobs in this one never wait.
+/// The `job_queues` lane for jobs that never block. `lane_of` chooses the lane of each action.
 constexpr const char* quick_lane = "quick";
 
 std::string lane_of(const grid_node::install_server& action) { return "install as " + action.plan->user; }
@@ -33,7 +33,8 @@ tl::unexpected<error> property_error(std::string_view property, const std::files
 
 }  // namespace
 
-/// All work for a server, including the end of its process, is a job in that server's queue. This orders its events.
+/// All work for a server, including the end of its process, is a job in that server's queue. This keeps the events of
+/// each server in order.
 class server_host::parts {
  public:
   parts(node_directory node, const std::string& output, bool allows_root, callbacks report)
@@ -107,7 +108,8 @@ class server_host::parts {
 
   result<void> run(const std::string& server, const grid_node::install_server& action) const {
     MUSTER_INVARIANT(action.plan->id == server, "an action carries the plan of its own server");
-    // An unusable account fails only the start, because an operator may still create it.
+    // Install the server even if its account is unusable, because an operator may still create the account before the
+    // start.
     return files_.install(*action.plan, account_for(action.plan->user, allows_root_).value_or(std::nullopt));
   }
 
@@ -168,7 +170,7 @@ class server_host::parts {
   }
 
   void empty_trash() {
-    // No server's id has a slash.
+    // This queue name cannot collide with a server's id, because ids contain no slash.
     jobs_.post("/trash", "trash", [this] {
       const auto emptied = files_.empty_trash();
       if (!emptied && report_.trash_remains) report_.trash_remains(emptied.error());

@@ -16,39 +16,40 @@ class server_host {
  public:
   struct options {
     std::filesystem::path data_directory{};    ///< IceGrid.Node.Data; made if its parent exists
-    std::filesystem::path output_directory{};  ///< IceGrid.Node.Output; likewise; may be empty
+    std::filesystem::path output_directory{};  ///< IceGrid.Node.Output; made in the same way; may be empty
     bool allows_root{false};                   ///< IceGrid.Node.AllowRunningServersAsRoot
   };
 
   /// The host's threads call these: one at a time for one server, concurrently for different ones. They must not block.
   struct callbacks {
     std::function<void(grid_node::action_done)> done;
-    /// For a found server, this may be called before `open` returns.
+    /// For a server in `found_servers`, this may be called before `open` returns.
     std::function<void(grid_node::process_ended)> ended;
     /// Some data of removed servers could not be deleted. The next removal, and the next host, try again. Optional.
     std::function<void(const error&)> trash_remains{};
   };
 
-  /// Locks the data directory and looks for servers in it. `locked` if another node uses the directory. Raises this
-  /// process's soft limit of open files, since each running server takes one; servers get the limit as it was.
+  /// Locks the data directory and looks for servers in it. Fails with `locked` if another node uses the directory.
+  /// Raises this process's soft limit of open files, because each running server needs a file descriptor. The servers
+  /// themselves get the original limit.
   [[nodiscard]] static result<std::unique_ptr<server_host>> open(const options& wanted, callbacks report);
 
   server_host(const server_host&) = delete;
   server_host& operator=(const server_host&) = delete;
   ~server_host();
 
-  /// Absolute, for `machine_facts`.
+  /// The absolute path, for `machine_facts`.
   [[nodiscard]] const std::filesystem::path& data_directory() const;
-  /// Absolute or empty, for `grid_node::configuration`.
+  /// The absolute path or an empty one, for `grid_node::configuration`.
   [[nodiscard]] const std::filesystem::path& output_directory() const;
   /// The servers as `open` found them, sorted by id.
   [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
 
-  /// Queues the action and returns at once.
+  /// Queues the action and returns immediately.
   void perform(grid_node::host_action action);
 
-  /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers are left
-  /// for the next host to find. The destructor calls it, too; a callback must not.
+  /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers keep
+  /// running, and the next host finds them. The destructor calls it, too; a callback must not.
   void stop();
 
  private:

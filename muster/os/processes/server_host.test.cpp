@@ -81,7 +81,7 @@ TEST_F(hosted_process, inherits_no_files_signal_handling_or_process_group) {
   EXPECT_EQ(::getpgid(pid), pid);
 }
 
-TEST_F(hosted_process, keeps_the_limit_of_open_files_that_the_node_raises_for_itself) {
+TEST_F(hosted_process, keeps_the_original_limit_of_open_files_when_the_node_raises_its_own) {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
   limit.rlim_cur = 100;
@@ -110,7 +110,7 @@ TEST_F(hosted_process, switches_its_user_only_under_a_root_node) {
   EXPECT_EQ(run_as("", "id -un"), "nobody\n");
 }
 
-TEST_F(hosted_process, that_cannot_start_gets_the_reason_in_words_and_leaves_nothing) {
+TEST_F(hosted_process, that_cannot_start_reports_the_reason_and_leaves_no_process_or_record) {
   const auto is_missing = EndsWith("No such file or directory");
   EXPECT_THAT(run({.id = "s", .executable = "missing"}), AllOf(StartsWith("cannot execute 'missing'"), is_missing));
   EXPECT_THAT(run({.id = "s", .executable = "sh", .working_directory = "/missing"}),
@@ -134,7 +134,7 @@ TEST_F(hosted_process, fails_by_an_exit_code_or_a_crash) {
   EXPECT_THAT(end_after("exit 1"), StartsWith("failed: exit code 1 (its user cannot read '"));
 }
 
-TEST_F(hosted_process, takes_signals_by_name_or_number) {
+TEST_F(hosted_process, accepts_signals_by_name_or_number) {
   for (const char* signal : {"SIGHUP", "HUP", "1"}) {
     start(sleeper);
     EXPECT_EQ(end_with(signal).cause, "signal SIGHUP");
@@ -168,7 +168,8 @@ TEST_F(hosted_process, is_found_and_watched_by_the_next_node) {
 }
 
 TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
-  // The killed node's servers become children of the test, so one that is not found remains as a child.
+  // The killed node's servers become children of the test, so the test can detect a server that the next node does not
+  // find.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
   host.reset();
   const pid_t node = ::fork();
@@ -206,14 +207,14 @@ TEST_F(hosted_process, is_not_confused_with_another_that_had_its_pid) {
 }
 
 TEST_F(hosted_process, leaves_no_files_threads_or_zombies_in_a_thousand_cycles) {
-  constexpr int at_once = 25;
+  constexpr int servers_per_round = 25;
   constexpr int rounds = tests::sanitized ? 4 : 40;
   run(shell("true"));
   const auto files = entries_in("/proc/self/fd");
   const auto threads = entries_in("/proc/self/task");
   for (int round = 0; round < rounds; ++round) {
     std::map<std::string, std::uint64_t> tickets;
-    for (int i = 0; i < at_once; ++i) {
+    for (int i = 0; i < servers_per_round; ++i) {
       const std::string id = std::to_string(i);
       tickets[id] = post(id, grid_node::spawn_process{configured(shell("exec sleep 300", id))});
       post(id, grid_node::signal_process{"TERM"});

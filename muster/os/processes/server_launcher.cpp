@@ -21,7 +21,7 @@ server_launcher::server_launcher(std::string output_directory) : output_director
 }
 
 result<void> server_launcher::check_room(std::size_t running) const {
-  // Stopping a server takes a second file: the connection to its process object.
+  // Stopping a server needs a second file descriptor: the connection to its process object.
   constexpr std::size_t files_per_server = 2;
   constexpr std::size_t files_reserved = 64;
   if ((running + 1) * files_per_server + files_reserved <= open_files_of_node_) return {};
@@ -42,7 +42,7 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   const auto logs = directory::open(output_directory_);
   if (!logs) return fail(logs.error());
   file_descriptor out = logs->file(name, O_WRONLY | O_CREAT | O_APPEND);
-  // These two mean a symbolic link and a pipe.
+  // ELOOP means a symbolic link, and ENXIO means a pipe. The server opens those itself.
   if (!out && errno != ELOOP && errno != ENXIO) return logs->failure("open", name);
   struct stat status {};
   if (!out || ::fstat(out.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) {

@@ -28,9 +28,9 @@ class server_launcher {
                                                const std::string& configuration, file_descriptor record) const;
 
  private:
-  /// Opens the file that Ice.StdOut or Ice.StdErr names, if it is the server's file in the output directory. So the
-  /// file also gets the output from before Ice starts, such as the loader's errors. Any other file is left to the
-  /// server, which opens it with its own rights.
+  /// Opens the file that Ice.StdOut or Ice.StdErr names, if it is the server's file in the output directory. This way
+  /// the file also receives the output that is written before Ice starts, such as the loader's errors. Any other file
+  /// is left to the server, which opens it with its own rights.
   [[nodiscard]] result<file_descriptor> open_output(const descriptor::server_plan& plan, std::string_view property,
                                                     const std::optional<account>& user) const;
 

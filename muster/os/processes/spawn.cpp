@@ -35,7 +35,7 @@ std::vector<char*> pointers_to(const std::vector<std::string>& texts) {
 
 /// The child between vfork and exec. It shares the parent's memory, so it must not allocate or lock. It makes its
 /// system calls directly: the C library's setuid would change all threads of the parent, and the sanitizers' wrappers
-/// would take the child's files and signal handlers for the parent's.
+/// would mistake the child's files and signal handlers for the parent's.
 class child_setup {
  public:
   child_setup(const spawn_request& request, int report_fd)
@@ -117,7 +117,7 @@ class child_setup {
     ::syscall(SYS_rt_sigprocmask, SIG_SETMASK, zeros.data(), nullptr, set_bytes);
   }
 
-  /// Returns only after a failure, with the most telling `errno`.
+  /// Returns only after a failure, with `errno` set to the most informative error.
   void execute() const {
     int reason = ENOENT;
     for (const std::string& path : request_.paths) {
@@ -125,7 +125,7 @@ class child_setup {
       ::execvpe(path.c_str(), arguments_.data(), variables_.data());
       const int failure = errno;
       if (failure != ENOENT && failure != ENOTDIR && failure != EACCES) return;
-      // A directory in PATH that is closed to the user says nothing about the program.
+      // A directory in PATH that the user cannot access says nothing about the program.
       if (request_.paths.size() == 1 || ::syscall(SYS_faccessat, AT_FDCWD, path.c_str(), F_OK) == 0) reason = failure;
     }
     errno = reason;

@@ -15,17 +15,17 @@ namespace muster::os {
 
 /// Describes a new process completely, so that the child has nothing to look up or allocate.
 struct spawn_request {
-  std::vector<std::string> paths{};      ///< of the program, each with a `/`; the first usable one counts
+  std::vector<std::string> paths{};      ///< paths to try for the program, in order; each contains a `/`
   std::vector<std::string> arguments{};  ///< beginning with the program's name
   std::vector<std::string> variables{};  ///< `NAME=value`
-  std::string working_directory{};       ///< empty: that of this process
+  std::string working_directory{};       ///< if empty, it is inherited from this process
   std::optional<account> user{};
-  std::vector<gid_t> groups{};        ///< with `user`
-  file_descriptor standard_output{};  ///< none: that of this process
+  std::vector<gid_t> groups{};        ///< the supplementary groups; used only if `user` is set
+  file_descriptor standard_output{};  ///< if not open, it is inherited from this process
   file_descriptor standard_error{};   ///< likewise
   rlimit open_files{};
-  /// The child appends its /proc/self/stat to this file before it closes the files that it has inherited. So the record
-  /// is complete before a killed parent's file locks are released.
+  /// The child appends its /proc/self/stat to this file before it closes the files that it has inherited. If the parent
+  /// is killed, the child holds the parent's file locks until then, so the next node sees a complete record.
   file_descriptor record{};
   std::string configuration{};  ///< a file that the program will probably read
 };
@@ -36,8 +36,8 @@ struct spawned_process {
 };
 
 /// Starts a process and returns when its program is loaded. The process has a process group of its own, default signal
-/// handling, /dev/null as its input and no open file but the standard streams. The caller must reap it. `unavailable`
-/// names the step that failed; no process is left then. Any thread.
+/// handling, /dev/null as its input and no open file but the standard streams. The caller must reap it. On failure, the
+/// error is `unavailable` and names the step that failed, and no process is left. Any thread may call it.
 [[nodiscard]] result<spawned_process> spawn(const spawn_request& request);
 
 }  // namespace muster::os
