@@ -32,8 +32,7 @@ using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
 /// returns the subscribers to notify. Invariants:
 /// - `current` reflects each input immediately. Published rosters change only in `poll_notices`.
 /// - A subscriber is notified exactly when the roster differs from the last one that it received. Duplicates, and
-///   changes that cancel
-///   out within a turn, cause no notice.
+///   changes that cancel out within a turn, cause no notice.
 /// - Subscriptions stay within the bounds. A rejected or ended subscription keeps no memory.
 class listing_table {
  public:
@@ -64,8 +63,7 @@ class listing_table {
   /// All local registrations. Takes time proportional to the number of keys.
   [[nodiscard]] std::vector<gossip::registration> own_registrations() const;
   /// Applies the changes of other nodes, ignoring those of this node. A removed node is hidden immediately under all
-  /// keys.
-  /// Its rows are then deleted gradually, some in each `poll_notices`.
+  /// keys. Its rows are then deleted gradually, some in each `poll_notices`.
   void handle(directory_news news);
   /// A batch of news that is applied over several calls.
   struct pending_news {
