@@ -30,7 +30,7 @@ struct actor_key {
 /// A message for an actor of the receiving node.
 struct tell {
   actor_key to;
-  std::string name;  ///< of the message
+  std::string name;  ///< the message's name
   bytes content;
   friend bool operator==(const tell&, const tell&) = default;
 };
@@ -43,10 +43,10 @@ struct undelivered {
   friend bool operator==(const undelivered&, const undelivered&) = default;
 };
 
-/// Asks to be told when an actor of the receiver ends. Confirmed by `watching`, `ended` or `watch_refused`.
+/// Asks for a notice when an actor of the receiving node ends. Confirmed by `watching`, `ended` or `watch_refused`.
 ///
-/// Here and below, the requester chooses `round`: a higher one for each new request, the same one for a retry. The
-/// answer repeats it, so a late answer to an earlier round confirms nothing.
+/// Here and below, the requester chooses `round`: a higher number for each new request, and the same number for a
+/// retry. The answer repeats the number, so a late answer to an earlier round confirms nothing.
 struct watch {
   actor_key target;
   std::uint64_t round{0};
@@ -95,8 +95,8 @@ struct stop_request {
 using actor_message = std::variant<tell, undelivered, watch, watching, watch_refused, unwatch, unwatched, ended,
                                    ended_heard, stop_request>;
 
-/// The payload of a frame about actors. `to` is the incarnation of the addressee; `sequence` counts from 1 between two
-/// incarnations.
+/// The payload of a frame about actors. `to` is the incarnation of the receiving node. `sequence` starts at 1 for each
+/// pair of a sending and a receiving incarnation.
 struct actor_envelope {
   std::uint64_t to{0};
   std::uint64_t sequence{0};

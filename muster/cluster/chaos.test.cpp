@@ -8,14 +8,14 @@ using muster::testing::probe;
 
 /// One watch, and the number of `terminated` messages that it produced.
 struct expected_watch {
-  std::string watcher;  // the process that it lives in
-  actor_node watcher_life;
+  std::string watcher;  // the name of the watcher's process
+  actor_node watcher_incarnation;
   actor_address target;
   std::size_t terminations{0};
 };
 
-/// Nodes start, crash, leave and are cut off; actors register, watch each other and stop. `test_cluster` checks every
-/// notification.
+/// A random scenario in which nodes start, crash, leave and are cut off. Actors register, watch each other and stop.
+/// `test_cluster` checks every notification.
 class chaos {
  public:
   explicit chaos(std::uint64_t seed) : c_{seed} {
@@ -53,7 +53,7 @@ class chaos {
     for (const auto& name : c_.running()) {
       EXPECT_EQ(c_.sees(name).reachable_keys(), truth) << name << ", seed " << seed;
     }
-    // Versions may still differ for an origin without registrations, until a comparison.
+    // Versions may still differ for an origin without registrations, until the nodes next compare their hashes.
     c_.run(seconds{20});
     const auto root = c_.look("A", [](const node_core& n) { return n.registrations().root_hash(); });
     for (const auto& name : c_.running()) {
@@ -65,7 +65,7 @@ class chaos {
   void expect_watches_kept(std::uint64_t seed) {
     c_.run(c_.settings.unknown_node_timeout + seconds{5});
     for (const auto& watch : watches_) {
-      if (!c_.is_running(watch->watcher) || incarnations_.at(watch->watcher) != watch->watcher_life) continue;
+      if (!c_.is_running(watch->watcher) || incarnations_.at(watch->watcher) != watch->watcher_incarnation) continue;
       const auto& home = watch->target.node.name;
       const bool alive = c_.is_running(home) && c_.at(home).handle->self() == watch->target.node &&
                          !c_.system(home).resolve(watch->target)->is_stopped();
@@ -181,7 +181,7 @@ class chaos {
   std::size_t keys_{0};
 };
 
-TEST(chaos, ends_with_equal_registrations_and_every_watch_kept) {
+TEST(chaos, ends_with_equal_registrations_and_correct_watch_notifications) {
   constexpr std::uint64_t seeds = tests::threads_sanitized ? 1 : tests::sanitized ? 4 : 30;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     chaos all{seed};
@@ -193,7 +193,7 @@ TEST(chaos, ends_with_equal_registrations_and_every_watch_kept) {
   }
 }
 
-TEST(chaos, is_the_same_again_with_the_same_seed) {
+TEST(chaos, is_deterministic_for_a_given_seed) {
   const auto run = [](std::uint64_t seed) {
     chaos all{seed};
     all.run_faults(60);

@@ -10,11 +10,12 @@
 
 namespace muster::cluster {
 
-/// The period between a node's decision to leave and its leaving. Peers can still get answers from actors that they
-/// found earlier, and this node's last messages arrive before the news that it has left. Internal to this folder.
+/// The period between a node's decision to leave and the announcement of its leave. During this period, peers can still
+/// get answers from actors that they found earlier, and this node's last messages arrive before the news that it has
+/// left. Internal to this folder.
 ///
-/// The period ends after a quiet interval or a timeout. A stalled peer is quiet too, so the interval counts only after
-/// the peers have confirmed that they read this node's frames.
+/// The period ends after a quiet interval or a timeout. A stalled peer also sends nothing, so the quiet interval counts
+/// only after the peers have confirmed that they read this node's frames.
 class drain_period {
  public:
   drain_period(duration quiet, duration timeout, instant now, instant last_message)

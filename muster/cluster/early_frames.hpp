@@ -11,9 +11,9 @@
 
 namespace muster::cluster {
 
-/// Frames whose sender is not a member here yet. A node's first message can overtake the news that the node exists: the
-/// frame waits until membership brings the news, or until it is too old. Bounded in bytes and time, because any process
-/// that reaches this node can send such frames. Internal to this folder.
+/// Holds the frames whose sender this node does not know as a member yet. A node's first message can overtake the news
+/// that the node exists. The frame then waits until membership reports the sender, or until the frame expires. Size and
+/// waiting time are limited, because any process that reaches this node can send such frames. Internal to this folder.
 class early_frames {
  public:
   struct entry {
@@ -23,7 +23,7 @@ class early_frames {
     instant until{};
   };
 
-  /// False when there is no room.
+  /// Stores a copy of the frame. Returns false if there is no room.
   [[nodiscard]] bool hold(const frame_view& frame, instant now);
   /// Removes and returns the frames of this incarnation, in arrival order.
   [[nodiscard]] std::vector<entry> take(const actor_node& node);

@@ -29,10 +29,11 @@ struct frame_header {
 
 struct frame_view {
   frame_header header;
-  byte_view payload;  ///< into the frame
+  byte_view payload;  ///< points into the frame
 };
 
-/// Bytes: version, about, cluster key (8 bytes), name, incarnation (LEB128), payload to the end.
+/// A frame consists of the version, `about`, the cluster key (8 bytes), the name and the incarnation (LEB128). The
+/// remaining bytes are the payload.
 [[nodiscard]] bytes encode_frame(const frame_header& header, byte_view payload);
 /// Fails with `incompatible` for another version, and with `corrupt` for malformed input.
 [[nodiscard]] result<frame_view> decode_frame(byte_view frame);

@@ -16,13 +16,13 @@
 namespace muster::cluster {
 
 /// A decoder for messages of type A. `Codec::read(system, from)` returns the message, or nothing for invalid bytes. The
-/// system turns addresses into refs (`read_ref`).
+/// codec needs `system` to convert addresses to refs (`read_ref`).
 template <typename Codec, typename A>
 concept message_reader = requires(const actor_system& system, byte_reader& from) {
   { Codec::read(system, from) } -> std::convertible_to<std::optional<A>>;
 };
 
-/// The decoders for messages from other nodes, by message name. Filled before the node joins.
+/// The decoders for messages from other nodes, by message name. Add all decoders before the node joins.
 class inbound_codecs {
  public:
   /// Decodes and delivers a message. Returns nothing on success.
@@ -66,7 +66,7 @@ class inbound_codecs {
   std::function<hand_over(std::string_view)> others_;
 };
 
-/// An address within a message. A null ref is written as an empty one.
+/// Encodes an actor's address as part of a message. A null ref is written as an empty address.
 void write_address(byte_writer& into, const actor_address& address);
 [[nodiscard]] actor_address read_address(byte_reader& from);
 

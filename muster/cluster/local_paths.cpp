@@ -34,7 +34,7 @@ void local_paths::set_watched(const actor_key& target, bool is_watched) {
     if (entry.targets.empty()) paths_.erase(path);
     return;
   }
-  // Observe first and look second, so that no change falls in between.
+  // Start observing the path before looking up its actor, so that no change is missed.
   if (!entry.observation) entry.observation.emplace(kernel_, path, std::bind_front(recheck_, path));
   entry.targets.emplace(target, occupant(path));
   recheck_(path);

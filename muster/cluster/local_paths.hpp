@@ -14,9 +14,9 @@
 
 namespace muster::cluster {
 
-/// Says which actor lives at a local path, and keeps the watches of other nodes that depend on it: those with
-/// `any_incarnation`, and those of a `path_answer`. The bound on watches also bounds its state. Used on the node's
-/// turn. Internal to this folder.
+/// Looks up the actor at a local path. Also keeps the remote watches that depend on this lookup: watches with
+/// `any_incarnation`, and watches of a `path_answer`. The limit on watches also limits this object's size. Use it only
+/// on the node's turn. Internal to this folder.
 class local_paths {
  public:
   /// `recheck` is called on any thread. It must make the node call `take_ended` for that path.
@@ -36,7 +36,7 @@ class local_paths {
  private:
   struct watched_path {
     std::optional<actor_kernel::path_observation> observation;
-    std::map<actor_key, actor_incarnation> targets;  ///< with the actor that lived there when the watch began
+    std::map<actor_key, actor_incarnation> targets;  ///< each with the path's actor at the start of the watch
   };
 
   [[nodiscard]] actor_incarnation occupant(const std::string& path) const;

@@ -36,7 +36,8 @@ struct member_snapshot {
   actor_node self;
   cluster::phase phase{cluster::phase::joining};
   std::string why_ended;  ///< in `ended`: the reason; empty after a graceful leave
-  /// False with `keep_majority` while this node has not heard from a majority lately: listings have no `refs` then.
+  /// False with `keep_majority` while this node has had no recent contact with a majority. Listings then have no
+  /// `refs`.
   bool serves{true};
   std::vector<member> members;
 
@@ -57,7 +58,7 @@ struct member_news {
   static constexpr bool dies_with_actor = true;  ///< the node learns of a subscriber's end only a moment later
 
   std::shared_ptr<const member_snapshot> now;
-  std::vector<member_event> events;  ///< since the last one; none when only the phase or this node's name changed
+  std::vector<member_event> events;  ///< since the previous message; empty if only `phase` or `self` changed
 };
 
 }  // namespace muster::cluster

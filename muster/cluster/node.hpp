@@ -45,10 +45,10 @@ class node {
   /// For singletons and entities: see tenant.hpp. The actor must live until the system stops.
   void add_tenant(actor_ref<tenant_news> tenant) const;
 
-  /// Leaves gracefully. The node hands its singletons and entities over, withdraws its registrations and serves
+  /// Leaves gracefully. The node hands over its singletons and entities, withdraws its registrations and serves
   /// messages until peers stop sending (at most `options::drain_timeout`). It then announces the leave (at most
-  /// `membership::options::leave_timeout`) and calls `when_left` on its turn, or at once if it has already ended. The
-  /// actors keep running.
+  /// `membership::options::leave_timeout`) and calls `when_left` on its turn. If the node has already ended,
+  /// `when_left` is called immediately. The actors keep running.
   void leave(std::function<void()> when_left = {}) const;
 
   /// Runs a function on the node's turn, where it may read, change and observe registrations. The function must not
@@ -57,7 +57,7 @@ class node {
   std::future<void> post(std::function<void(registrations&)> callback) const;
   /// Like `post`, with read access to the node's whole state.
   std::future<void> inspect(std::function<void(const node_core&)> callback) const;
-  /// The bounds of the registrations.
+  /// The gossip options, which include the limits on registrations.
   [[nodiscard]] const gossip::options& bounds() const noexcept;
   /// How often this node compares its registrations with those of a random member.
   [[nodiscard]] duration gossip_interval() const noexcept;
@@ -90,8 +90,8 @@ struct attachment {
 /// Makes the system a node of a cluster and starts joining. Sets the system's node name, incarnation and remote route.
 /// A system may join again after its node has ended, under the same name.
 ///
-/// Returns at once. Registrations and members can be used immediately, and `member_news` reports when the cluster is
-/// found. Fails with `invalid_argument` for bad options, or with the transport's error.
+/// Does not wait for the cluster. Registrations and members can be used immediately, and `member_news` reports when the
+/// cluster is found. Fails with `invalid_argument` for bad options, or with the transport's error.
 [[nodiscard]] result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment by);
 /// Like `try_join`, but throws `refused`.
 [[nodiscard]] std::shared_ptr<node> join(actor_system& system, options options, attachment by);

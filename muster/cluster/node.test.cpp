@@ -9,7 +9,7 @@ namespace {
 
 using kind = member_event_kind;
 
-TEST(node, alone_serves_its_own_registrations_at_once) {
+TEST(node, without_peers_serves_its_own_registrations_immediately) {
   test_cluster c;
   c.start("A");
   c.add("A", "api");
@@ -30,7 +30,7 @@ TEST_P(cluster_of, shows_a_registration_everywhere_within_one_hop) {
   EXPECT_TRUE(c.run_until([&] { return c.everywhere("api", 0); }, c.network.link_faults.delay_max + milliseconds{1}));
 }
 
-TEST_P(cluster_of, becomes_one_cluster_though_all_start_at_once_with_the_same_seeds) {
+TEST_P(cluster_of, forms_one_cluster_when_all_nodes_start_together_with_the_same_seeds) {
   test_cluster c;
   std::vector<std::string> all;
   for (std::size_t i = 0; i < GetParam(); ++i) all.push_back(test_cluster::name_of(i));
@@ -49,7 +49,7 @@ TEST(node, registration_from_before_joining_survives) {
   EXPECT_TRUE(c.run_until([&] { return c.everywhere("early", 2); }, seconds{5}));
 }
 
-TEST(node, killed_is_unreachable_at_once_and_gone_when_it_is_removed) {
+TEST(node, that_is_killed_becomes_unreachable_immediately_and_is_removed_later) {
   test_cluster c;
   c.start_all(3);
   c.add("C", "api");
@@ -64,7 +64,7 @@ TEST(node, killed_is_unreachable_at_once_and_gone_when_it_is_removed) {
   EXPECT_EQ(c.at("A").count(kind::removed, "C"), 1U);
 }
 
-TEST(node, silent_is_found_by_probes) {
+TEST(node, that_stops_responding_is_detected_by_probes) {
   test_cluster c;
   c.start_all(3);
   c.add("C", "api");
@@ -73,7 +73,7 @@ TEST(node, silent_is_found_by_probes) {
   EXPECT_TRUE(c.run_until([&] { return c.sees("A").reachable_keys().empty(); }, seconds{3}));
 }
 
-TEST(node, restarted_at_the_same_address_is_a_new_member_at_once_and_leaves_nothing_stale) {
+TEST(node, restarted_at_the_same_address_is_a_new_member_without_stale_registrations) {
   test_cluster c;
   c.start_all(3);
   c.add("C", "old");
@@ -86,7 +86,7 @@ TEST(node, restarted_at_the_same_address_is_a_new_member_at_once_and_leaves_noth
   EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.everywhere("new", 1); }, seconds{1}));
   EXPECT_TRUE(c.run_until([&] { return c.all_equal(); }, seconds{1}));
   for (const std::string name : {"A", "B", "C"}) {
-    EXPECT_EQ(c.sees(name).all.size(), 1U) << name << " has nothing of the life before";
+    EXPECT_EQ(c.sees(name).all.size(), 1U) << name << " has no registration of the previous incarnation";
   }
 }
 
@@ -101,7 +101,7 @@ TEST(node, short_partition_heals_and_nothing_is_lost) {
   c.add("E", "right");
   c.remove("A", "before");
   c.run(seconds{1});
-  EXPECT_EQ(c.sees("B").reachable_keys().count("left"), 1U) << "both sides serve on";
+  EXPECT_EQ(c.sees("B").reachable_keys().count("left"), 1U) << "both sides keep serving";
   EXPECT_EQ(c.sees("D").reachable_keys().count("right"), 1U);
   c.network.heal_all();
   EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal(); }, seconds{30}));
@@ -123,7 +123,7 @@ TEST(node, long_partition_heals_with_equal_registrations) {
   EXPECT_EQ(c.sees("C").all.size(), 5U);
 }
 
-TEST(node, of_a_minority_that_comes_back_does_not_make_the_majority_come_back_as_well) {
+TEST(node, that_rejoins_from_a_minority_does_not_force_the_majority_to_rejoin) {
   test_cluster c;
   c.start_all(5);
   ASSERT_TRUE(c.run_until([&] { return c.all_met(); }, seconds{5}));
@@ -139,7 +139,7 @@ TEST(node, of_a_minority_that_comes_back_does_not_make_the_majority_come_back_as
   EXPECT_EQ(c.look("E", [](const node_core& n) { return n.counted().come_backs; }), 1U);
 }
 
-TEST(node, cut_off_again_right_after_it_came_back_does_not_make_the_others_come_back) {
+TEST(node, cut_off_again_right_after_rejoining_does_not_force_the_others_to_rejoin) {
   test_cluster c;
   c.start_all(4);
   for (const auto& name : c.running()) c.add(name, "of " + name);
@@ -153,13 +153,13 @@ TEST(node, cut_off_again_right_after_it_came_back_does_not_make_the_others_come_
   ASSERT_TRUE(c.run_until([&] { return come_backs("D") == 1; }, minutes{1}));
   c.split({"D"});
   c.run(c.settings.reunion_timeout + c.settings.membership.removal_timeout + seconds{10});
-  EXPECT_EQ(c.sees("D").all.size(), 1U) << "those that it has not met again are gone";
+  EXPECT_EQ(c.sees("D").all.size(), 1U) << "D has dropped the peers that it did not meet again";
   c.network.heal_all();
   EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal() && c.sees("D").all.size() == 4; }, minutes{1}));
   for (const auto* const name : {"A", "B", "C"}) EXPECT_EQ(come_backs(name), 0U) << name;
 }
 
-TEST(node, removed_while_alive_learns_it_and_comes_back_with_its_registrations) {
+TEST(node, removed_while_alive_rejoins_with_its_registrations) {
   test_cluster c;
   c.start_all(3);
   c.add("C", "api");
@@ -170,7 +170,7 @@ TEST(node, removed_while_alive_learns_it_and_comes_back_with_its_registrations) 
   c.network.heal_all();
   EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.everywhere("api", 1) && c.all_equal(); }, minutes{1}));
   EXPECT_GT(c.at("C").handle->self().incarnation, before.incarnation);
-  EXPECT_EQ(c.system("C").node(), c.at("C").handle->self()) << "actors speak under the new incarnation, too";
+  EXPECT_EQ(c.system("C").node(), c.at("C").handle->self()) << "the actor system uses the new incarnation too";
   EXPECT_EQ(c.sees("C").renamed.back(), c.at("C").handle->self());
   EXPECT_EQ(c.sees("A").all.size(), 1U);
 }
@@ -187,7 +187,7 @@ TEST(node, cut_off_for_longer_than_removals_are_remembered_is_a_member_again) {
   EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.everywhere("api", 1) && c.all_equal(); }, minutes{2}));
 }
 
-TEST(node, that_forgot_another_one_which_forgot_it_meets_it_again_though_messages_are_lost) {
+TEST(node, reunites_with_a_peer_after_mutual_removal_despite_message_loss) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     test_cluster c{seed};
     // Membership forgets the removals and accepts both nodes again, while gossip still refuses them.
@@ -211,7 +211,7 @@ TEST(node, that_forgot_another_one_which_forgot_it_meets_it_again_though_message
   }
 }
 
-TEST(node, told_by_a_member_that_its_incarnation_is_refused_comes_back) {
+TEST(node, rejoins_when_a_member_refuses_its_incarnation) {
   test_cluster c;
   c.start_all(3);
   c.add("C", "api");
@@ -276,7 +276,7 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_when_the_higher_one_expires
   c.network.heal_all();
   c.run(seconds{1});
   const auto& history = c.at("A").history;
-  EXPECT_FALSE(history.contains(alive)) << "B might not have heard of the later one yet";
+  EXPECT_FALSE(history.contains(alive)) << "B might not have learned of the later incarnation yet";
   ASSERT_TRUE(
       c.run_until([&, a = alive] { return history.contains(a); }, c.settings.membership.removal_timeout + seconds{4}));
   EXPECT_EQ(history.at(unmet), kind::removed);
@@ -308,7 +308,7 @@ TEST(node, that_sends_while_rejoining_loses_no_later_message) {
     const auto there = c.far("A", receiver.ref());
     for (int i = 0; i < 5; ++i) there.tell({"early"});
     ASSERT_TRUE(c.run_until([&] { return receiver.messages().size() == 5; }, seconds{1}));
-    // It may arrive after the other side has met the new incarnation.
+    // With these delays, the next message may arrive after B has learned of A's new incarnation.
     c.network.link_faults = {.delay_max = milliseconds{20}, .in_order = false};
     const auto before = c.at("A").handle->self();
     there.tell({"meanwhile"});
@@ -334,7 +334,7 @@ TEST(node, sends_a_subscriber_the_members_and_each_change_until_it_unsubscribes)
   here.subscribe(subscriber.ref());
   c.run(milliseconds{1});
   auto told = subscriber.take();
-  ASSERT_EQ(told.size(), 1U) << "to subscribe twice is to subscribe once";
+  ASSERT_EQ(told.size(), 1U) << "a repeated subscription has no effect";
   EXPECT_TRUE(told[0].events.empty());
   EXPECT_EQ(told[0].now->members.size(), 2U);
   c.start("C", {"A"});
@@ -371,7 +371,7 @@ TEST(node, that_leaves_is_gone_everywhere_without_a_timeout) {
   EXPECT_EQ(c.at("D").handle->members()->members.size(), 1U);
 }
 
-TEST(node, whose_system_ends_says_so_to_its_peers) {
+TEST(node, announces_its_leave_when_its_system_shuts_down) {
   test_cluster c;
   c.start_all(3);
   auto& process = c.at("C");
@@ -383,7 +383,7 @@ TEST(node, whose_system_ends_says_so_to_its_peers) {
   EXPECT_TRUE(asked) << "leaving a stopped node completes at once";
 }
 
-TEST(node, of_the_minority_stops_serving_where_that_is_asked_for) {
+TEST(node, in_the_minority_ends_when_keep_majority_is_set) {
   test_cluster c;
   c.settings.membership.keep_majority = true;
   c.settings.membership.majority_delay = seconds{2};
@@ -395,7 +395,7 @@ TEST(node, of_the_minority_stops_serving_where_that_is_asked_for) {
   EXPECT_EQ(c.at("A").last_phase, phase::joined);
 }
 
-TEST(node, of_an_even_split_stays_on_the_side_with_the_lowest_address) {
+TEST(node, survives_an_even_split_on_the_side_with_the_lowest_address) {
   test_cluster c;
   c.settings.membership.keep_majority = true;
   c.settings.membership.majority_delay = seconds{2};
@@ -419,7 +419,7 @@ TEST(node, that_leaves_waits_until_its_peers_know_though_messages_are_lost) {
       knew = c.at("A").count(kind::left, "C") + c.at("B").count(kind::left, "C");
     });
     EXPECT_TRUE(c.run_until([&] { return left; }, c.settings.membership.leave_timeout + milliseconds{100}));
-    EXPECT_GE(knew, 1U) << "seed " << seed << ": one who knows tells the others";
+    EXPECT_GE(knew, 1U) << "seed " << seed << ": at least one peer must know, to pass the news on";
     c.kill("C");
     EXPECT_TRUE(c.run_until([&] { return c.at("A").count(kind::left, "C") + c.at("B").count(kind::left, "C") == 2; },
                             seconds{5}));
@@ -466,7 +466,7 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
   };
   std::size_t turns = 0;
   while (answers == 0 && turns < 100 && c.executor->step()) ++turns;
-  EXPECT_LE(turns, 2U) << "of more than " << 2 * frames / 64 << " that the flood takes";
+  EXPECT_LE(turns, 2U) << "the whole flood takes more than " << 2 * frames / 64 << " turns";
   EXPECT_EQ(answers, 1U);
   c.run(seconds{1});
   const auto counted = c.look("A", [](const node_core& n) { return n.counted(); });
@@ -474,7 +474,7 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
   EXPECT_TRUE(c.all_met());
 }
 
-TEST(node, observer_that_comes_late_is_told_all_at_once) {
+TEST(node, sends_a_late_observer_all_registrations_in_one_notification) {
   test_cluster c;
   c.start_all(2);
   c.add("A", "one");
@@ -491,7 +491,7 @@ TEST(node, observer_that_comes_late_is_told_all_at_once) {
   EXPECT_EQ(late->news, 1U);
 }
 
-TEST(node, changes_of_one_turn_make_one_news) {
+TEST(node, reports_the_changes_of_one_turn_in_one_notification) {
   test_cluster c;
   c.start_all(2);
   c.run(seconds{1});
@@ -535,7 +535,7 @@ TEST(node, drops_frames_that_impersonate_a_member) {
   EXPECT_EQ(c.at("A").log.values("offence_in_cluster", "offender"), std::vector<std::string>{"C"});
 }
 
-TEST(node, takes_gossip_and_messages_of_members_only) {
+TEST(node, accepts_gossip_and_messages_only_from_members) {
   test_cluster c;
   c.start_all(2);
   const frame_header stranger{.about = channel::actors, .cluster = cluster_key("shop"), .name = "X", .incarnation = 7};
@@ -577,7 +577,7 @@ TEST(node, idles_at_the_same_cost_however_much_is_registered) {
   const auto few = idle_bytes(10);
   const auto many = idle_bytes(1000);
   EXPECT_NEAR(static_cast<double>(few), static_cast<double>(many), static_cast<double>(few) / 10);
-  EXPECT_LT(many, 500U) << "bytes a node and second";
+  EXPECT_LT(many, 500U) << "bytes per node and second";
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ std::string_view interned_name(const std::string& name) {
   });
 }
 
-/// Stands for a remote actor in a dead letter. It accepts no messages.
+/// Represents a remote actor in a dead letter. It accepts no messages.
 class dead_letter_target final : public actor_kernel::remote_target {
  public:
   dead_letter_target(std::shared_ptr<actor_kernel::kernel_state> kernel, const actor_address& address)
@@ -80,7 +80,8 @@ void node_actor::on_start(context& self) {
 }
 
 void node_actor::receive(context& self, node_message message) {
-  // Urgent inputs may call user code, so they never run on a sender's thread. They have scheduled their own turn.
+  // Urgent inputs may call user code, so they never run on a sender's thread. Their `wake_up` message causes a turn on
+  // the pool.
   if (!self.is_at_teller()) handle_urgent(self);
   std::visit([&](auto& item) { handle(self, item); }, message);
   if (!std::holds_alternative<node_input::wake_up>(message)) self.call_when_drained();
@@ -272,7 +273,8 @@ void node_actor::settle(context& self) {
 void node_actor::take(context& self, ready effects) {
   if (effects.renamed) system_.set_node(*effects.renamed);
   if (effects.members_changed) {
-    // Before any actor hears of a new member or from it, so that it can answer at once.
+    // Update the routes before any actor learns of a new member or gets its messages, so that the actor can reply
+    // immediately.
     members_ = core_->members();
     update_routes(*members_);
   }
@@ -367,7 +369,7 @@ void node_actor::publish(context& self, ready& effects) {
     state_->members.with([&](auto& present) { present = members_; });
   }
   if (!effects.news.empty()) {
-    // A copy, because an observer may remove itself or others during the call.
+    // Iterate over a copy, because an observer may remove itself or others during the call.
     const auto observers = observers_;
     for (const auto& observer : observers) {
       (void)guard(self, "telling an observer", [&] { observer->handle_news(effects.news); });
@@ -386,7 +388,8 @@ void node_actor::publish(context& self, ready& effects) {
   }
   if (members_ && members_->phase == phase::ended && !has_left_) {
     has_left_ = true;
-    // This may be a transport thread, and stopping the transport waits for those. So stop it in a later turn.
+    // This may be a transport thread, and stopping the transport waits for its threads. So stop the transport in a
+    // later turn.
     self.self().tell(node_input::core_ended{});
   }
 }
@@ -448,7 +451,7 @@ void node_actor::lose(const lost_letter& letter) const {
   if (tenancy_.handle_lost(letter)) return;
   // An asker of an older build rejects this internal notice. That is not a dead letter.
   if (letter.name == actor_kernel::unanswered_name) return;
-  // These are repeated for as long as they matter.
+  // Path questions and answers are repeated while they are needed, so their loss is not reported.
   if (letter.name == path_question::message_name || letter.name == path_answer::message_name) return;
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), letter.to}};
   const actor_kernel::message_type type{interned_name(letter.name), {}};

@@ -27,7 +27,7 @@ namespace muster::cluster {
 struct node_parts {
   std::unique_ptr<prng> random;
   std::unique_ptr<node_core> core;
-  node_followers followers{};  ///< of this system's former node
+  node_followers followers{};  ///< taken over from this system's previous node
 };
 
 /// The actor /system/cluster/node, which owns and drives a `node_core`. It polls the effects only after it has drained
@@ -87,7 +87,8 @@ class node_actor final : public actor<node_message>, private registrations {
   /// Runs the callbacks that wait for the end of the drain period.
   void finish_drain(context& self);
   void add_new_observers(context& self);
-  /// Sends all visible registrations to a new observer. `has_followed`: it observed the system's previous node.
+  /// Sends all visible registrations to a new observer. `has_followed` is true if it observed the system's previous
+  /// node.
   void add_observer(context& self, const std::shared_ptr<registration_observer>& observer, bool has_followed);
   void subscribe(context& self, const actor_ref<member_news>& subscriber);
   void update_routes(const member_snapshot& now);
@@ -119,13 +120,13 @@ class node_actor final : public actor<node_message>, private registrations {
   local_paths paths_;
 
   std::vector<std::shared_ptr<registration_observer>> observers_;
-  std::vector<std::shared_ptr<registration_observer>> new_observers_;  // observers from the end of this turn on
+  std::vector<std::shared_ptr<registration_observer>> new_observers_;  // added to `observers_` at the end of the turn
   node_followers inherited_;                                           // from the previous node; held until `on_start`
   std::vector<actor_ref<member_news>> subscribers_;
   std::vector<std::function<void()>> when_quiet_;
   std::vector<std::function<void()>> when_left_;
   std::shared_ptr<const member_snapshot> members_;
-  /// The bytes accepted in this turn and not yet sent, by address.
+  /// The number of bytes accepted in this turn and not yet sent, by address.
   std::unordered_map<std::string, std::size_t> unsent_bytes_;
   /// The functions posted while `is_withdrawing_`, in order.
   std::deque<std::function<void(registrations&)>> waiting_to_run_;

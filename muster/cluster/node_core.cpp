@@ -115,11 +115,11 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
 
 const known_node* node_core::sender_of(const frame_view& frame, instant now) {
   const known_node* const found = peers_.find(frame.header.name);
-  const std::uint64_t life = frame.header.incarnation;
-  if (found != nullptr && found->node.incarnation.value() == life) return found;
-  const bool may_become_member = (found == nullptr || found->node.incarnation.value() < life) &&
-                                 frame.header.name != self_.name &&
-                                 !participant_->is_removed(frame.header.name, membership::incarnation{life});
+  const std::uint64_t sender_incarnation = frame.header.incarnation;
+  if (found != nullptr && found->node.incarnation.value() == sender_incarnation) return found;
+  const bool may_become_member =
+      (found == nullptr || found->node.incarnation.value() < sender_incarnation) && frame.header.name != self_.name &&
+      !participant_->is_removed(frame.header.name, membership::incarnation{sender_incarnation});
   if (!may_become_member || !early_.hold(frame, now)) ++counted_.from_strangers;
   return nullptr;
 }
@@ -163,7 +163,7 @@ void node_core::handle_frame_lost(std::string_view address, byte_view frame) {
   const auto envelope = read ? decode_actor_envelope(read->payload) : fail(read.error());
   const auto* const lost = envelope ? std::get_if<tell>(&envelope->message) : nullptr;
   if (lost == nullptr) return;
-  // If the receiver is no longer a member, its name is unknown and its address stands in.
+  // If the receiver is no longer a member, its name is unknown, so use its address instead.
   const membership::member_ptr there = phase_ == phase::ended ? nullptr : participant_->find_at(address);
   const actor_node node{there ? there->name : std::string{address}, node_incarnation{envelope->to}};
   out_.lost_letters.push_back(
@@ -189,7 +189,7 @@ void node_core::handle_drain(instant now) {
     out_.is_quiet = out_.is_quiet || phase_ == phase::ended || is_quiet_reported_;
     return;
   }
-  // A node that neither listings nor path routers lead to waits only for its own last messages to arrive.
+  // If peers cannot find this node through listings or path routers, it only waits for its own last messages to arrive.
   const bool has_registrations = !peers_.empty() && gossip_->remove_oldest(0) > 0;
   const bool can_be_found = has_registrations || actors_.is_watched_below(answer_prefix);
   drain_.emplace(options_.drain_quiet, options_.drain_timeout, now, can_be_found ? now : last_sent_);

@@ -36,8 +36,8 @@ struct node_counters {
   std::uint64_t malformed{0};
   std::uint64_t other_cluster{0};
   std::uint64_t impersonated{0};    ///< the sender's name differs from its certificate
-  std::uint64_t from_strangers{0};  ///< of a kind that only members may send
-  std::uint64_t come_backs{0};      ///< under a new incarnation
+  std::uint64_t from_strangers{0};  ///< gossip and actor frames from non-members
+  std::uint64_t come_backs{0};      ///< rejoins under a new incarnation
   remote_actors::counters actors;
 };
 
@@ -73,17 +73,19 @@ class node_core {
   // --- from the owner ---
 
   /// Starts draining before a leave. The node refuses new registrations, and the driver withdraws the existing ones.
-  /// `ready::is_quiet` follows when the peers have confirmed that, and no actor message has been sent or received for
-  /// `options::drain_quiet`. A node without registrations waits only if it has sent a message within that time.
+  /// `ready::is_quiet` follows when the peers have confirmed the withdrawal, and no actor message has been sent or
+  /// received for `options::drain_quiet`. A node without registrations waits only if it has sent a message within that
+  /// time.
   void handle_drain(instant now);
-  /// Leaves gracefully: others are told, then `members->phase` becomes `ended`, within membership::leave_timeout.
+  /// Leaves gracefully. The node notifies its peers, and `members->phase` becomes `ended` within
+  /// `membership::options::leave_timeout`.
   void handle_leave(instant now);
   void handle_tick(instant now);
   [[nodiscard]] ready poll_ready(instant now);
-  /// When `handle_tick` is due; `instant_never` if only an input can change anything.
+  /// When to call `handle_tick` next, or `instant_never` if only an input can change anything.
   [[nodiscard]] instant next_deadline() const;
 
-  // --- this node's registrations: as gossip::replicator ---
+  // --- this node's registrations (see gossip::replicator) ---
 
   [[nodiscard]] result<bool> add(const gossip::shared_text& key, const gossip::entry& entry) {
     if (!closed_.empty()) return fail(errc::unavailable, "{}", closed_);
@@ -111,7 +113,7 @@ class node_core {
   void handle_local_ended(const actor_key& key, instant now);
   /// A message from `ready::deliveries` could not be delivered.
   void handle_undelivered(const delivery& delivery, fate why);
-  /// The transport refused an `outgoing` that carried this message.
+  /// The transport refused an `outgoing` that carried a message for the actor at this address.
   void handle_refused(const actor_address& told);
 
   // --- reads ---
@@ -122,7 +124,7 @@ class node_core {
   /// Includes unreachable members, but not this node.
   [[nodiscard]] bool is_member(const actor_node& node) const;
   [[nodiscard]] bool is_reachable(const actor_node& node) const;
-  /// The members that observers were told are unreachable. This may lag behind membership; see
+  /// The members that have been reported to observers as unreachable. This may lag behind membership; see
   /// `registration_news::nodes`.
   [[nodiscard]] const std::set<actor_node>& hidden() const noexcept { return hidden_; }
   /// In a small cluster a node is connected to every peer.
@@ -133,9 +135,10 @@ class node_core {
     return options_.membership.keep_majority ? options_.seeds.size() : 0;
   }
   [[nodiscard]] duration majority_delay() const noexcept { return options_.membership.majority_delay; }
-  /// When this node stops serving if it gets no more input; `now` if it does not serve.
+  /// The time at which this node stops serving if it gets no more input. Returns `now` if it is not serving.
   [[nodiscard]] instant serves_until(instant now) const { return serves_ ? participant_->serves_until(now) : now; }
-  /// Until when this node and the members that vote for it are more than half the number of its seeds.
+  /// The time until which this node has a quorum. A quorum means that this node and the members that vote for it
+  /// outnumber half of its seeds.
   [[nodiscard]] instant has_quorum_until() const { return participant_->supported_until(seed_count() / 2); }
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
   [[nodiscard]] node_counters counted() const;
@@ -151,13 +154,13 @@ class node_core {
   // Input.
   void handle_gossip(const frame_view& frame, instant now);
   void handle_actors(const frame_view& frame, instant now);
-  /// The member that sent the frame, or null. If the sender may still become a member, the frame is held for it.
+  /// The member that sent the frame, or null. If the sender may still become a member, the frame is held until then.
   [[nodiscard]] const known_node* sender_of(const frame_view& frame, instant now);
   /// Logs each kind of offence once per offender.
   void log_offence(std::string_view offence, std::string_view offender, std::string_view sentence);
 
   // Output.
-  /// Once all registrations are withdrawn, asks the peers to confirm it.
+  /// Once all registrations are withdrawn, asks the peers to confirm the withdrawal.
   void ask_to_confirm(instant now);
   void take_membership(instant now);
   /// Returns true if this node had to rejoin.
@@ -176,14 +179,14 @@ class node_core {
   void set_up(const membership::member_ptr& member, instant now);
   void set_reachable(const known_node& peer, bool is_reachable, instant now);
   void set_serves(bool serves);
-  /// An unreachable member has certainly stopped serving.
+  /// Records that an unreachable member has certainly stopped serving, and hides its registrations.
   void silence(const actor_node& node);
-  /// Tells observers if the reachability of this member's registrations has changed.
+  /// Notifies the observers if the reachability of this member's registrations has changed.
   void report_reachability(const actor_node& node);
   void remove_peer(std::string_view name, member_event_kind kind, instant now);
   [[nodiscard]] known_node_ptr take_out(std::string_view name, member_event_kind kind);
   void expire_old(instant now);
-  /// Adds the participant's member of this name as a peer, if there is one.
+  /// If the membership protocol knows a member with this name, adds that member as a peer.
   void meet_again(std::string_view name, instant now);
   void rejoin(std::uint64_t above, std::vector<std::string> seeds, std::string_view invited_by,
               std::string_view sentence, instant now);
@@ -204,7 +207,7 @@ class node_core {
   cluster::phase phase_{cluster::phase::joining};
   std::string why_ended_;
   std::string closed_;                 ///< why registrations are refused; empty while they are accepted
-  instant last_sent_{instant::min()};  ///< when the last message for an actor elsewhere was sent
+  instant last_sent_{instant::min()};  ///< when the last message for a remote actor was sent
   std::optional<drain_period> drain_;
   bool is_quiet_reported_{false};
   std::unique_ptr<membership::participant> participant_;

@@ -31,7 +31,7 @@ ready node_core::poll_ready(instant now) {
 
 void node_core::ask_to_confirm(instant now) {
   if (drain_->has_asked() || drain_->is_over(now) || gossip_->remove_oldest(0) > 0) return;
-  // A greeting follows the withdrawals on their connection, so its answer shows that they have arrived.
+  // The greeting is sent after the withdrawals on the same connection, so an answer to it shows that they have arrived.
   std::set<actor_node> asked;
   peers_.each([&](const known_node& peer) {
     const bool may_send = is_small_cluster() || actors_.has_conversation(peer.node);
@@ -71,7 +71,7 @@ void node_core::take_membership(instant now) {
     membership::ready effects = participant_->poll_ready(now);
     if (effects.empty()) return;
     for (const auto& message : effects.messages) {
-      // Tables go on the gossip channel, where they delay no probe.
+      // Member tables use the gossip channel, so that they do not delay probes.
       const channel on = message.kind == membership::traffic::bulk ? channel::gossip : channel::membership;
       send(message.destination(), on, frame_of(channel::membership, message.content));
     }
@@ -295,7 +295,8 @@ void node_core::expire_old(instant now) {
       const known_node_ptr gone = take_out(name, member_event_kind::removed);
       gossip_->drop_member(gone->origin);
       actors_.handle_node_dropped(gone->node);
-      // If the cluster knows a lower incarnation of this name (its clock was set back), that one is the live one.
+      // The cluster may know a lower incarnation of this name, if that node's clock was set back. The lower incarnation
+      // is then the live one.
       meet_again(name, now);
     }
   }
@@ -328,9 +329,9 @@ void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std:
     return;
   }
   ++counted_.come_backs;
-  set_serves(true);  // until the new participant says otherwise, within this turn
+  set_serves(true);  // the new participant may change this again within this turn
   actors_.end_waiting(now);
-  take_actors(now);  // pending messages have the old incarnation's numbers, so send them under its name
+  take_actors(now);  // pending messages were numbered for the old incarnation, so send them before it changes
   self_.incarnation = node_incarnation{next.value()};
   out_.renamed = self_;
   out_.news.renamed = self_;

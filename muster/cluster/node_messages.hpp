@@ -20,8 +20,9 @@
 
 /// The messages of the node actor. Internal to this folder.
 ///
-/// Types marked `teller_may_handle` carry a single registration between nodes and may run on the sender's thread. The
-/// others must not: they may call user code, or stop the transport, which waits for its own threads.
+/// Types marked `teller_may_handle` carry a single registration between nodes and may be handled on the sender's
+/// thread. The other types must not be handled there, because they may call user code, or stop the transport, which
+/// waits for its own threads.
 namespace muster::cluster {
 
 class node_core;
@@ -98,7 +99,7 @@ struct local_ended {
   static constexpr bool dies_with_actor = true;
   actor_key target;
 };
-/// Watches of this path may have ended.
+/// Asks the node to check whether watches of this path have ended.
 struct recheck_path {
   static constexpr bool dies_with_actor = true;
   std::string path;
@@ -125,7 +126,7 @@ struct subscription {
 struct new_tenant {
   actor_ref<tenant_news> tenant;
 };
-/// The tenants have passed their work on, so the drain period can start.
+/// The tenants have handed over their work, so the drain period can start.
 struct handed_over {
   static constexpr bool dies_with_actor = true;
 };

@@ -55,16 +55,16 @@ struct node_state {
   };
   actor_kernel::guarded<urgent_inputs> urgent;
   std::atomic<bool> has_urgent{false};
-  /// A frame of membership up to this size is urgent; larger ones are parts of tables.
+  /// A membership frame up to this size is urgent. Larger frames carry parts of member tables.
   std::size_t urgent_frame_bytes_max{0};
 
   actor_kernel::guarded<actor_ref<node_message>> actor;  ///< null before the node has begun and after it has stopped
   actor_kernel::guarded<std::shared_ptr<const member_snapshot>> members;
   actor_kernel::guarded<std::unordered_map<std::string, peer_route>> routes;
-  actor_kernel::guarded<node_followers> followers;  ///< left here when the node has stopped
+  actor_kernel::guarded<node_followers> followers;  ///< stored here when the node stops
   std::weak_ptr<node> handle;                       ///< written before other threads can see it
   const std::shared_ptr<std::atomic<std::size_t>> arrived_bytes{std::make_shared<std::atomic<std::size_t>>(0)};
-  std::atomic<std::size_t> size_to_remember{0};  ///< if it had to leave: `membership::options::former_size`
+  std::atomic<std::size_t> size_to_remember{0};  ///< after a forced leave: the next node's `former_size`
   std::atomic<std::uint64_t> dropped_frames{0};  ///< arrived while the queue was full
 
   /// Queues an input ahead of the mailbox and wakes the node. Returns false if there is no room.

@@ -24,7 +24,8 @@ inline constexpr std::size_t frame_bytes_most = std::size_t{256} * 1024 * 1024;
 struct options {
   std::string name;     ///< unique in the cluster, at most membership::name_bytes_max; empty: the system's node name
   std::string cluster;  ///< nodes of another cluster are refused; empty: the actor system's name
-  /// The addresses to join; may include this node's own. If empty, it starts a cluster that others may join.
+  /// The addresses to join; may include this node's own. If the list is empty, the node starts a cluster that others
+  /// may join.
   std::vector<std::string> seeds;
   bytes meta;  ///< shown to all members; membership::meta_bytes_max at most
   /// What this node is for, such as "worker". Shown to all members. The roles count towards the size of `meta`.
@@ -36,10 +37,11 @@ struct options {
   gossip::options gossip;
 
   // Actors of other nodes.
-  std::size_t frame_bytes_max{std::size_t{1024} * 1024};  ///< of one encoded actor message
-  /// Limits the queued messages to one node. Beyond it, telling fails with `limit_exceeded`.
+  std::size_t frame_bytes_max{std::size_t{1024} * 1024};  ///< the limit for one encoded actor message
+  /// Limits the queued messages to one node. Above the limit, `try_tell` fails with `limit_exceeded`.
   std::size_t waiting_bytes_max{std::size_t{8} * 1024 * 1024};
-  /// Limits the queued incoming frames. Beyond it, frames are dropped and counted; membership has its own reserve.
+  /// Limits the queued incoming frames. Above the limit, frames are dropped and counted. A part of the limit is
+  /// reserved for membership frames.
   std::size_t arrived_bytes_max{std::size_t{64} * 1024 * 1024};
   std::size_t watches_per_node_max{100'000};             ///< between this node and one other, in each direction
   duration gap_timeout{std::chrono::milliseconds{200}};  ///< how long a message waits for a missing earlier one
@@ -49,17 +51,19 @@ struct options {
   /// A watched actor counts as terminated if its node stays unknown for this long.
   duration unknown_node_timeout{std::chrono::seconds{10}};
   /// Before leaving, a node withdraws its registrations and serves until no message has been sent or received for
-  /// `drain_quiet`, but at most for `drain_timeout`. With 0 it leaves at once.
+  /// `drain_quiet`, but at most for `drain_timeout`. With 0, the node leaves immediately.
   duration drain_quiet{std::chrono::milliseconds{200}};
   duration drain_timeout{std::chrono::seconds{2}};
   /// After this node rejoins, a previous member becomes unreachable unless it is met again within this time.
   duration reunion_timeout{std::chrono::seconds{3}};
 
-  /// Shared by the nodes of a simulation, like `membership.pool`. If null, every node makes its own.
+  /// Shared by the nodes of a simulation, like `membership.pool`. If null, every node creates its own `known_node`
+  /// objects.
   known_node_pool* known_nodes{nullptr};
 };
 
-/// `invalid_argument`, naming the option, its value and what is allowed. Membership and gossip check their own.
+/// Fails with `invalid_argument` and a message that names the option, its value and the allowed values. Membership and
+/// gossip check their own options.
 [[nodiscard]] result<void> validate(const options& options);
 
 }  // namespace muster::cluster

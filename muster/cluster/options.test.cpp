@@ -5,7 +5,7 @@
 namespace muster::cluster::testing {
 namespace {
 
-TEST(join, refuses_options_that_make_no_sense_in_one_sentence) {
+TEST(join, rejects_invalid_options_and_explains_why) {
   test_cluster c;
   muster::testing::test_system t;
   const auto join_with = [&](auto change) {
@@ -19,8 +19,8 @@ TEST(join, refuses_options_that_make_no_sense_in_one_sentence) {
   EXPECT_FALSE(join_with([](options& o) { o.gossip.forgotten_horizon = duration{0}; }));
   EXPECT_FALSE(join_with([](options& o) { o.membership.probe_interval = duration{0}; }));
   EXPECT_FALSE(try_join(t.system, {}, {})) << "without a transport";
-  EXPECT_TRUE(join_with([](options&) {})) << "what failed before has left nothing behind";
-  EXPECT_FALSE(join_with([](options&) {})) << "a system is a node once";
+  EXPECT_TRUE(join_with([](options&) {})) << "the failed attempts left no state behind";
+  EXPECT_FALSE(join_with([](options&) {})) << "a system cannot have two nodes";
 }
 
 }  // namespace

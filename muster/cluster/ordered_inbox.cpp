@@ -24,7 +24,7 @@ void ordered_inbox::take(std::uint64_t sequence, actor_message message, std::siz
 }
 
 void ordered_inbox::handle_tick(instant now, std::vector<actor_message>& out) {
-  // Each gap times out from when it was seen, so the delays of several gaps do not add up.
+  // Each gap's timeout starts when the gap is detected, so the delays of several gaps do not add up.
   while (next_deadline() <= now) {
     skip_gap(out);
   }

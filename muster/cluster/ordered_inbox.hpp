@@ -11,13 +11,13 @@
 
 namespace muster::cluster {
 
-/// Restores the order of one sender's numbered messages and drops duplicates. Messages wait behind a gap within limits
-/// of time and size. Then the gap is skipped, and its messages are dropped if they still arrive.
+/// Restores the order of one sender's numbered messages and drops duplicates. Messages wait behind a gap until a time
+/// or size limit is reached. Then the gap is skipped, and the missing messages are dropped if they arrive later.
 class ordered_inbox {
  public:
   explicit ordered_inbox(const options& options) noexcept : options_{options} {}
 
-  /// Since the last `reset`.
+  /// Totals since the last `reset`.
   struct counters {
     std::uint64_t doubled{0};   ///< duplicates, and arrivals after their gap was skipped
     std::uint64_t given_up{0};  ///< skipped sequence numbers

@@ -16,7 +16,7 @@ inline constexpr std::string_view node_path = "/system/cluster/node";
 /// Sent to a path with `any_incarnation`. The node answers it, not the actor.
 struct path_question {
   static constexpr std::string_view message_name = "muster.path.question";
-  actor_address address;  ///< of the asker
+  actor_address address;  ///< the address of the asking actor
 };
 
 struct path_answer {
@@ -26,7 +26,8 @@ struct path_answer {
 };
 inline constexpr actor_incarnation vacant{0};
 
-/// An answer can be watched like an actor: put this before its path. The watch ends when the answer is outdated.
+/// An answer can be watched like an actor, by putting this prefix before the path. The watch ends when the answer is
+/// outdated.
 inline constexpr std::string_view answer_prefix = "?";
 
 template <typename Message>

@@ -39,7 +39,7 @@ void peer_table::add(known_node_ptr peer) {
 
 known_node_ptr peer_table::take(std::string_view name) {
   const auto found = all_.find(name);
-  MUSTER_INVARIANT(found != all_.end(), "only a member is taken out of the members");
+  MUSTER_INVARIANT(found != all_.end(), "the peer to remove is in the table");
   known_node_ptr out = *found;
   all_.erase(found);
   set_reachable(out->node.name, true);

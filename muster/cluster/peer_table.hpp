@@ -62,7 +62,7 @@ class peer_table {
   void add(known_node_ptr peer);
   /// Removes and returns the peer.
   known_node_ptr take(std::string_view name);
-  /// The table must not be empty.
+  /// Returns an arbitrary peer. The table must not be empty.
   [[nodiscard]] const known_node& any() const { return **all_.begin(); }
 
   [[nodiscard]] bool is_reachable(std::string_view name) const { return !unreachable_.contains(name); }
@@ -78,7 +78,7 @@ class peer_table {
   /// The names of the old peers whose deadline has passed.
   [[nodiscard]] std::vector<std::string> due_old(instant now) const;
 
-  /// In no particular order, but the same in every run.
+  /// Visits all peers. The order is unspecified, but the same in every run.
   template <typename Visit>
   void each(Visit&& visit) const {
     for (const known_node_ptr& peer : all_) visit(*peer);

@@ -10,8 +10,8 @@ namespace {
 
 using std::chrono::seconds;
 
-membership::member_ptr member_of(const std::string& name, std::uint64_t life) {
-  return membership::make_member(name, membership::incarnation{life}, "at-" + name, {});
+membership::member_ptr member_of(const std::string& name, std::uint64_t incarnation_number) {
+  return membership::make_member(name, membership::incarnation{incarnation_number}, "at-" + name, {});
 }
 
 TEST(peer_table, finds_members_by_name_and_by_incarnation) {
@@ -37,7 +37,7 @@ TEST(peer_table, clears_the_state_of_a_removed_peer) {
   EXPECT_EQ(all.next_old(), instant_never);
 }
 
-TEST(peer_table, names_the_old_ones_when_they_are_due) {
+TEST(peer_table, lists_the_old_peers_whose_deadline_has_passed) {
   peer_table all;
   for (const auto* const name : {"a", "b", "c"}) all.add(make_known_node(member_of(name, 1)));
   all.set_old("a", instant{seconds{3}});
@@ -49,7 +49,7 @@ TEST(peer_table, names_the_old_ones_when_they_are_due) {
   EXPECT_EQ(all.due_old(instant{seconds{5}}), (std::vector<std::string>{"a", "b"}));
 }
 
-TEST(known_node_pool, gives_one_object_for_one_member_and_a_new_one_for_the_next) {
+TEST(known_node_pool, shares_one_object_per_member) {
   known_node_pool pool;
   auto member = member_of("a", 1);
   auto first = pool.share(member);

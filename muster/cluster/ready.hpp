@@ -21,7 +21,8 @@ struct outgoing {
   std::string address;
   channel on{};
   shared_frame content;
-  /// Set when it carries a message of an actor: if the transport refuses it, report it by `handle_refused`.
+  /// The receiver's address, if the frame carries an actor's message. If the transport refuses the frame, pass this
+  /// address to `node_core::handle_refused`.
   std::optional<actor_address> told{};
 };
 
@@ -37,8 +38,8 @@ struct local_stop {
   stop_when when{};
 };
 
-/// Starts or stops watching a local actor for other nodes. Report its end with `node_core::handle_local_ended`, at once
-/// if it has already ended.
+/// Starts or stops watching a local actor for other nodes. Report the actor's end with `node_core::handle_local_ended`.
+/// If it has already ended, report that immediately.
 struct local_watch {
   actor_key target;
   bool is_wanted{true};

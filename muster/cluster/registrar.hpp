@@ -15,8 +15,8 @@
 namespace muster::cluster {
 
 /// Changes a node's own registrations from outside its turn. There is one writer, which uses one strand and tracks its
-/// own registrations. Per-node bounds are checked at once, so the writer can answer at once. Cluster-wide bounds are
-/// checked later on the node's turn, in the order of the changes.
+/// own registrations. Per-node bounds are checked immediately, so the writer can reply without waiting for the node.
+/// Cluster-wide bounds are checked later on the node's turn, in the order of the changes.
 class registrar {
  public:
   /// Called on the node's turn for a registration that the node refused. That turn may run inside any `tell` to a

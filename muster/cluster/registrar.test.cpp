@@ -18,7 +18,7 @@ TEST(registrar, commits_changes_as_one_batch) {
   EXPECT_TRUE(own.add(text("two"), entry_at("/user/b")));
   own.remove(text("one"), entry_at("/user/a"));
   c.run(milliseconds{10});
-  EXPECT_EQ(c.sees("B").news, before) << "nothing leaves before the commit";
+  EXPECT_EQ(c.sees("B").news, before) << "nothing is sent before the commit";
   own.commit();
   own.commit();
   EXPECT_TRUE(c.run_until([&] { return c.everywhere("two", 1); }, milliseconds{10}));
@@ -26,7 +26,7 @@ TEST(registrar, commits_changes_as_one_batch) {
   EXPECT_TRUE(c.everywhere("one", 0));
 }
 
-TEST(registrar, checks_per_node_bounds_at_once) {
+TEST(registrar, checks_per_node_bounds_immediately) {
   test_cluster c;
   c.settings.gossip.registrations_per_origin_max = 2;
   c.settings.gossip.key_bytes_max = 10;

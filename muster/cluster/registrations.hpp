@@ -27,22 +27,22 @@ struct registration_news {
     reach now{reach::reachable};
   };
 
-  /// This node takes no more registrations.
+  /// This node accepts no more registrations.
   struct closing {
-    std::string why;         ///< a sentence
+    std::string why;         ///< the reason, as a sentence
     bool is_failure{false};  ///< the node was forced to leave, so its own registrations are invalid too
   };
 
-  /// In the order in which they happened. Includes the registrations of departed nodes.
+  /// The changes, in the order in which they happened. They include the removal of departed nodes' registrations.
   std::vector<gossip::change> changes;
-  /// Nodes are reachable until told otherwise. With `keep_majority` a silent one counts as reachable until it has
-  /// certainly stopped serving, so that no other node takes its place too early.
+  /// A node is reachable until an entry here says otherwise. With `keep_majority`, a silent node counts as reachable
+  /// until it has certainly stopped serving, so that no other node takes its place too early.
   std::vector<reachability> nodes;
   /// With `keep_majority`: whether this node's own registrations are valid; initially true. False while the node cannot
   /// be sure of a majority. All other nodes are then reported as unreachable.
   std::optional<bool> serves;
-  /// This node goes on under a new incarnation. Its own registrations are among the changes: each vanishes from the
-  /// old one and appears under the new one.
+  /// Set when this node continues under a new incarnation. `changes` then removes each of its registrations from the
+  /// old incarnation and adds it to the new one.
   std::optional<actor_node> renamed;
   std::optional<closing> closed;
   /// After `closed`: this node has joined again, and has no registrations of its own yet.
@@ -68,7 +68,8 @@ class registration_observer {
 /// Reads the cluster's registrations and changes this node's own. Only for use on the node's turn: within `node::post`
 /// and `registration_observer::handle_news`.
 ///
-/// A change made here is visible here at once; others, and the observers, hear of it at the end of the turn.
+/// A change is visible through this object immediately. Other nodes and the observers are notified at the end of the
+/// turn.
 class registrations {
  public:
   registrations() = default;

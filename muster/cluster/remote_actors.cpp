@@ -6,7 +6,8 @@
 namespace muster::cluster {
 namespace {
 
-/// The limit per retry. The rest follows in later retries, as these are confirmed.
+/// The maximum number of messages that one retry resends. The rest follow in later retries, once the first ones are
+/// confirmed.
 constexpr std::size_t retries_at_once_max = 4096;
 
 actor_key key_of(const actor_address& address) { return {address.path, address.incarnation.value()}; }
@@ -205,7 +206,7 @@ void remote_actors::handle_undelivered(const delivery& delivery, fate why) {
   }
 }
 
-// --- from others, and time ---
+// --- from other nodes, and timers ---
 
 result<void> remote_actors::handle_payload(const actor_node& from, byte_view payload, instant now) {
   auto envelope = decode_actor_envelope(payload);

@@ -22,7 +22,7 @@
 namespace muster::cluster {
 
 /// Handles ordered messages, watches and stop requests between local and remote actors. It is a part of `node_core`,
-/// which tells it the members. Internal to this folder.
+/// which reports member changes to it. Internal to this folder.
 ///
 /// Actor messages are sent once. Watch requests and end notices are resent until confirmed, so both sides eventually
 /// agree despite losses.
@@ -83,16 +83,16 @@ class remote_actors {
   void handle_local_ended(const actor_key& key, instant now);
   void handle_undelivered(const delivery& delivery, fate why);
 
-  // --- from others, and time ---
+  // --- from other nodes, and timers ---
 
-  /// `from` is a member. An error says that the payload cannot be read.
+  /// `from` is a member. Fails if the payload cannot be decoded.
   [[nodiscard]] result<void> handle_payload(const actor_node& from, byte_view payload, instant now);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return earliest_; }
 
   [[nodiscard]] effects take_effects() { return std::exchange(out_, {}); }
   [[nodiscard]] counters counted() const;
-  /// Whether the actors of this node and that one have exchanged a message or a watch.
+  /// Whether the actors of this node and of `node` have exchanged a message or a watch.
   [[nodiscard]] bool has_conversation(const actor_node& node) const { return conversations_.contains(node); }
   /// The number of remote actors that this node watches.
   [[nodiscard]] std::size_t watch_count() const;
@@ -104,7 +104,7 @@ class remote_actors {
  private:
   struct watched {
     bool is_wanted{true};
-    std::uint64_t round{0};  ///< of the latest request; answers to earlier rounds are ignored
+    std::uint64_t round{0};  ///< the latest request's round; answers to earlier rounds are ignored
     std::vector<death_watch> watchers;
   };
   enum class watched_state : std::uint8_t { alive, ended };
@@ -114,11 +114,11 @@ class remote_actors {
 
     bool is_reachable{true};
     std::uint64_t sent{0};    ///< the number of the last payload
-    std::uint64_t rounds{0};  ///< begun by this side
+    std::uint64_t rounds{0};  ///< the number of rounds that this node has started
     ordered_inbox inbox;
     std::map<actor_key, watched> watches;                 ///< the peer's actors that we watch
     std::set<actor_key> unconfirmed;                      ///< watches whose latest request is unconfirmed
-    std::map<actor_key, watched_state> watched_by;        ///< our actors that it watches
+    std::map<actor_key, watched_state> watched_by;        ///< our actors that the peer watches
     std::map<actor_key, std::uint64_t> unconfirmed_ends;  ///< unconfirmed `ended` notices, with their rounds
     instant retry_at{instant_never};
   };
@@ -154,11 +154,11 @@ class remote_actors {
     wake_at(at);
   }
   void wake_at(instant at) { earliest_ = std::min(earliest_, at); }
-  /// The watch whose current round this is, or null.
+  /// Returns the watch of `key` if `round` is its current round, and null otherwise.
   [[nodiscard]] static watched* find_asked(conversation& with, const actor_key& key, std::uint64_t round);
   /// Reports `terminated` to all local watchers and removes the watch.
   void terminate_watch(conversation& with, const actor_key& key);
-  /// Ends the watches that wait for earlier incarnations of this node.
+  /// Ends the watches that wait for earlier incarnations of `node`.
   void terminate_awaited_before(const actor_node& node);
   void end_watches(const actor_node& node, conversation& with);
   void add_watch(conversations::iterator with, const death_watch& watcher, instant now);

@@ -9,40 +9,38 @@ using muster::testing::probe;
 using kind = member_event_kind;
 
 /// Commands for `watcher`, which records each `terminated`.
-struct watch_it {
+struct watch_command {
   any_ref target;
 };
-struct forget_it {
+struct unwatch_command {
   any_ref target;
 };
-using watch_talk = std::variant<watch_it, forget_it, terminated>;
+using watcher_message = std::variant<watch_command, unwatch_command, terminated>;
 
 class watcher {
  public:
   explicit watcher(actor_system& in)
-      : ref_{in.spawn<watch_talk>(spawn_options{},
-                                  [heard = heard_](actor_context<watch_talk>& self, const watch_talk& message) {
-                                    if (const auto* begin = std::get_if<watch_it>(&message)) self.watch(begin->target);
-                                    if (const auto* end = std::get_if<forget_it>(&message)) self.unwatch(end->target);
-                                    if (const auto* gone = std::get_if<terminated>(&message)) {
-                                      heard->push_back(gone->ref);
-                                    }
-                                  })} {}
+      : ref_{in.spawn<watcher_message>(
+            spawn_options{}, [heard = heard_](actor_context<watcher_message>& self, const watcher_message& message) {
+              if (const auto* begin = std::get_if<watch_command>(&message)) self.watch(begin->target);
+              if (const auto* end = std::get_if<unwatch_command>(&message)) self.unwatch(end->target);
+              if (const auto* gone = std::get_if<terminated>(&message)) heard->push_back(gone->ref);
+            })} {}
 
-  void watch(const any_ref& target) const { ref_.tell(watch_it{target}); }
-  void unwatch(const any_ref& target) const { ref_.tell(forget_it{target}); }
+  void watch(const any_ref& target) const { ref_.tell(watch_command{target}); }
+  void unwatch(const any_ref& target) const { ref_.tell(unwatch_command{target}); }
   [[nodiscard]] const std::vector<any_ref>& heard() const { return *heard_; }
 
  private:
   std::shared_ptr<std::vector<any_ref>> heard_{std::make_shared<std::vector<any_ref>>()};
-  actor_ref<watch_talk> ref_;
+  actor_ref<watcher_message> ref_;
 };
 
 std::size_t dead_letters(test_cluster& c, const std::string& on, dead_letter_reason why) {
   return c.system(on).dead_letters().count(why);
 }
 
-TEST(remote_tell, arrives_in_order_and_once_though_the_network_reorders_and_doubles) {
+TEST(remote_tell, arrives_in_order_and_once_though_the_network_reorders_and_duplicates) {
   test_cluster c;
   c.start_all(2);
   const probe<word> receiver{c.system("B")};
@@ -80,7 +78,7 @@ TEST(any_incarnation, reaches_the_actor_that_lives_at_the_path_on_arrival) {
   }
 }
 
-TEST(any_incarnation, is_watched_until_the_actor_stops_and_ends_at_once_without_one) {
+TEST(any_incarnation, watch_ends_when_the_actor_stops_or_immediately_if_the_path_is_vacant) {
   test_cluster c;
   c.start_all(2);
   const watcher observer{c.system("A")};
@@ -119,7 +117,7 @@ TEST(remote_tell, keeps_its_order_where_frames_are_lost) {
   EXPECT_LT(receiver.messages().size(), 500U);
 }
 
-TEST(remote_tell, arrives_though_the_one_before_it_was_lost_and_its_sender_is_gone) {
+TEST(remote_tell, arrives_though_the_previous_message_was_lost_and_the_sender_is_gone) {
   test_cluster c;
   c.settings.gap_timeout = seconds{10};
   c.start_all(2);
@@ -131,14 +129,14 @@ TEST(remote_tell, arrives_though_the_one_before_it_was_lost_and_its_sender_is_go
   c.network.link_faults.lost_percent = 0;
   there.tell({"last"});
   c.run(milliseconds{100});
-  ASSERT_TRUE(receiver.messages().empty()) << "it waits for the one before it";
+  ASSERT_TRUE(receiver.messages().empty()) << "the message waits for the previous one";
   c.kill("A", true);
   c.start("A", {"B"});
   ASSERT_TRUE(c.run_until([&] { return !receiver.messages().empty(); }, seconds{5}));
   EXPECT_EQ(receiver.messages().front().text, "last");
 }
 
-TEST(remote_tell, is_answered_by_the_address_in_it) {
+TEST(remote_tell, is_answered_through_the_reply_address_in_the_message) {
   test_cluster c;
   c.start_all(2);
   auto& b = c.system("B");
@@ -200,7 +198,7 @@ TEST(remote_tell, of_an_undecodable_or_unaccepted_message_is_a_dead_letter) {
   EXPECT_EQ(dead_letters(c, "A", dead_letter_reason::unhandled), 3U);
 }
 
-TEST(remote_tell, to_a_node_that_is_no_member_fails_at_once) {
+TEST(remote_tell, to_a_non_member_fails_immediately) {
   test_cluster c;
   c.start_all(2);
   const probe<word> receiver{c.system("B")};
@@ -213,7 +211,7 @@ TEST(remote_tell, to_a_node_that_is_no_member_fails_at_once) {
   EXPECT_EQ(c.far("A", receiver.ref()).try_tell({"bye"}).error().code, errc::unavailable);
 }
 
-TEST(remote_tell, is_bounded_by_what_is_on_its_way_to_the_node) {
+TEST(remote_tell, is_limited_by_the_bytes_queued_for_the_target_node) {
   test_cluster c;
   c.settings.frame_bytes_max = 64 * 1024;
   c.settings.waiting_bytes_max = 256 * 1024;
@@ -223,7 +221,7 @@ TEST(remote_tell, is_bounded_by_what_is_on_its_way_to_the_node) {
   const auto there = c.far("A", receiver.ref());
   const auto too_long = there.try_tell({std::string(100'000, 'x')});
   EXPECT_EQ(too_long.error().code, errc::limit_exceeded);
-  EXPECT_NE(too_long.error().message.find("too large to send"), std::string::npos) << "to wait would not help";
+  EXPECT_NE(too_long.error().message.find("too large to send"), std::string::npos) << "a retry would not help";
   there.tell({std::string(100'000, 'x')});
   EXPECT_EQ(dead_letters(c, "A", dead_letter_reason::unsendable), 1U);
   std::size_t taken = 0;
@@ -236,7 +234,7 @@ TEST(remote_tell, is_bounded_by_what_is_on_its_way_to_the_node) {
   EXPECT_TRUE(there.try_tell({"there is room again"}));
 }
 
-TEST(remote_tell, is_bounded_by_what_the_transport_has_in_flight) {
+TEST(remote_tell, is_limited_by_the_bytes_in_flight_in_the_transport) {
   test_cluster c;
   c.start_all(2);
   const probe<word> receiver{c.system("B")};
@@ -250,10 +248,10 @@ TEST(remote_tell, is_bounded_by_what_the_transport_has_in_flight) {
   EXPECT_EQ(receiver.messages().size(), 2U);
   there.tell({"next"});
   EXPECT_TRUE(c.run_until([&] { return receiver.messages().size() == 3; }, milliseconds{60}))
-      << "what was refused leaves no gap to be waited for";
+      << "refused messages leave no gap in the sequence numbers";
 }
 
-TEST(remote_stop, reaches_actors_of_users_only) {
+TEST(remote_stop, stops_only_user_actors) {
   test_cluster c;
   c.start_all(2);
   const probe<word> receiver{c.system("B")};
@@ -267,13 +265,13 @@ TEST(remote_stop, reaches_actors_of_users_only) {
   EXPECT_FALSE(node_of_b.is_stopped());
 }
 
-TEST(remote_watch, tells_of_a_stop_once_and_after_all_that_the_actor_said) {
+TEST(remote_watch, reports_a_stop_once_and_after_all_messages_from_the_actor) {
   test_cluster c;
   c.start_all(2);
   std::vector<std::string> heard;
-  using talk = std::variant<word, watch_it, terminated>;
+  using talk = std::variant<word, watch_command, terminated>;
   const auto listener = c.system("A").spawn<talk>("ear", [&](actor_context<talk>& self, const talk& message) {
-    if (const auto* begin = std::get_if<watch_it>(&message)) self.watch(begin->target);
+    if (const auto* begin = std::get_if<watch_command>(&message)) self.watch(begin->target);
     if (const auto* said = std::get_if<word>(&message)) heard.push_back(said->text);
     if (std::holds_alternative<terminated>(message)) heard.push_back("terminated");
   });
@@ -282,7 +280,7 @@ TEST(remote_watch, tells_of_a_stop_once_and_after_all_that_the_actor_said) {
     back.tell({incoming.text});
     if (incoming.text == "last") self.stop();
   });
-  listener.tell(watch_it{c.far("A", speaker)});
+  listener.tell(watch_command{c.far("A", speaker)});
   c.run(milliseconds{10});
   c.network.link_faults = {.delay_max = milliseconds{10}, .in_order = false};
   for (const auto* text : {"one", "two", "last"}) c.far("A", speaker).tell({text});
@@ -290,7 +288,7 @@ TEST(remote_watch, tells_of_a_stop_once_and_after_all_that_the_actor_said) {
   EXPECT_EQ(heard, (std::vector<std::string>{"one", "two", "last", "terminated"}));
 }
 
-TEST(remote_watch, of_one_that_has_stopped_already_tells_at_once) {
+TEST(remote_watch, of_a_stopped_actor_ends_immediately) {
   test_cluster c;
   c.start_all(2);
   const probe<word> target{c.system("B")};
@@ -306,7 +304,7 @@ TEST(remote_watch, of_one_that_has_stopped_already_tells_at_once) {
   EXPECT_EQ(w.heard().size(), 2U);
 }
 
-TEST(remote_watch, tells_of_the_crash_of_the_node_when_it_is_removed) {
+TEST(remote_watch, ends_when_the_crashed_node_is_removed) {
   test_cluster c;
   c.start_all(3);
   const probe<word> target{c.system("B")};
@@ -318,7 +316,7 @@ TEST(remote_watch, tells_of_the_crash_of_the_node_when_it_is_removed) {
   c.run(seconds{1});
   c.kill("B");
   c.run(seconds{5});
-  EXPECT_TRUE(w.heard().empty()) << "unreachable is not gone";
+  EXPECT_TRUE(w.heard().empty()) << "an unreachable node may still return";
   c.run(c.settings.membership.removal_timeout + seconds{5});
   EXPECT_EQ(w.heard(), std::vector<any_ref>{there});
   EXPECT_EQ(also.heard().size(), 1U);
@@ -326,7 +324,7 @@ TEST(remote_watch, tells_of_the_crash_of_the_node_when_it_is_removed) {
   EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 2; }, milliseconds{10})) << "it is known to be gone";
 }
 
-TEST(remote_watch, tells_of_a_node_that_was_restarted_as_soon_as_its_successor_is_met) {
+TEST(remote_watch, ends_as_soon_as_a_new_incarnation_of_the_node_joins) {
   test_cluster c;
   c.start_all(3);
   const probe<word> target{c.system("B")};
@@ -338,7 +336,7 @@ TEST(remote_watch, tells_of_a_node_that_was_restarted_as_soon_as_its_successor_i
   EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 1; }, seconds{1}));
 }
 
-TEST(remote_watch, tells_of_a_node_that_leaves) {
+TEST(remote_watch, ends_when_either_node_leaves) {
   test_cluster c;
   c.start_all(3);
   const probe<word> target{c.system("B")};
@@ -354,7 +352,7 @@ TEST(remote_watch, tells_of_a_node_that_leaves) {
       << "a node that leaves ends its own watches";
 }
 
-TEST(remote_watch, goes_on_after_a_short_partition) {
+TEST(remote_watch, survives_a_short_partition) {
   test_cluster c;
   c.start_all(3);
   const probe<word> target{c.system("B")};
@@ -367,12 +365,13 @@ TEST(remote_watch, goes_on_after_a_short_partition) {
   c.run(milliseconds{100});
   EXPECT_TRUE(w.heard().empty());
   c.network.heal_all();
-  EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 1; }, seconds{30})) << "the end is told when it can be";
+  EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 1; }, seconds{30}))
+      << "the stop is reported after the partition";
   c.run(seconds{30});
   EXPECT_EQ(w.heard().size(), 1U);
 }
 
-TEST(remote_watch, that_was_taken_back_tells_nothing_and_leaves_nothing_behind) {
+TEST(remote_watch, that_was_cancelled_reports_nothing_and_leaves_no_state) {
   test_cluster c;
   c.start_all(2);
   const probe<word> target{c.system("B")};
@@ -390,7 +389,7 @@ TEST(remote_watch, that_was_taken_back_tells_nothing_and_leaves_nothing_behind) 
   EXPECT_TRUE(w.heard().empty());
 }
 
-TEST(remote_watch, over_the_bound_counts_as_ended_and_is_named) {
+TEST(remote_watch, over_the_limit_ends_immediately_and_is_logged) {
   test_cluster c;
   c.settings.watches_per_node_max = 3;
   c.start_all(2);
@@ -449,17 +448,17 @@ TEST(remote_watch, of_an_actor_on_a_node_that_was_not_met_again_ends_after_a_whi
   const watcher after{c.system("A")};
   after.watch(c.far("A", target.ref()));
   c.run(c.settings.unknown_node_timeout + seconds{1});
-  EXPECT_EQ(after.heard().size(), 1U) << "it waited for a node that was let go";
+  EXPECT_EQ(after.heard().size(), 1U) << "a watch on a dropped node must time out";
 }
 
 /// Drops exactly the n-th frame that A sends to B's actors.
-void lose_one(test_cluster& c, std::size_t number) {
+void drop_frame(test_cluster& c, std::size_t number) {
   c.network.on_send = [&c, left = number](const auto& from, const auto&, channel on, const bytes&) mutable {
     if (on == channel::actors && from == "at-A" && --left == 0) c.network.cut("at-A", "at-B");
   };
 }
 /// Runs for less than the network delay, then restores the link.
-void take_a_turn(test_cluster& c) {
+void run_briefly_and_heal(test_cluster& c) {
   c.run(std::chrono::microseconds{10});
   c.network.heal("at-A", "at-B");
 }
@@ -470,13 +469,13 @@ TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_round) {
   const probe<word> target{c.system("B")};
   const watcher before{c.system("A")};
   const watcher after{c.system("A")};
-  lose_one(c, 3);
+  drop_frame(c, 3);
   before.watch(c.far("A", target.ref()));
-  take_a_turn(c);
+  run_briefly_and_heal(c);
   before.unwatch(c.far("A", target.ref()));
-  take_a_turn(c);
+  run_briefly_and_heal(c);
   after.watch(c.far("A", target.ref()));
-  take_a_turn(c);
+  run_briefly_and_heal(c);
   c.run(seconds{2});
   c.system("B").stop(target.ref());
   c.run(seconds{2});
@@ -491,13 +490,13 @@ TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_
   const watcher w{c.system("A")};
   w.watch(c.far("A", target.ref()));
   c.run(seconds{1});
-  lose_one(c, 3);
+  drop_frame(c, 3);
   w.unwatch(c.far("A", target.ref()));
-  take_a_turn(c);
+  run_briefly_and_heal(c);
   w.watch(c.far("A", target.ref()));
-  take_a_turn(c);
+  run_briefly_and_heal(c);
   w.unwatch(c.far("A", target.ref()));
-  take_a_turn(c);
+  run_briefly_and_heal(c);
   c.run(seconds{2});
   const auto remembered = [&](const std::string& name) {
     return c.look(name, [](const node_core& n) { return n.actors().watch_count() + n.actors().watched_count(); });
@@ -506,7 +505,7 @@ TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_
   EXPECT_EQ(remembered("B"), 0U) << "B missed the last unwatch";
 }
 
-TEST(remote_watch, brings_exactly_one_terminated_whatever_is_lost) {
+TEST(remote_watch, yields_exactly_one_terminated_despite_message_loss) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     test_cluster c{seed};
     c.start_all(2);

@@ -7,7 +7,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 
-/// A member's roles travel at the end of membership's meta, which nodes of every version pass on unchanged.
+/// A member's roles are appended to membership's meta, which nodes of every version pass on unchanged.
 namespace muster::cluster {
 
 struct meta_and_roles {
@@ -19,11 +19,11 @@ struct meta_and_roles {
 
 /// Fails with `invalid_argument` unless the role is a name of up to 64 characters.
 [[nodiscard]] result<void> check_role(std::string_view role);
-/// Checks each role, and that they fit beside the meta.
+/// Checks each role, and checks that the roles and the meta together fit the size limit.
 [[nodiscard]] result<void> check_roles(const meta_and_roles& own);
 
 [[nodiscard]] bytes pack_roles(const meta_and_roles& own);
-/// Bytes that do not end with a list of roles are all meta.
+/// If `packed` does not end with a list of roles, all of it is returned as meta.
 [[nodiscard]] meta_and_roles unpack_roles(byte_view packed);
 
 }  // namespace muster::cluster

@@ -23,7 +23,7 @@ TEST(roles, are_shown_to_all_members_beside_the_unchanged_meta) {
   }
 }
 
-TEST(roles, keep_their_bytes) {
+TEST(roles, are_encoded_as_in_the_golden_file) {
   const std::map<std::string, meta_and_roles> samples{{"none", {{1, 2}, {}}}, {"two", {{1, 2}, {"a", "bc"}}}};
   tests::expect_golden("roles-1", samples, pack_roles,
                        [](byte_view packed) { return result<meta_and_roles>{unpack_roles(packed)}; });
@@ -36,7 +36,7 @@ TEST(roles, are_not_read_from_a_meta_that_looks_like_them) {
   EXPECT_EQ(unpack_roles(truncated.meta), truncated);
 }
 
-TEST(roles, are_refused_if_they_are_no_names_or_do_not_fit) {
+TEST(roles, are_refused_if_they_are_invalid_names_or_too_long) {
   options given;
   given.name = "A";
   given.roles = {"a,b"};

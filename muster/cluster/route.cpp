@@ -93,7 +93,8 @@ void frame_inlet::handle_frame(bytes frame, std::string_view authenticated_name)
     is_taken = true;
     counted_bytes waits{state_->arrived_bytes, size};
     std::string name{authenticated_name};
-    // Urgent inputs must go first, since one may introduce this sender, and only a turn on the pool handles them.
+    // Pending urgent inputs must be handled first, because one of them may introduce this sender. Only a turn on the
+    // pool handles them.
     if (size > 1 && size <= small_gossip_bytes && frame[1] == static_cast<std::uint8_t>(channel::gossip) &&
         !state_->has_urgent.load(std::memory_order_acquire)) {
       (void)state_->tell(node_input::gossip_received{std::move(frame), std::move(name), std::move(waits)});
@@ -109,7 +110,7 @@ void frame_inlet::handle_connection_lost(std::string_view address) { handle_brea
 void frame_inlet::handle_connection_refused(std::string_view address) { handle_break(address, true); }
 
 void frame_inlet::handle_frame_lost(std::string_view address, const shared_frame& frame) {
-  // Membership and gossip repair what they lose.
+  // Report only actor frames. Membership and gossip recover from lost frames on their own.
   if (frame->size() > 1 && (*frame)[1] == static_cast<std::uint8_t>(channel::actors)) {
     (void)state_->tell(node_input::frame_lost{std::string{address}, frame});
   }

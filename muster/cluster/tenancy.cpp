@@ -47,7 +47,8 @@ bool tenancy::update_lease() {
   const auto before = lease_;
   const instant now = clock_.now();
   const bool is_member = !has_ended_ && core_.phase() == phase::joined;
-  // A cluster can shrink to one node and still serve. The others could then restart as a second cluster.
+  // The lease also needs a quorum. A cluster can shrink to one node and still serve, and the other nodes could then
+  // restart as a second cluster.
   if (is_member) quorum_until_ = std::max(quorum_until_, core_.has_quorum_until());
   const instant expiry = is_member ? std::min(core_.serves_until(now), quorum_until_) : now;
   if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_holder_ != core_.self().incarnation)) {
@@ -62,7 +63,7 @@ bool tenancy::update_lease() {
 }
 
 void tenancy::send_news() const {
-  // A node that does not serve hides all members, though it has silenced none.
+  // A node that is not serving hides all members. They may still be serving, so do not report them as silenced.
   const tenant_news news{.members = core_.members(),
                          .silenced = core_.serves() ? core_.hidden() : std::set<actor_node>{},
                          .lease = lease_,

@@ -19,7 +19,7 @@ class tenancy {
   void add(actor_ref<tenant_news> tenant);
   [[nodiscard]] const std::vector<actor_ref<tenant_news>>& tenants() const noexcept { return tenants_; }
 
-  /// Call it after each input for membership.
+  /// Call it after each membership input.
   void renew_lease();
   /// Call it before the effects are carried out: their frames may let other nodes take over.
   void handle_effects(const ready& effects);
@@ -28,13 +28,14 @@ class tenancy {
 
   /// True if the node must call `hand_over` before it drains.
   [[nodiscard]] bool delays_leave() const noexcept { return !tenants_.empty() && !has_ended_; }
-  /// Asks the tenants to pass their work on. Calls `then` on any thread when they have. Only the first call counts.
+  /// Asks the tenants to hand over their work. Calls `then` on any thread when they are done. Repeated calls do
+  /// nothing.
   void hand_over(std::function<void()> then);
-  /// Ends the lease for good.
+  /// Ends the lease permanently.
   void end();
 
  private:
-  /// Returns true if the lease has ended or is a new one.
+  /// Returns true if the lease has ended or a new lease has begun.
   bool update_lease();
   void send_news() const;
 
@@ -43,7 +44,7 @@ class tenancy {
   std::vector<actor_ref<tenant_news>> tenants_;
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_holder_;
-  instant quorum_until_{instant::min()};  // never shrinks, so tenants can stop in order when a voter leaves
+  instant quorum_until_{instant::min()};  // never decreases, so tenants can stop cleanly if a voter leaves
   std::weak_ptr<void> leave_guard_;
   bool is_handing_over_{false};
   bool has_ended_{false};

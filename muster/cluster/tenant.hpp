@@ -10,25 +10,27 @@
 /// nodes. These are the messages that it gets from its node after `node::add_tenant`.
 namespace muster::cluster {
 
-/// The node's present state: sent at first, and after each change.
+/// The node's current state. It is sent when the tenant is added, and after each change.
 struct tenant_news {
   static constexpr bool dies_with_actor = true;
 
   std::shared_ptr<const member_snapshot> members;
   /// The members whose work this node may take over. With `keep_majority` their leases have expired.
   std::set<actor_node> silenced;
-  /// Null while the node may run no such work. After any gap it is a new object, because another node may have run the
-  /// work meanwhile.
+  /// Null while the node may run no such work. After any interruption the lease is a new object, because another node
+  /// may have run the work meanwhile.
   std::shared_ptr<const actor_kernel::lease> lease;
-  /// Set while the node wants to leave. It goes on when all tenants have dropped their copies.
+  /// Set while the node wants to leave. The leave continues when all tenants have released their copies of this
+  /// pointer.
   std::shared_ptr<void> leave_guard;
-  /// With `keep_majority`, the number of seeds; otherwise 0. A lease needs votes of more than half as many members.
+  /// With `keep_majority`, the number of seeds; otherwise 0. A lease needs more than `seed_count / 2` votes.
   std::size_t seed_count{0};
   /// A member that has lost the majority stops serving within this time.
   duration majority_delay{0};
 };
 
-/// A message to the tenant's own path on that node found no actor. Messages between tenants never become dead letters.
+/// Reports that a tenant's message was not delivered, because `node` has no actor at the tenant's path. Messages
+/// between tenants never become dead letters.
 struct tenant_absent {
   static constexpr bool dies_with_actor = true;
 

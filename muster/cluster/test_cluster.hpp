@@ -78,7 +78,7 @@ class mirror final : public registration_observer {
       }
       if (node_entry.now == registration_news::reach::gone) {
         EXPECT_TRUE(std::ranges::none_of(all, [&](const seen& item) { return std::get<1>(item) == node_entry.node; }))
-            << "what " << node_entry.node.name << " registered goes with it";
+            << "the registrations of " << node_entry.node.name << " must be removed with the node";
       }
     }
     if (update.renamed) renamed.push_back(*update.renamed);
@@ -158,7 +158,7 @@ class test_cluster {
     return process;
   }
 
-  /// A process whose node has left, or had to, joins again.
+  /// Joins a process again after its node has left or was forced to leave.
   void join_again(const std::string& name, const std::vector<std::string>& seeds) {
     EXPECT_EQ(join_as(at(name), seeds), at(name).handle);
   }
@@ -180,7 +180,7 @@ class test_cluster {
     return out;
   }
 
-  /// kill -9.
+  /// Simulates `kill -9` of the process.
   void kill(const std::string& name, bool quietly = false) {
     network.kill(address_of(name), quietly);
     const auto found = nodes_.find(name);
@@ -290,7 +290,8 @@ class test_cluster {
     return {gossip::shared_text{"/user/" + key}, actor, gossip::shared_text{"test"}};
   }
 
-  /// For each incarnation: up, then unreachable and reachable by turns, then left or removed.
+  /// Checks the order of each incarnation's events: up, then alternately unreachable and reachable, then left or
+  /// removed.
   static void check(process& process, const member_event& event) {
     using kind = member_event_kind;
     const auto before = process.history.find(event.node);
@@ -312,7 +313,7 @@ class test_cluster {
  public:
   options settings;
   bool authenticated{true};  ///< the transport reports the sender's name
-  duration clock_ahead{};    ///< of the wall clock that processes are started with
+  duration clock_ahead{};    ///< added to the wall clock of newly started processes
   std::shared_ptr<const inbound_codecs> codecs;
   const std::shared_ptr<muster::testing::manual_executor> executor;
   memory_network network;

@@ -20,7 +20,7 @@
 
 namespace muster::cluster::testing {
 
-/// A network in memory, under the virtual time of an executor: it can lose, duplicate and delay frames and cut links.
+/// An in-memory network that runs in an executor's virtual time. It can lose, duplicate and delay frames and cut links.
 /// The same seed and the same calls give the same run. Must outlive its transports.
 class memory_network {
  public:
@@ -50,8 +50,8 @@ class memory_network {
     return std::make_shared<memory_transport>(*this, std::move(address), std::move(authenticated));
   }
 
-  /// kill -9 of the process at this address: nothing more comes from it or reaches it. Connections to it break, unless
-  /// `quietly`.
+  /// Simulates `kill -9` of the process at this address, which then sends and receives nothing. Its peers see their
+  /// connections break, unless `quietly` is set.
   void kill(const std::string& address, bool quietly = false) {
     const auto here = listeners_.find(address);
     if (here == listeners_.end()) return;

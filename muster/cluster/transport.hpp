@@ -11,7 +11,7 @@
 
 namespace muster::cluster {
 
-/// Frames of different channels share no connection, so that a large table delays no probe.
+/// Each channel has its own connection, so that a large table does not delay a probe.
 enum class channel : std::uint8_t {
   membership,  ///< probes and news of members: small, urgent
   gossip,      ///< registrations, tables of members: bulk
@@ -28,9 +28,9 @@ enum class send_outcome : std::uint8_t {
   refused,   ///< the in-flight limit for this peer and channel is reached; nothing was sent
 };
 
-/// Receives a transport's input. Calls may come from several threads at once, and never block. A call may run a short
-/// turn that sends, so the caller must hold no lock that `send` takes. The frames of one connection must be passed in
-/// order.
+/// Receives a transport's input. Calls may come from several threads concurrently, and never block. A call may run a
+/// short turn that sends, so the caller must hold no lock that `send` takes. The frames of one connection must be
+/// passed in order.
 class transport_receiver {
  public:
   transport_receiver() = default;
@@ -63,25 +63,26 @@ class transport {
 
   /// Starts listening and returns this node's address. Call it once.
   [[nodiscard]] virtual result<std::string> start(std::shared_ptr<transport_receiver> to) = 0;
-  /// Closes all connections after a short time for queued frames. Releases the receiver, which gets no further calls.
-  /// Thread-safe and idempotent.
+  /// Allows a short time for sending queued frames, then closes all connections. Releases the receiver, which gets no
+  /// further calls. Thread-safe and idempotent.
   virtual void stop() = 0;
 
-  /// Any thread; never waits. Connects where there is no connection yet.
+  /// Queues a frame, and connects if there is no connection yet. Thread-safe; never blocks.
   [[nodiscard]] virtual send_outcome send(const std::string& address, channel on, const shared_frame& frame) = 0;
-  /// Whether `send` would accept this many bytes now. Any thread.
+  /// Whether `send` would accept this many bytes now. Thread-safe.
   [[nodiscard]] virtual bool has_room(const std::string& address, channel on, std::size_t frame_bytes) const = 0;
 
-  /// Opens the connection now, so that the first frame need not wait for it. Any thread; never waits.
+  /// Opens the connection now, so that the first frame need not wait for it. Thread-safe; never blocks.
   virtual void connect(const std::string& address, channel on) {
     (void)address;
     (void)on;
   }
-  /// Ends the connections to this address. The next frame makes a new one. Any thread.
+  /// Closes the connections to this address. The next frame opens a new connection. Thread-safe.
   virtual void disconnect(const std::string& address) { (void)address; }
 
   /// Sets the node expected at this address; an empty name clears it. An authenticating transport then sends only to
-  /// that node, and no transport sends to itself there. Any thread.
+  /// that node. While a name is set, a transport also refuses to send if the address leads back to its own process.
+  /// Thread-safe.
   virtual void expect(const std::string& address, std::string_view name) {
     (void)address;
     (void)name;

@@ -6,7 +6,7 @@
 namespace muster::cluster::testing {
 namespace {
 
-/// The node still notices that another one is killed, and takes registrations.
+/// Checks that node A still accepts registrations and detects a killed peer.
 void expect_alive(test_cluster& c) {
   c.add("A", "still-here");
   EXPECT_TRUE(c.run_until([&] { return c.everywhere("still-here", 1); }, seconds{1}));
@@ -14,7 +14,7 @@ void expect_alive(test_cluster& c) {
   EXPECT_TRUE(c.run_until([&] { return c.at("A").count(member_event_kind::unreachable, "C") == 1; }, seconds{1}));
 }
 
-TEST(a_posted_function, that_throws_fails_its_caller_and_the_node_goes_on) {
+TEST(a_posted_function, that_throws_fails_its_future_and_the_node_keeps_running) {
   test_cluster c;
   c.start_all(3);
   auto posted = c.at("A").handle->post([](registrations&) { throw std::runtime_error{"oops"}; });
@@ -42,7 +42,7 @@ TEST(an_observer, that_throws_leaves_the_node_and_other_observers_unharmed) {
   expect_alive(c);
 }
 
-TEST(a_codec, that_throws_loses_its_message_alone) {
+TEST(a_codec, that_throws_loses_only_that_message) {
   test_cluster c;
   const auto codecs = std::make_shared<inbound_codecs>();
   codecs->add("test.word", [](const actor_system&, const actor_address&, byte_view) -> std::optional<fate> {
@@ -53,7 +53,7 @@ TEST(a_codec, that_throws_loses_its_message_alone) {
   const muster::testing::probe<word> receiver{c.system("A")};
   c.far("B", receiver.ref()).tell({"hello"});
   const auto lost = [&] { return c.system("B").dead_letters().count(dead_letter_reason::unhandled); };
-  EXPECT_TRUE(c.run_until([&] { return lost() == 1; }, seconds{1})) << "the sender hears of it";
+  EXPECT_TRUE(c.run_until([&] { return lost() == 1; }, seconds{1})) << "the sender gets a dead letter";
   expect_alive(c);
 }
 

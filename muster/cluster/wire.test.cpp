@@ -23,7 +23,7 @@ TEST(frame, has_the_bytes_that_are_documented) {
   EXPECT_NE(cluster_key("shop"), cluster_key("market"));
 }
 
-TEST(frame, refuses_what_it_does_not_know) {
+TEST(frame, rejects_unknown_and_malformed_headers) {
   const bytes good = encode_frame({.about = channel::gossip, .cluster = 7, .name = "A", .incarnation = 1}, {});
   EXPECT_TRUE(decode_frame(good));
   bytes other = good;
@@ -43,7 +43,7 @@ TEST(frame, refuses_what_it_does_not_know) {
   EXPECT_EQ(decode_frame(long_name).error().code, errc::corrupt);
 }
 
-RC_GTEST_PROP(frame, comes_back_as_it_was, ()) {
+RC_GTEST_PROP(frame, survives_a_round_trip, ()) {
   const auto name =
       *rc::gen::suchThat<std::string>([](const std::string& peer) { return !peer.empty() && peer.size() <= 128; });
   const auto payload = *rc::gen::arbitrary<bytes>();
@@ -58,7 +58,7 @@ RC_GTEST_PROP(frame, comes_back_as_it_was, ()) {
   RC_ASSERT(frame.size() - payload.size() <= frame_overhead_bytes_max);
 }
 
-RC_GTEST_PROP(frame, made_of_anything_is_read_or_refused, ()) {
+RC_GTEST_PROP(frame, of_arbitrary_bytes_is_decoded_or_rejected, ()) {
   auto noise = *rc::gen::arbitrary<bytes>();
   if (!noise.empty()) noise[0] = 1;
   (void)decode_frame(noise);
@@ -89,7 +89,7 @@ TEST(actors_golden_file, holds_every_kind_of_message) {
       [](const bytes& content) { return decode_actor_envelope(content); });
 }
 
-TEST(actor_message, comes_back_as_it_was_and_never_in_part) {
+TEST(actor_message, survives_a_round_trip_and_rejects_missing_or_extra_bytes) {
   for (const auto& message : one_of_each()) {
     const actor_envelope whole{.to = 1U << 30U, .sequence = 77, .message = message};
     const bytes encoded = encode(whole);
@@ -103,7 +103,7 @@ TEST(actor_message, comes_back_as_it_was_and_never_in_part) {
   }
 }
 
-TEST(actor_message, refuses_what_is_beyond_its_bounds) {
+TEST(actor_message, rejects_fields_that_are_out_of_bounds) {
   const auto refused = [](const actor_message& message, std::uint64_t sequence = 1) {
     return !decode_actor_envelope(encode({.to = 1, .sequence = sequence, .message = message}));
   };
@@ -181,7 +181,7 @@ TEST_F(ordered, waiting_messages_are_delivered_when_the_sender_ends) {
   EXPECT_EQ(inbox_.next_deadline(), instant_never);
 }
 
-TEST_F(ordered, each_gap_has_its_own_time) {
+TEST_F(ordered, each_gap_has_its_own_timeout) {
   take(2);
   pass(options_.gap_timeout / 2);
   take(4);
@@ -192,7 +192,7 @@ TEST_F(ordered, each_gap_has_its_own_time) {
   EXPECT_EQ(order(), (numbers{2, 4}));
 }
 
-TEST_F(ordered, a_gap_is_skipped_when_too_much_waits) {
+TEST_F(ordered, a_gap_is_skipped_when_waiting_messages_exceed_a_limit) {
   options_.gap_frames_max = 3;
   for (std::uint64_t number = 2; number <= 5; ++number) take(number);
   EXPECT_EQ(order(), (numbers{2, 3, 4, 5}));
