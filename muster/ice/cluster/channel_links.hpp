@@ -15,7 +15,7 @@
 
 namespace muster::ice {
 
-/// The outgoing connections of one channel, with a communicator of their own. Any thread. Internal to this folder.
+/// The outgoing connections of one channel, with their own communicator. Thread-safe. Internal to this folder.
 class channel_links final : public std::enable_shared_from_this<channel_links> {
  public:
   channel_links(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator,

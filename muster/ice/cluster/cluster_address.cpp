@@ -10,7 +10,7 @@
 namespace muster::ice {
 
 std::string with_host(std::string_view transport, std::string_view host, std::string_view port) {
-  // The colons of an IPv6 address would end the endpoint.
+  // Quote an IPv6 address, because Ice treats a colon as the end of the endpoint.
   const std::string_view quote = host.find(':') == std::string_view::npos ? "" : "\"";
   return fmt::format("{} -h {}{}{} -p {}", transport, quote, host, quote, port);
 }

@@ -18,7 +18,7 @@ struct cluster_address {
 /// all ssl or wss, each with a port and a host that is not a wildcard. Fails with `invalid_argument` otherwise.
 [[nodiscard]] result<cluster_address> parse_cluster_address(std::string_view endpoints);
 
-/// The same, with a default for missing ports.
+/// Like the overload above, but uses `default_port` for endpoints without a port.
 [[nodiscard]] result<cluster_address> parse_cluster_address(std::string_view endpoints, std::string_view default_port);
 
 /// Formats one endpoint in canonical form.

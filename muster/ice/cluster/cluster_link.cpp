@@ -20,7 +20,7 @@ ending ending_of(const Ice::ConnectionPtr& connection) {
   } catch (const Ice::CloseConnectionException&) {
     return ending::graceful;
   } catch (const Ice::ConnectionManuallyClosedException&) {
-    return ending::graceful;  // by this side
+    return ending::graceful;  // closed by this process
   } catch (const Ice::CommunicatorDestroyedException&) {
     return ending::graceful;
   } catch (const Ice::ObjectAdapterDeactivatedException&) {
@@ -66,7 +66,7 @@ cluster_link::taken cluster_link::send(const cluster::shared_frame& frame) {
     return taken::refused;
   }
   bool connects = false;
-  Ice::ConnectionPtr given_up;
+  Ice::ConnectionPtr to_close;
   {
     const std::lock_guard lock{mutex_};
     if (is_retired_ || is_closing_) {
@@ -79,14 +79,14 @@ cluster_link::taken cluster_link::send(const cluster::shared_frame& frame) {
       connects = true;
     } else if (state_ == state::open && close_reason_ == close_reason::none && is_silent()) {
       close_reason_ = close_reason::silent;
-      given_up = connection_;
+      to_close = connection_;
     }
   }
   if (connects) {
     context_->note_busy();
     connect();
-  } else if (given_up) {
-    close_now(given_up, Ice::ConnectionClose::Forcefully);
+  } else if (to_close) {
+    close_now(to_close, Ice::ConnectionClose::Forcefully);
   } else {
     pump();
   }
@@ -118,7 +118,7 @@ void cluster_link::transmit(Muster::ClusterNodePrx& over, const cluster::shared_
   try {
     over.deliverAsync(
         to_range(*frame), nullptr,
-        [self, frame](const std::exception_ptr&) { self->lose(frame); },  // the close reports why
+        [self, frame](const std::exception_ptr&) { self->lose(frame); },  // `handle_closed` reports the failure
         [self, size](bool) { self->settle(size); });
   } catch (const Ice::LocalException&) {
     lose(frame);
@@ -191,7 +191,8 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   bool is_usable = true;
   {
     const std::lock_guard lock{mutex_};
-    // Read under the lock, so that `check_name` finds an open link for any change that is missed here.
+    // Read under the lock, so that no change is missed: after a later change, `check_name` finds the link open and
+    // checks it.
     expected = context_->expected_at(address_);
     is_expected = expected.empty() || !context_->is_secure || expected == peer_name;
     is_usable = is_expected && (expected.empty() || !is_own);
@@ -209,7 +210,7 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
       link->last_heard_ = link->context_->now().time_since_epoch().count();
     }
   });
-  // Ice calls this at once if the connection is already closed.
+  // Ice calls the callback immediately if the connection is already closed.
   connection->setCloseCallback([self](const Ice::ConnectionPtr& closed) { self->handle_closed(closed); });
   if (!is_usable && is_own) {
     context_->note_failure(
@@ -235,7 +236,7 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
 void cluster_link::check_name() {
   if (!context_->is_secure) return;
   const std::string expected = context_->expected_at(address_);
-  Ice::ConnectionPtr given_up;
+  Ice::ConnectionPtr to_close;
   std::string peer_name;
   {
     const std::lock_guard lock{mutex_};
@@ -243,14 +244,14 @@ void cluster_link::check_name() {
       return;
     }
     close_reason_ = close_reason::misnamed;
-    given_up = connection_;
+    to_close = connection_;
     peer_name = peer_name_;
   }
   ++context_->counted.misnamed;
   context_->note_failure(
       "node_misnamed", address_,
       fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected));
-  close_now(given_up, Ice::ConnectionClose::Forcefully);
+  close_now(to_close, Ice::ConnectionClose::Forcefully);
 }
 
 void cluster_link::handle_not_connected(const std::exception_ptr& why) {
@@ -305,14 +306,14 @@ void cluster_link::handle_closed(const Ice::ConnectionPtr& connection) {
 }
 
 void cluster_link::disconnect() {
-  Ice::ConnectionPtr given_up;
+  Ice::ConnectionPtr to_close;
   {
     const std::lock_guard lock{mutex_};
     if (state_ != state::open || close_reason_ != close_reason::none) return;
     close_reason_ = close_reason::silent;
-    given_up = connection_;
+    to_close = connection_;
   }
-  close_now(given_up, Ice::ConnectionClose::Forcefully);
+  close_now(to_close, Ice::ConnectionClose::Forcefully);
 }
 
 // --- shutdown ---
@@ -340,12 +341,12 @@ void cluster_link::close() {
 }
 
 void cluster_link::abort() {
-  Ice::ConnectionPtr given_up;
+  Ice::ConnectionPtr to_close;
   {
     const std::lock_guard lock{mutex_};
-    given_up = connection_;
+    to_close = connection_;
   }
-  close_now(given_up, Ice::ConnectionClose::Forcefully);
+  close_now(to_close, Ice::ConnectionClose::Forcefully);
 }
 
 }  // namespace muster::ice

@@ -18,7 +18,7 @@
 
 namespace muster::ice {
 
-/// Charged per frame in flight, for the objects that Ice allocates with it.
+/// Added to the size of each frame in flight, to account for the objects that Ice allocates for the frame.
 inline constexpr std::size_t flight_overhead_bytes = 512;
 
 /// The connection and queued frames of one channel to one address.
@@ -63,7 +63,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
     none,
     silent,
     misnamed,
-    own,  ///< it leads back to this process
+    own,  ///< the address leads back to this process
   };
 
   void connect();
@@ -91,7 +91,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
 
   mutable std::mutex mutex_;  // never held while calling Ice or the receiver
   state state_{state::idle};
-  close_reason close_reason_{close_reason::none};  // why this side has given up the present connection
+  close_reason close_reason_{close_reason::none};  // why this side is closing the current connection
   bool is_pumping_{false};
   bool is_closing_{false};
   bool is_retired_{false};

@@ -13,8 +13,8 @@
 namespace muster::ice {
 namespace {
 
-// The other properties configure the adapters, thread pools and logs of the program's own communicator. Opening those
-// twice would clash.
+// The transport inherits only properties with these prefixes. The others configure the adapters, thread pools and logs
+// of the program's own communicator. Opening these a second time would cause conflicts.
 constexpr std::array<std::string_view, 14> inherited_by_transport{"Ice.Default.Host",
                                                                   "Ice.Default.SourceAddress",
                                                                   "Ice.Default.Timeout",

@@ -175,8 +175,8 @@ class cluster_transport::parts {
     }
     if (address->text.size() > address_bytes_max) {
       return fail(errc::invalid_argument,
-                  "'{}' makes an address of {} bytes, '{}'; allowed are {}: publish the one that others reach this "
-                  "node by",
+                  "'{}' makes an address of {} bytes, '{}'; allowed are {}: publish only the endpoint that peers use "
+                  "to reach this node",
                   options_.listen, address->text.size(), address->text, address_bytes_max);
     }
     return address->text;

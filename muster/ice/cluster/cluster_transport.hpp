@@ -19,8 +19,8 @@ namespace muster::ice {
 struct cluster_transport_options {
   /// Ice endpoints: all tcp or ws, or all ssl or wss. A missing port or port 0 selects a free one.
   std::string listen{"tcp -h 127.0.0.1"};
-  /// The address for peers, if it differs from `listen`. By default the listening endpoints, with a wildcard expanded
-  /// to each interface.
+  /// The address for peers, if it differs from `listen`. The default is the listening endpoints, with a wildcard
+  /// expanded to each interface.
   std::string published{};
   /// Ice and IceSSL properties. Settings that the transport depends on cannot be overridden.
   config::property_map properties{};
@@ -39,17 +39,17 @@ struct cluster_transport_options {
 
 /// Totals since the transport started.
 struct cluster_transport_counters {
-  std::uint64_t connections{0};  ///< that this node has made
+  std::uint64_t connections{0};  ///< outgoing connections opened
   std::uint64_t refused{0};      ///< frames for which there was no room
-  std::uint64_t lost{0};         ///< frames that were accepted and whose connection broke, or was not made
-  std::uint64_t oversized{0};    ///< to be sent, or received: dropped
+  std::uint64_t lost{0};         ///< accepted frames whose connection broke or could not be opened
+  std::uint64_t oversized{0};    ///< outgoing or incoming frames that were dropped as too large
   std::uint64_t unreadable_addresses{0};
-  std::uint64_t unnamed{0};     ///< frames from a peer whose certificate has no name: dropped
-  std::uint64_t misnamed{0};    ///< connections to a peer whose certificate has another name than expected: closed
+  std::uint64_t unnamed{0};     ///< frames dropped because the peer's certificate has no name
+  std::uint64_t misnamed{0};    ///< connections closed because the peer's certificate has an unexpected name
   std::uint64_t heartbeats{0};  ///< heartbeats received on outgoing connections
 };
 
-/// Carries frames between nodes by oneway requests of Ice, over tcp or ssl (docs/protocols/cluster.md).
+/// Carries frames between nodes as oneway Ice requests, over tcp or ssl (docs/protocols/cluster.md).
 ///
 /// Connections are one-way: each node opens its own, one per channel. Each channel has its own communicator and thread.
 /// All frames arrive at one listening endpoint, whose thread never blocks.
@@ -58,14 +58,15 @@ struct cluster_transport_counters {
 /// After `expect`, a connection is used only if the peer's certificate has the expected name.
 class cluster_transport final : public cluster::transport {
  public:
-  /// `invalid_argument` names the option or property, its value and what is allowed. `log` outlives the transport.
+  /// Fails with `invalid_argument` and a message that names the option or property, its value and the allowed values.
+  /// `log` must outlive the transport.
   [[nodiscard]] static result<std::shared_ptr<cluster_transport>> make(cluster_transport_options options,
                                                                        event_log& log);
   /// Waits up to `stop_timeout` for connections to close. Must not run on an Ice thread.
   ~cluster_transport() override;
 
   [[nodiscard]] result<std::string> start(std::shared_ptr<cluster::transport_receiver> to) override;
-  /// Returns at once; the destructor waits.
+  /// Returns immediately. The destructor waits for the connections to close.
   void stop() override;
   [[nodiscard]] cluster::send_outcome send(const std::string& address, cluster::channel on,
                                            const cluster::shared_frame& frame) override;
@@ -75,7 +76,7 @@ class cluster_transport final : public cluster::transport {
   void expect(const std::string& address, std::string_view name) override;
 
   [[nodiscard]] cluster_transport_counters counted() const;
-  /// Bytes on their way to this address.
+  /// The number of bytes that were accepted for this address and are not sent yet.
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address, cluster::channel on) const;
 
  private:

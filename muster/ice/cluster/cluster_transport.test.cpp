@@ -24,7 +24,7 @@ cluster_transport_options with_room_for(std::size_t in_flight_bytes) {
   return settings;
 }
 
-TEST(cluster_transport, gives_an_address_with_the_port_that_it_has_found) {
+TEST(cluster_transport, returns_an_address_with_the_port_that_it_chose) {
   const test_node node;
   const auto read = parse_cluster_address(node.address);
   ASSERT_TRUE(read) << read.error().message;
@@ -32,7 +32,7 @@ TEST(cluster_transport, gives_an_address_with_the_port_that_it_has_found) {
   EXPECT_TRUE(node.address.starts_with("tcp -h 127.0.0.1 -p ")) << node.address;
 }
 
-TEST(cluster_transport, keeps_the_order_of_frames_from_before_the_connection_is_there) {
+TEST(cluster_transport, keeps_the_order_of_frames_queued_while_connecting) {
   const test_node a;
   const test_node b;
   constexpr std::size_t frames = 3000;
@@ -68,7 +68,7 @@ TEST(cluster_transport, sends_the_first_frame_over_a_connection_that_was_opened_
   EXPECT_EQ(a.wire->counted().connections, 1U);
 }
 
-TEST(cluster_transport, carries_frames_as_large_as_they_may_be) {
+TEST(cluster_transport, carries_frames_of_one_mebibyte) {
   const test_node a;
   const test_node b;
   std::string large(mebibyte, '\0');
@@ -96,7 +96,7 @@ TEST(cluster_transport, drops_oversized_frames_in_both_directions) {
   EXPECT_EQ(wide.in->losses(), 0U);
 }
 
-TEST(cluster_transport, bounds_what_waits_for_a_connection) {
+TEST(cluster_transport, limits_the_bytes_queued_while_connecting) {
   const test_node a{with_room_for(64 * 1024)};
   const raw_peer mute;
   EXPECT_TRUE(a.wire->has_room(mute.address(), channel::actors, 8000));
@@ -110,7 +110,7 @@ TEST(cluster_transport, bounds_what_waits_for_a_connection) {
   EXPECT_TRUE(a.wire->has_room("tcp -h 127.0.0.1 -p 1", channel::actors, 8000));
 }
 
-TEST(cluster_transport, bounds_what_is_in_flight_to_a_peer_that_does_not_read) {
+TEST(cluster_transport, limits_the_bytes_in_flight_to_a_peer_that_does_not_read) {
   const test_node a{with_room_for(mebibyte)};
   raw_peer deaf;
   ASSERT_EQ(a.send(deaf.address(), "hello"), send_outcome::accepted);
@@ -143,7 +143,7 @@ TEST(cluster_transport, reports_a_refused_connection) {
   EXPECT_EQ(a.wire->counted().lost, 1U);
 }
 
-TEST(cluster_transport, tells_when_a_connection_breaks) {
+TEST(cluster_transport, reports_a_broken_connection) {
   const test_node a;
   raw_peer dying;
   ASSERT_EQ(a.send(dying.address(), "x"), send_outcome::accepted);
@@ -160,12 +160,12 @@ TEST(cluster_transport, does_not_report_a_graceful_close_as_a_loss) {
   ASSERT_EQ(a.send(address, "x"), send_outcome::accepted);
   ASSERT_TRUE(b->in->wait_for_frames(1));
   b.reset();
-  // Its connection has closed, so a new one is tried.
+  // The connection to b has closed, so the transport tries to reconnect.
   EXPECT_TRUE(eventually([&] { return a.send(address, "y") == send_outcome::accepted && a.in->refusals() > 0; }));
   EXPECT_EQ(a.in->losses(), 0U);
 }
 
-TEST(cluster_transport, finds_the_successor_at_an_address) {
+TEST(cluster_transport, connects_to_a_new_node_at_the_same_address) {
   const test_node a;
   cluster_transport_options settings;
   {
@@ -223,7 +223,7 @@ TEST(cluster_transport, sends_accepted_frames_before_it_ends) {
   EXPECT_EQ(b.in->received().size(), 100U);
 }
 
-TEST(cluster_transport, ends_in_bounded_time_beside_a_silent_peer) {
+TEST(cluster_transport, stops_in_bounded_time_despite_unresponsive_peers) {
   cluster_transport_options settings;
   settings.stop_timeout = 200ms;
   auto a = std::make_unique<test_node>(settings);
@@ -263,7 +263,7 @@ TEST(cluster_transport, answers_unknown_requests_with_ice_exceptions) {
   EXPECT_THROW(ask("node", "conquer"), Ice::OperationNotExistException);
   EXPECT_THROW(ask("somebody", "deliver"), Ice::ObjectNotExistException);
   EXPECT_THROW(ask("node -f side", "deliver"), Ice::FacetNotExistException);
-  EXPECT_THROW(ask("node", "deliver"), Ice::UnknownLocalException);  // without a frame: it cannot be unmarshalled
+  EXPECT_THROW(ask("node", "deliver"), Ice::UnknownLocalException);  // the frame parameter is missing
 }
 
 TEST(cluster_transport, drops_and_logs_frames_for_an_invalid_address) {

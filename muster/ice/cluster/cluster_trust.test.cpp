@@ -41,7 +41,7 @@ TEST_F(cluster_trust, frames_come_with_the_name_in_the_senders_certificate) {
   for (const auto& frame : a.in->received()) EXPECT_EQ(frame.name, "b");
 }
 
-TEST_F(cluster_trust, an_alternative_name_is_taken_before_the_subjects) {
+TEST_F(cluster_trust, an_alternative_name_takes_precedence_over_the_common_name) {
   const test_node a{with(ours().issue("/O=Test/CN=host7.example", "URI:https://example.org,URI:muster:a"))};
   const test_node b{with(ours().issue("/O=Test/CN=b"))};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
@@ -49,7 +49,7 @@ TEST_F(cluster_trust, an_alternative_name_is_taken_before_the_subjects) {
   EXPECT_EQ(b.in->received().front().name, "a");
 }
 
-TEST_F(cluster_trust, nothing_is_taken_from_a_certificate_without_a_name) {
+TEST_F(cluster_trust, frames_are_dropped_if_the_certificate_has_no_name) {
   const test_node a{with(ours().issue("/O=Test"))};
   const test_node b{with(ours().issue("/O=Test/CN=b"))};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
@@ -58,7 +58,7 @@ TEST_F(cluster_trust, nothing_is_taken_from_a_certificate_without_a_name) {
   EXPECT_TRUE(b.in->received().empty());
 }
 
-TEST_F(cluster_trust, nothing_is_taken_from_and_sent_to_a_node_of_another_authority) {
+TEST_F(cluster_trust, no_frames_are_exchanged_with_a_node_of_another_authority) {
   tests::certificate_authority theirs{"theirs"};
   const test_node a{with(ours().issue("/O=Test/CN=a"))};
   const test_node intruder{with(theirs.issue("/O=Test/CN=a"))};
@@ -89,7 +89,7 @@ TEST_F(cluster_trust, a_peer_without_a_certificate_or_without_tls_is_refused) {
   EXPECT_TRUE(a.in->received().empty());
 }
 
-TEST_F(cluster_trust, nothing_is_sent_to_a_node_of_another_name_than_expected) {
+TEST_F(cluster_trust, nothing_is_sent_to_a_node_with_an_unexpected_name) {
   const test_node a{with(ours().issue("/O=Test/CN=a"))};
   const test_node b{with(ours().issue("/O=Test/CN=b"))};
   a.wire->expect(b.address, "c");
@@ -106,7 +106,7 @@ TEST_F(cluster_trust, nothing_is_sent_to_a_node_of_another_name_than_expected) {
   EXPECT_EQ(text_of(b.in->received().front()), "for b");
 }
 
-TEST_F(cluster_trust, a_connection_is_given_up_when_another_node_comes_to_be_expected_there) {
+TEST_F(cluster_trust, a_connection_is_closed_when_the_expected_name_changes) {
   const test_node a{with(ours().issue("/O=Test/CN=a"))};
   const test_node b{with(ours().issue("/O=Test/CN=b"))};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);

@@ -69,7 +69,7 @@ struct link_context {
   void note_failure(std::string_view name, const std::string& address, std::string_view why);
   void note_success(const std::string& address);
 
-  /// Count the open and opening connections.
+  /// These two functions increment and decrement the count of open and opening connections.
   void note_busy();
   void note_idle();
   /// Waits until that count is zero. Returns false on timeout.
@@ -78,7 +78,7 @@ struct link_context {
   event_log& log;
   const std::function<instant()> now;
   bool is_secure{false};
-  std::set<int> own_ports;  ///< where this transport listens; written before it is activated
+  std::set<int> own_ports;  ///< the listening ports; written before the adapter is activated
   std::size_t frame_bytes_max{0};
   duration silence_timeout{};
   receiver_gate receiver;

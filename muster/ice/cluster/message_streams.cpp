@@ -15,8 +15,8 @@
 namespace muster::ice {
 namespace {
 
-// The other properties configure the adapters, plug-ins and logs of the program's own communicator. Opening those twice
-// would clash.
+// The streams inherit only properties with these prefixes. The others configure the adapters, plug-ins and logs of the
+// program's own communicator. Opening these a second time would cause conflicts.
 constexpr std::array<std::string_view, 19> inherited_by_streams{"Ice.ACM.Client.",
                                                                 "Ice.AcceptClassCycles",
                                                                 "Ice.ClassGraphDepthMax",
@@ -54,7 +54,7 @@ config::property_map chosen(const config::property_map& properties) {
   return out;
 }
 
-/// Owns the log, because proxies keep the communicator's logger alive after everything else.
+/// Owns the log, because proxies keep the communicator's logger alive after the streams are destroyed.
 struct kept_logger {
   explicit kept_logger(std::shared_ptr<event_log> log) : into{std::move(log)}, logger{*into} {}
   const std::shared_ptr<event_log> into;

@@ -9,8 +9,8 @@
 namespace muster::ice {
 
 /// Makes Ice streams for decoding messages. It owns a communicator, created on first use (which takes a few
-/// milliseconds), and decoded proxies belong to it. That communicator is separate from the transport's, so calls
-/// through the proxies share no connection, thread or limit with the cluster.
+/// milliseconds), and decoded proxies belong to that communicator. It is separate from the transport's,
+/// so calls through the proxies share no connection, thread or limit with the cluster.
 class message_streams final : public message::ice_streams {
  public:
   /// Uses the Ice and IceSSL properties for proxies and calls, plus Ice.AcceptClassCycles and Ice.ClassGraphDepthMax.

@@ -1,4 +1,5 @@
-// Proxies and instances of Slice classes in messages: written by muster/message, read by a communicator.
+// Tests messages that contain proxies and Slice class instances. muster/message encodes them, and a communicator
+// decodes them.
 
 #include "muster/ice/cluster/message_streams.hpp"
 
@@ -126,7 +127,7 @@ class messages_with_ice_types : public ::testing::Test {
   const message_streams streams_{{}, log_};
 };
 
-TEST_F(messages_with_ice_types, bring_a_proxy_as_it_was) {
+TEST_F(messages_with_ice_types, carry_a_proxy_unchanged) {
   const gate_ptr sent_one = some_gate();
   const auto got = sent(sent_one);
   ASSERT_TRUE(got);
@@ -154,7 +155,7 @@ TEST_F(messages_with_ice_types, can_be_read_by_ice_programs) {
   EXPECT_EQ(as_ice_reads<house>(content_of(house{1, hall, hall, "street"})).street, "street");
 }
 
-TEST_F(messages_with_ice_types, bring_an_instance_of_whatever_derived_class) {
+TEST_F(messages_with_ice_types, carry_an_instance_of_a_derived_class) {
   const auto got = sent<room_ptr>(some_hall("h", 2.5));
   ASSERT_TRUE(got);
   const auto hall = std::dynamic_pointer_cast<MusterTest::Hall>(*got);
@@ -182,7 +183,7 @@ TEST_F(messages_with_ice_types, keep_shared_instances_shared) {
   EXPECT_EQ(got->street, "street");
 }
 
-TEST_F(messages_with_ice_types, bring_a_cycle_only_where_a_property_allows_it) {
+TEST_F(messages_with_ice_types, carry_a_cycle_only_if_a_property_allows_it) {
   const auto top = some_room("top");
   top->next = {some_room("below")};
   top->next[0]->next = {top};
@@ -196,7 +197,7 @@ TEST_F(messages_with_ice_types, bring_a_cycle_only_where_a_property_allows_it) {
   (*got)->next[0]->next.clear();  // breaks the cycle to avoid a leak
 }
 
-TEST_F(messages_with_ice_types, may_have_them_anywhere) {
+TEST_F(messages_with_ice_types, carry_proxies_and_instances_in_any_container) {
   const auto got = sent(some_of_all());
   ASSERT_TRUE(got);
   EXPECT_TRUE(Ice::targetEqualTo(got->one, got->several.at(0)));
@@ -218,7 +219,7 @@ bytes patched(bytes content, const std::string& old, const std::string& now) {
   return content;
 }
 
-TEST_F(messages_with_ice_types, of_a_later_build_lose_the_classes_that_are_not_known) {
+TEST_F(messages_with_ice_types, slice_off_unknown_derived_classes) {
   const bytes content = patched(content_of<room_ptr>(some_hall("h", 2.5)), "::MusterTest::Hall", "::MusterTest::Tall");
   const auto got = read<room_ptr>(content);
   ASSERT_TRUE(got);
@@ -233,31 +234,31 @@ TEST_F(messages_with_ice_types, of_a_later_build_lose_the_classes_that_are_not_k
   const auto kept = read<std::shared_ptr<MusterTest::Kept>>(later);
   ASSERT_TRUE(kept);
   EXPECT_EQ((*kept)->name, "k");
-  EXPECT_EQ(content_of(*kept), later) << "what Slice preserves goes on as it came";
+  EXPECT_EQ(content_of(*kept), later) << "preserved slices are encoded again unchanged";
 }
 
-TEST_F(messages_with_ice_types, grow_at_the_end_of_a_struct) {
+TEST_F(messages_with_ice_types, tolerate_missing_or_extra_fields_at_the_end_of_a_struct) {
   bytes content = content_of(house{1, some_room("a"), nullptr, ""});
   ASSERT_EQ(content.back(), 0) << "an empty street";
   content.pop_back();
   --content.at(1);
   const auto earlier = read<house>(content);
-  ASSERT_TRUE(earlier) << "of a build that had no street yet";
+  ASSERT_TRUE(earlier) << "a message from an older build without the street field";
   EXPECT_EQ(earlier->first->name, "a");
   content.insert(content.end(), {0, 0xaa, 0xbb});
   content.at(1) = static_cast<std::uint8_t>(content.at(1) + 3);
   const auto later = read<house>(content);
-  ASSERT_TRUE(later) << "of a build that has more";
+  ASSERT_TRUE(later) << "a message from a newer build with more fields";
   EXPECT_EQ(later->first->name, "a");
 }
 
-TEST_F(messages_with_ice_types, of_another_class_are_not_taken) {
+TEST_F(messages_with_ice_types, reject_an_instance_of_an_unrelated_class) {
   const bytes content = content_of<std::shared_ptr<MusterTest::Kept>>(std::make_shared<MusterTest::Kept>());
   EXPECT_TRUE(read<std::shared_ptr<MusterTest::Kept>>(content));
   EXPECT_FALSE(read<room_ptr>(content));
 }
 
-TEST_F(messages_with_ice_types, of_too_many_levels_are_not_taken) {
+TEST_F(messages_with_ice_types, reject_instances_that_are_nested_too_deeply) {
   const auto nested = [](int levels) {
     room_ptr out = some_room("x");
     for (; levels > 1; --levels) {
@@ -297,7 +298,7 @@ bytes unknown_instances(std::size_t levels, naming mode) {
       inner.string(mode == naming::by_name ? "::No::Such" : "");
     } else {
       head(2);
-      inner.size(1);  // as the first
+      inner.size(1);  // the same type as the first instance
     }
     inner.u32(4);  // nothing in the slice
     if (left != 1) inner.size(1);
@@ -306,7 +307,7 @@ bytes unknown_instances(std::size_t levels, naming mode) {
   return content_with_block(inner.written());
 }
 
-TEST_F(messages_with_ice_types, of_unknown_classes_within_each_other_are_not_taken) {
+TEST_F(messages_with_ice_types, reject_unknown_classes_that_are_nested_too_deeply) {
   for (const auto mode : {naming::by_name, naming::by_number, naming::by_empty_name, naming::by_nothing}) {
     const int index = static_cast<int>(mode);
     EXPECT_TRUE(read<std::shared_ptr<Ice::Value>>(unknown_instances(50, mode))) << index;
@@ -316,11 +317,11 @@ TEST_F(messages_with_ice_types, of_unknown_classes_within_each_other_are_not_tak
   }
 }
 
-/// In the compact form of Ice, in which an instance without members takes three bytes.
+/// A `Row` of `count` instances in Ice's compact format, in which an instance without members takes three bytes.
 bytes row_of(std::size_t count) {
   writer inner;
   inner.u8(1);     // an instance
-  inner.u8(0x21);  // of the type that follows, and nothing else
+  inner.u8(0x21);  // the type name follows, and this is the only slice
   inner.string("::MusterTest::Row");
   inner.size(count);
   for (std::size_t left = count; left != 0; --left) {
@@ -332,7 +333,7 @@ bytes row_of(std::size_t count) {
   return content_with_block(inner.written());
 }
 
-TEST_F(messages_with_ice_types, take_memory_for_instances_in_proportion) {
+TEST_F(messages_with_ice_types, limit_the_memory_for_instances_in_proportion_to_the_message_size) {
   const auto got = read<std::shared_ptr<MusterTest::Row>>(row_of(100));
   ASSERT_TRUE(got);
   EXPECT_EQ((*got)->all.size(), 100U);
@@ -340,7 +341,7 @@ TEST_F(messages_with_ice_types, take_memory_for_instances_in_proportion) {
 
   const auto large = std::make_shared<MusterTest::Row>();
   for (int i = 0; i < 4'000; ++i) large->all.push_back(std::make_shared<MusterTest::Wide>());
-  EXPECT_TRUE(sent(large)) << "as it is written there are more bytes to each";
+  EXPECT_TRUE(sent(large)) << "Muster's own encoding has enough bytes per instance";
 }
 
 /// A flat list of rooms, each of which refers to the previous one.
@@ -372,7 +373,7 @@ TEST_F(messages_with_ice_types, reject_chains_too_long_to_destroy_recursively) {
   EXPECT_FALSE(read<room_ptr>(chain_of(1'000'000)));
 }
 
-TEST_F(messages_with_ice_types, cut_short_at_each_byte_are_not_taken) {
+TEST_F(messages_with_ice_types, are_rejected_when_truncated_at_any_byte) {
   const bytes content = content_of(some_of_all());
   ASSERT_TRUE(read<everything>(content));
   for (std::size_t size = 0; size < content.size(); ++size) {
@@ -382,13 +383,13 @@ TEST_F(messages_with_ice_types, cut_short_at_each_byte_are_not_taken) {
 }
 
 TEST_F(messages_with_ice_types, reject_a_false_endpoint_count) {
-  // A name, no category, no facet, mode, not secure, versions, and 2^31 - 1 endpoints.
+  // The proxy has a name, no category, no facet, mode, not secure, versions, and 2^31 - 1 endpoints.
   const bytes content = message::testing::from_hex("01 10 01 6e 00 00 00 00 01 00 01 01 ff ff ff ff 7f 00");
   EXPECT_FALSE(read<gate_ptr>(content));
   EXPECT_TRUE(read<gate_ptr>(message::testing::from_hex("01 0c 01 6e 00 00 00 00 01 00 01 01 00 00")));
 }
 
-TEST_F(messages_with_ice_types, at_random_do_no_harm) {
+TEST_F(messages_with_ice_types, are_decoded_or_rejected_after_random_corruption) {
   prng random{11};
   const bytes valid = content_of(some_of_all());
   std::size_t taken = 0;
@@ -400,7 +401,7 @@ TEST_F(messages_with_ice_types, at_random_do_no_harm) {
     }
     const auto got = read<everything>(content);
     taken += got ? 1U : 0U;
-    ASSERT_TRUE(!got || sent(*got).has_value()) << "what was taken is a message like any other";
+    ASSERT_TRUE(!got || sent(*got).has_value()) << "a decoded message must survive another round trip";
   }
   EXPECT_GT(taken, 0U);
   EXPECT_LT(taken, std::size_t{tries});
@@ -415,7 +416,7 @@ TEST_F(messages_with_ice_types, at_random_do_no_harm) {
   }
 }
 
-TEST_F(messages_with_ice_types, bring_proxies_that_connect_as_the_properties_say_in_bounded_time) {
+TEST_F(messages_with_ice_types, carry_proxies_that_use_the_given_properties_and_short_default_timeouts) {
   const auto properties_with = [&](const config::property_map& given) {
     const message_streams by{given, log_};
     const auto got = message::testing::message_of<gate_ptr>(content_of(some_gate()), nullptr, &by);
@@ -426,13 +427,13 @@ TEST_F(messages_with_ice_types, bring_proxies_that_connect_as_the_properties_say
                                      {"Ice.Admin.Endpoints", "tcp -h 127.0.0.1"},
                                      {"cluster.name", "shop"}});
   EXPECT_EQ(some->getProperty("Ice.Default.Locator"), "l:tcp -h 127.0.0.1 -p 9");
-  EXPECT_EQ(some->getProperty("Ice.Admin.Endpoints"), "") << "which the program's own communicator opens";
+  EXPECT_EQ(some->getProperty("Ice.Admin.Endpoints"), "") << "only the program's own communicator opens them";
   EXPECT_EQ(some->getProperty("Ice.Override.ConnectTimeout"), "3000");
   EXPECT_EQ(some->getProperty("Ice.Override.CloseTimeout"), "1000");
   EXPECT_EQ(properties_with({{"Ice.Override.CloseTimeout", "50"}})->getProperty("Ice.Override.CloseTimeout"), "50");
 }
 
-TEST_F(messages_with_ice_types, are_dropped_with_a_line_in_the_log_where_ice_does_not_start) {
+TEST_F(messages_with_ice_types, are_dropped_and_logged_if_ice_fails_to_start) {
   const message_streams broken{{{"IceSSL.CAs", "/no/such/file"}}, log_};
   EXPECT_FALSE(message::testing::message_of<gate_ptr>(content_of(some_gate()), nullptr, &broken));
   EXPECT_FALSE(message::testing::message_of<room_ptr>(content_of(some_room("r")), nullptr, &broken));
