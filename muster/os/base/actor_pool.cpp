@@ -17,12 +17,12 @@ constexpr std::size_t threads_most = 1024;
 /// A thread that sends more often than this leaves the work to the pool, which then handles many messages in one turn.
 constexpr duration teller_pause{std::chrono::microseconds{15}};
 /// When this thread last entered or left `execute_here`.
-thread_local instant told_last{};
+thread_local instant last_send_time{};
 
 /// Records a send, and returns whether this thread had paused for `teller_pause` before it.
 bool has_paused() noexcept {
   const instant now = os::now();
-  return std::exchange(told_last, now) <= now - teller_pause;
+  return std::exchange(last_send_time, now) <= now - teller_pause;
 }
 
 /// Keeps an alarm's runnable alive until it has run, then deletes itself.
@@ -95,7 +95,7 @@ void actor_pool::execute_here(runnable& turn) {
   runnable* const left = turn_chain::run(this, turn, turn_chain::on::teller, length);
   if (left != nullptr) submit(*left);
   // Touch no member from here on: the pool may have been destroyed after that turn.
-  told_last = os::now();
+  last_send_time = os::now();
 }
 
 bool actor_pool::is_at_teller() const noexcept { return turn_chain::is_at_teller(this); }
@@ -126,27 +126,27 @@ void actor_pool::wake_at(instant when, std::shared_ptr<runnable> turn) {
 
 void actor_pool::call_keeper() {
   const std::lock_guard lock{keeper_mutex_};
-  threads_need_care_ = true;
+  needs_tending_ = true;
   keeper_called_.notify_one();
 }
 
 void actor_pool::keep() noexcept {
-  instant care_due = instant_never;
+  instant tend_at = instant_never;
   std::unique_lock lock{keeper_mutex_};
   while (!stopping_) {
     const instant now = os::now();
     if (!alarms_.empty() && alarms_.begin()->first <= now) {
       auto turn = std::move(alarms_.extract(alarms_.begin()).mapped());
       lock.unlock();
-      // On the threads of the pool, so that one system's many timers do not delay another's.
+      // Run the alarm on a pool thread, so that one system's many timers do not delay another's.
       submit(*std::make_unique<due_alarm>(std::move(turn)).release());
       lock.lock();
-    } else if (threads_need_care_ || care_due <= now) {
-      threads_need_care_ = false;
+    } else if (needs_tending_ || tend_at <= now) {
+      needs_tending_ = false;
       lock.unlock();
-      care_due = threads_->tend();
+      tend_at = threads_->tend();
       lock.lock();
-    } else if (const instant due = alarms_.empty() ? care_due : std::min(care_due, alarms_.begin()->first);
+    } else if (const instant due = alarms_.empty() ? tend_at : std::min(tend_at, alarms_.begin()->first);
                due != instant_never) {
       keeper_called_.wait_until(lock, to_steady(due));
     } else {

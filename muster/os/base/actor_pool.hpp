@@ -19,8 +19,8 @@ class own_threads;
 class turn_threads;
 
 /// The threads that run actor systems. One thread always stays free for system actors and timers, so user actors cannot
-/// delay them. An actor that blocks delays other user actors by about 10 ms; then the pool adds a thread, up to 256
-/// extra. So a turn can safely wait for another actor's answer.
+/// delay them. An actor that blocks delays other user actors by about 10 ms. Then the pool adds a thread, up to 256
+/// extra threads. So a turn can safely wait for another actor's answer.
 ///
 /// One more thread, the keeper, fires alarms, detects blocked threads and starts new ones.
 ///
@@ -29,7 +29,7 @@ class turn_threads;
 class actor_pool final : public actor_executor {
  public:
   struct options {
-    /// The number of user turns that run in parallel, not counting blocked ones; 0: one per processor.
+    /// The number of user turns that run in parallel, not counting blocked turns. 0 means one per processor.
     std::size_t threads{0};
     std::string name{"actors"};
     /// Lets a thread that sends only occasionally run short turns of system actors inside `tell`. A single message then
@@ -39,7 +39,7 @@ class actor_pool final : public actor_executor {
     std::size_t blocking_threads{64};
   };
 
-  /// `invalid_argument` for more than 1024 threads of either sort, or none for blocking work.
+  /// Fails with `invalid_argument` if `threads` or `blocking_threads` exceeds 1024, or if `blocking_threads` is 0.
   [[nodiscard]] static result<std::shared_ptr<actor_pool>> make(options settings);
   ~actor_pool() override;
 
@@ -68,9 +68,9 @@ class actor_pool final : public actor_executor {
 
   std::mutex keeper_mutex_;
   std::condition_variable keeper_called_;
-  // Under that mutex.
+  // Guarded by `keeper_mutex_`.
   std::multimap<instant, std::shared_ptr<runnable>> alarms_;
-  bool threads_need_care_{true};  // true at first, in case some threads failed to start
+  bool needs_tending_{true};  // true at first, in case some threads failed to start
   bool stopping_{false};
 
   std::mutex wait_mutex_;

@@ -20,7 +20,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(actor_pool, refuses_more_threads_than_make_sense) {
+TEST(actor_pool, refuses_more_than_1024_threads) {
   const auto made = actor_pool::make({.threads = 5000});
   ASSERT_FALSE(made);
   EXPECT_EQ(made.error().message, "an actor pool has at most 1024 threads, not 5000");
@@ -41,7 +41,7 @@ TEST(actor_pool, answers_an_ask_from_outside) {
   EXPECT_EQ(answer.get().value(), 42);
 }
 
-TEST(actor_pool, lets_the_first_turn_that_a_brief_one_asks_for_follow_on_its_thread) {
+TEST(actor_pool, runs_the_first_turn_that_a_brief_turn_schedules_on_the_same_thread) {
   const auto pool = pool_of(4);
   std::thread::id brief_on;
   std::promise<std::thread::id> first_on;
@@ -74,7 +74,7 @@ TEST(actor_pool, does_not_delay_the_successor_of_a_brief_turn_that_continues) {
   EXPECT_TRUE(was_done_meanwhile.get_future().get());
 }
 
-TEST(actor_pool, tells_others_at_once_when_a_brief_actor_has_more_to_handle) {
+TEST(actor_pool, does_not_delay_a_receiver_while_a_brief_actor_has_more_messages) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   std::promise<void> told_done;
   const auto told = system.spawn<int>("told", [&](int) { told_done.set_value(); });
@@ -91,7 +91,7 @@ TEST(actor_pool, tells_others_at_once_when_a_brief_actor_has_more_to_handle) {
   EXPECT_TRUE(was_done_meanwhile.get_future().get());
 }
 
-TEST(actor_pool, lets_others_have_their_turn_when_brief_ones_ask_for_each_other_without_end) {
+TEST(actor_pool, runs_other_turns_while_brief_turns_schedule_each_other_endlessly) {
   const auto pool = pool_of(1);
   std::atomic<bool> has_come{false};
   std::promise<void> ended;
@@ -105,7 +105,7 @@ TEST(actor_pool, lets_others_have_their_turn_when_brief_ones_ask_for_each_other_
   EXPECT_EQ(ended.get_future().wait_for(generous), std::future_status::ready);
 }
 
-// --- on the threads of tellers ---
+// --- turns on the sender's thread ---
 
 /// A message that may be handled on the sender's thread. It reports the handling thread.
 struct light {
@@ -116,7 +116,7 @@ struct light {
 struct heavy {
   std::promise<std::thread::id>* handled_on;
 };
-/// One of many.
+/// A message with its sender and sequence number, for checking the order.
 struct numbered {
   static constexpr bool teller_may_handle = true;
   int sender;
@@ -128,7 +128,7 @@ const spawn_options brief{.name = {}, .is_brief = true};
 
 /// Sends from a fresh thread, and returns whether that thread handled the message.
 template <typename Message>
-bool handles_itself(const actor_ref<Message>& target) {
+bool is_handled_by_sender(const actor_ref<Message>& target) {
   std::promise<std::thread::id> handled_on;
   auto seen = handled_on.get_future();
   std::thread::id told_on;
@@ -140,11 +140,11 @@ bool handles_itself(const actor_ref<Message>& target) {
   return seen.get() == told_on;
 }
 
-/// The same for an actor that may not be idle yet.
+/// Repeats `is_handled_by_sender` until it succeeds, because the actor may not be idle yet.
 template <typename Message>
-bool handles_itself_in_the_end(const actor_ref<Message>& target) {
+bool is_eventually_handled_by_sender(const actor_ref<Message>& target) {
   const auto deadline = std::chrono::steady_clock::now() + generous;
-  while (!handles_itself(target)) {
+  while (!is_handled_by_sender(target)) {
     if (std::chrono::steady_clock::now() > deadline) return false;
   }
   return true;
@@ -152,9 +152,9 @@ bool handles_itself_in_the_end(const actor_ref<Message>& target) {
 
 auto reports_thread = [](const auto& received) { received.handled_on->set_value(std::this_thread::get_id()); };
 
-TEST(actor_pool, lets_a_brief_actor_of_the_system_handle_a_message_within_the_call_that_tells_it) {
+TEST(actor_pool, lets_a_brief_system_actor_handle_a_message_inside_tell) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
-  EXPECT_TRUE(handles_itself_in_the_end(system.spawn_system<light>(brief, reports_thread)));
+  EXPECT_TRUE(is_eventually_handled_by_sender(system.spawn_system<light>(brief, reports_thread)));
   EXPECT_TRUE(system.shutdown(generous));
 }
 
@@ -167,10 +167,10 @@ TEST(actor_pool, handles_only_marked_messages_on_the_senders_thread) {
   const auto by_a_heavy_message = system.spawn_system<heavy>(brief, reports_thread);
   const auto of_another_pool = other.spawn_system<light>(brief, reports_thread);
   for (int i = 0; i < attempts; ++i) {
-    EXPECT_FALSE(handles_itself(of_a_user));
-    EXPECT_FALSE(handles_itself(not_brief));
-    EXPECT_FALSE(handles_itself(by_a_heavy_message));
-    EXPECT_FALSE(handles_itself(of_another_pool));
+    EXPECT_FALSE(is_handled_by_sender(of_a_user));
+    EXPECT_FALSE(is_handled_by_sender(not_brief));
+    EXPECT_FALSE(is_handled_by_sender(by_a_heavy_message));
+    EXPECT_FALSE(is_handled_by_sender(of_another_pool));
   }
 }
 
@@ -180,15 +180,15 @@ TEST(actor_pool, runs_no_user_actor_on_the_senders_thread) {
   const auto of_a_user = system.spawn<light>(brief, reports_thread);
   const auto passes_on =
       system.spawn_system<light>(brief, [of_a_user](const light& received) { of_a_user.tell(received); });
-  for (int i = 0; i < attempts; ++i) EXPECT_FALSE(handles_itself(passes_on));
+  for (int i = 0; i < attempts; ++i) EXPECT_FALSE(is_handled_by_sender(passes_on));
 }
 
-TEST(actor_pool, leaves_the_rest_of_a_turn_to_its_own_threads_in_the_order_of_telling) {
+TEST(actor_pool, continues_a_turn_on_a_pool_thread_in_message_order) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   std::array<std::promise<std::thread::id>, 3> handled_on;
   std::vector<int> order;
   const auto target = system.spawn_system<light_or_heavy>(brief, [&](auto& self, const light_or_heavy& received) {
-    auto* const mine = std::visit([](const auto& one) { return one.handled_on; }, received);
+    auto* const mine = std::visit([](const auto& item) { return item.handled_on; }, received);
     if (mine == &handled_on[0]) {
       self.self().tell(heavy{&handled_on[1]});
       self.self().tell(light{&handled_on[2]});
@@ -198,7 +198,7 @@ TEST(actor_pool, leaves_the_rest_of_a_turn_to_its_own_threads_in_the_order_of_te
     }
     mine->set_value(std::this_thread::get_id());
   });
-  ASSERT_TRUE(handles_itself_in_the_end(actor_ref<light>{target}));
+  ASSERT_TRUE(is_eventually_handled_by_sender(actor_ref<light>{target}));
   std::thread::id told_on;
   std::jthread{[&] {
     told_on = std::this_thread::get_id();
@@ -206,9 +206,9 @@ TEST(actor_pool, leaves_the_rest_of_a_turn_to_its_own_threads_in_the_order_of_te
   }}.join();
   std::array<std::thread::id, 3> seen;
   for (std::size_t i = 0; i < seen.size(); ++i) {
-    auto one = handled_on[i].get_future();
-    ASSERT_EQ(one.wait_for(generous), std::future_status::ready);
-    seen[i] = one.get();
+    auto thread_id = handled_on[i].get_future();
+    ASSERT_EQ(thread_id.wait_for(generous), std::future_status::ready);
+    seen[i] = thread_id.get();
   }
   EXPECT_EQ(order, (std::vector{0, 1, 2}));
   EXPECT_EQ(seen[0], told_on);
@@ -287,7 +287,7 @@ TEST(actor_pool, runs_one_turn_of_an_actor_at_a_time_and_keeps_each_senders_orde
   EXPECT_TRUE(in_order.get());
 }
 
-TEST(actor_pool, brings_one_terminated_to_each_of_many_watchers_that_come_as_the_actor_stops) {
+TEST(actor_pool, sends_one_terminated_to_each_watcher_that_races_with_the_stop) {
   constexpr int watchers = 200;
   using message = std::variant<int, terminated>;
   actor_system system{"pool", {.runs_on = pool_of(4)}};
@@ -309,7 +309,7 @@ TEST(actor_pool, brings_one_terminated_to_each_of_many_watchers_that_come_as_the
   EXPECT_EQ(heard.load(), watchers);
 }
 
-TEST(actor_pool, lets_timers_go_off_in_real_time) {
+TEST(actor_pool, fires_timers_in_real_time) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   std::promise<duration> took;
   auto seen = took.get_future();
@@ -329,7 +329,7 @@ TEST(actor_pool, lets_timers_go_off_in_real_time) {
   EXPECT_GE(seen.get(), 15ms);
 }
 
-TEST(actor_pool, ends_a_question_in_real_time) {
+TEST(actor_pool, times_out_an_ask_in_real_time) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   const auto silent = system.spawn<request>("silent", [](const request&) {});
   auto answer = system.ask<int>(
@@ -359,7 +359,7 @@ TEST(actor_pool, gives_a_name_to_only_one_of_several_concurrent_spawns) {
   EXPECT_EQ(system.actor_count(), 200U);
 }
 
-TEST(actor_pool, loses_nothing_when_actors_stop_while_they_are_told) {
+TEST(actor_pool, accounts_for_every_message_sent_to_a_stopping_actor) {
   constexpr int told = 20'000;
   actor_system system{"pool", {.runs_on = pool_of(4)}};
   std::atomic<std::uint64_t> handled{0};
@@ -376,7 +376,7 @@ TEST(actor_pool, loses_nothing_when_actors_stop_while_they_are_told) {
   EXPECT_EQ(handled.load() + system.dead_letters().count(), 5U * told) << "each was handled or became a dead letter";
 }
 
-TEST(actor_pool, gives_each_question_one_outcome_when_the_asked_one_stops_meanwhile) {
+TEST(actor_pool, gives_each_ask_one_outcome_when_the_target_stops_meanwhile) {
   constexpr int questions = 2'000;
   actor_system system{"pool", {.runs_on = pool_of(4)}};
   for (int round = 0; round < 5; ++round) {
@@ -404,7 +404,7 @@ TEST(actor_pool, gives_each_question_one_outcome_when_the_asked_one_stops_meanwh
   }
 }
 
-TEST(actor_pool, never_brings_a_cancelled_timer_however_close_it_was) {
+TEST(actor_pool, never_delivers_a_cancelled_timer_even_if_it_has_expired) {
   constexpr int actors = 50;
   constexpr int rounds = 100;
   constexpr int go = 0;
@@ -418,7 +418,7 @@ TEST(actor_pool, never_brings_a_cancelled_timer_however_close_it_was) {
         .spawn<int>("",
                     [&, left = rounds, last = timer_id{}](actor_context<int>& self, int message) mutable {
                       if (message == cancelled) came.fetch_add(1);
-                      // It may be waiting in the mailbox by now.
+                      // The timer's message may already be in the mailbox.
                       if (left != rounds && !self.cancel(last)) came.fetch_add(1);
                       if (--left == 0) {
                         if (done.fetch_add(1) + 1 == actors) all.set_value();
@@ -434,7 +434,7 @@ TEST(actor_pool, never_brings_a_cancelled_timer_however_close_it_was) {
   EXPECT_EQ(came.load(), 0);
 }
 
-TEST(actor_pool, conflates_news_under_contention_and_always_brings_the_last) {
+TEST(actor_pool, conflates_messages_under_contention_and_always_delivers_the_last) {
   constexpr int last = 50'000;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   std::promise<void> done;
@@ -451,7 +451,7 @@ TEST(actor_pool, conflates_news_under_contention_and_always_brings_the_last) {
   EXPECT_LE(handled.load(), last);
 }
 
-TEST(actor_pool, gives_up_an_actor_that_blocks_and_names_it) {
+TEST(actor_pool, times_out_a_shutdown_and_names_the_blocked_actor) {
   int handled = 0;
   std::promise<void> release;
   std::promise<void> blocked;
@@ -476,7 +476,7 @@ TEST(actor_pool, gives_up_an_actor_that_blocks_and_names_it) {
     EXPECT_EQ(stuck.try_tell(2).error().code, errc::unavailable);
     release.set_value();
   }
-  EXPECT_EQ(handled, 1) << "what waited behind it was not handled after all";
+  EXPECT_EQ(handled, 1) << "the message queued behind the blocked turn is never handled";
 }
 
 TEST(actor_pool, may_run_several_systems_that_come_and_go) {

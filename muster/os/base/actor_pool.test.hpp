@@ -1,6 +1,6 @@
 #pragma once
 
-// What the tests of a pool and of its threads share.
+// Helpers for the tests of the pool and its threads.
 
 #include <chrono>
 #include <cstddef>
@@ -13,7 +13,7 @@
 
 namespace muster::os {
 
-/// Far beyond what any wait here takes on a busy machine.
+/// A timeout that no wait in these tests reaches, even on a busy machine.
 inline constexpr auto generous = std::chrono::seconds{30};
 
 inline std::shared_ptr<actor_pool> pool_of(const actor_pool::options& options) {

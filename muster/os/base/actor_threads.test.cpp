@@ -1,4 +1,4 @@
-// Where an actor has its turns: spawn_options::threads.
+// Tests `spawn_options::threads`, which selects the threads that run an actor's turns.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -23,7 +23,7 @@ namespace {
 using namespace std::chrono_literals;
 using tests::eventually;
 
-/// Tells when the thread that made it has ended.
+/// Fulfils a promise when the thread that owns this object exits.
 struct end_of_thread {
   std::promise<void>* told{nullptr};
   ~end_of_thread() {
@@ -32,7 +32,7 @@ struct end_of_thread {
 };
 thread_local end_of_thread at_end_of_thread;
 
-TEST(actor_threads, own_is_one_thread_for_all_turns_which_ends_with_the_actor) {
+TEST(actor_threads, own_thread_runs_all_turns_and_exits_with_the_actor) {
   struct bound : actor<int> {
     bound(std::set<std::thread::id>& seen, std::promise<void>& ended) : seen_{seen} {
       at_end_of_thread.told = &ended;
@@ -49,10 +49,10 @@ TEST(actor_threads, own_is_one_thread_for_all_turns_which_ends_with_the_actor) {
   actor_system system{"pool", {.runs_on = pool_of({.threads = 2})}};
   std::set<std::thread::id> seen;
   std::promise<void> ended;
-  const auto one = system.spawn<bound>({.name = "bound", .batch_max = 1, .threads = actor_threads::own}, std::ref(seen),
-                                       std::ref(ended));
-  for (int i = 0; i < 1000; ++i) one.tell(i);
-  system.stop(one);
+  const auto target = system.spawn<bound>({.name = "bound", .batch_max = 1, .threads = actor_threads::own},
+                                          std::ref(seen), std::ref(ended));
+  for (int i = 0; i < 1000; ++i) target.tell(i);
+  system.stop(target);
   ASSERT_EQ(ended.get_future().wait_for(generous), std::future_status::ready);
   EXPECT_EQ(seen.size(), 1U);
 }
@@ -68,14 +68,14 @@ TEST(actor_threads, own_thread_can_block_without_delaying_other_actors) {
   EXPECT_TRUE(system.shutdown(generous));
 }
 
-TEST(actor_threads, own_ends_too_when_the_name_is_taken) {
+TEST(actor_threads, own_thread_exits_when_the_spawn_fails_on_a_duplicate_name) {
   actor_system system{"pool", {.runs_on = pool_of({.threads = 1})}};
   const spawn_options options{.name = "bound", .threads = actor_threads::own};
   const auto first = system.spawn<int>(options, [](int) {});
   EXPECT_EQ(system.try_spawn<int>(options, [](int) {}).error().code, errc::already_exists);
 }
 
-TEST(actor_threads, blocking_has_so_many_turns_at_a_time_as_the_pool_allows) {
+TEST(actor_threads, blocking_turns_run_in_parallel_up_to_the_pools_limit) {
   constexpr std::size_t most = 6;
   actor_system system{"pool", {.runs_on = pool_of({.threads = 1, .blocking_threads = most})}};
   std::atomic<std::size_t> inside{0};
@@ -105,7 +105,7 @@ TEST(actor_threads, blocking_has_so_many_turns_at_a_time_as_the_pool_allows) {
   EXPECT_TRUE(eventually([&] { return done == 3 * most; }));
 }
 
-TEST(actor_threads, are_refused_where_they_make_no_sense) {
+TEST(actor_threads, invalid_settings_are_refused) {
   EXPECT_EQ(actor_pool::make({.blocking_threads = 0}).error().message,
             "an actor pool has 1 to 1024 threads for blocking work, not 0");
   EXPECT_EQ(actor_pool::make({.blocking_threads = 5000}).error().message,
@@ -132,7 +132,7 @@ TEST(actor_threads, are_ignored_by_a_single_threaded_executor) {
   EXPECT_EQ(blocking.messages(), std::vector{2});
 }
 
-TEST(actor_threads, of_all_sorts_lose_nothing_when_many_tell_at_once) {
+TEST(actor_threads, of_all_kinds_lose_no_message_from_concurrent_senders) {
   constexpr int senders = 4;
   constexpr int each = 3'000;
   constexpr int passed_on_every = 64;
@@ -147,7 +147,7 @@ TEST(actor_threads, of_all_sorts_lose_nothing_when_many_tell_at_once) {
   for (auto& inside : is_inside) {
     const auto handle = [&](int message) {
       EXPECT_FALSE(inside.exchange(true));
-      // Others are told from all sorts of threads, too.
+      // Also send messages between the actors, so that every kind of thread is a sender.
       if (message % passed_on_every == 0) actors[static_cast<std::size_t>(message / passed_on_every) % count].tell(1);
       inside = false;
       ++handled;
@@ -161,7 +161,7 @@ TEST(actor_threads, of_all_sorts_lose_nothing_when_many_tell_at_once) {
     for (int sender = 0; sender < senders; ++sender) {
       threads.emplace_back([&actors] {
         for (int i = 1; i <= each; ++i) {
-          for (const auto& one : actors) one.tell(i);
+          for (const auto& target : actors) target.tell(i);
         }
       });
     }

@@ -32,7 +32,7 @@ result<int> ask_and_wait(actor_system& in, const actor_ref<request>& target, dur
 
 void echo(const request& asked) { asked.reply_to.tell(asked.number); }
 
-/// Actors of which each blocks a thread until it is told to go on.
+/// Spawns actors that each block a thread until `go_on` is called.
 class blocked_actors {
  public:
   blocked_actors(actor_system& in, int count) {
@@ -61,7 +61,7 @@ class blocked_actors {
   const std::shared_ptr<shared> all_{std::make_shared<shared>()};
 };
 
-TEST(blocking_actors, keep_no_system_actor_and_no_timer_waiting_however_many_there_are) {
+TEST(blocking_actors, never_delay_system_actors_or_timers) {
   constexpr int threads = 8;
   constexpr int threads_of_users = threads + static_cast<int>(turn_schedule::lent_max);
   actor_system system{"pool", {.runs_on = pool_of(threads)}};
@@ -82,7 +82,7 @@ TEST(blocking_actors, keep_no_system_actor_and_no_timer_waiting_however_many_the
   EXPECT_TRUE(system.shutdown(generous));
 }
 
-TEST(blocking_actors, leave_the_other_actors_their_turns) {
+TEST(blocking_actors, do_not_starve_other_actors) {
   for (const int blocked : {1, 2, 20}) {
     actor_system system{"pool", {.runs_on = pool_of(2)}};
     const blocked_actors some{system, blocked};
@@ -92,7 +92,7 @@ TEST(blocking_actors, leave_the_other_actors_their_turns) {
   }
 }
 
-TEST(blocking_actors, get_the_answers_that_all_threads_wait_for) {
+TEST(blocking_actors, get_answers_even_when_all_threads_are_waiting) {
   for (const int threads : {1, 2, 4}) {
     actor_system system{"pool", {.runs_on = pool_of(static_cast<std::size_t>(threads))}};
     const auto other = system.spawn<request>("other", echo);
@@ -134,7 +134,7 @@ TEST(blocking_actors, time_out_when_no_answer_comes) {
   }
 }
 
-TEST(blocking_actors, may_ask_each_other_in_a_chain_that_is_longer_than_the_pool_is_wide) {
+TEST(blocking_actors, may_ask_each_other_in_a_chain_with_more_actors_than_threads) {
   constexpr int links = 30;
   actor_system system{"pool", {.runs_on = pool_of(1)}};
   actor_ref<request> next = system.spawn<request>("end", echo);
@@ -171,7 +171,7 @@ TEST(blocking_actors, let_their_system_and_its_pool_end) {
       system
           .spawn<int>("",
                       [&system, &handled, other](int) {
-                        // The other may have stopped by now.
+                        // The other actor may have stopped by now.
                         const auto answer = ask_and_wait(system, other, generous);
                         EXPECT_TRUE(answer == 7 || answer.error().code == errc::unavailable);
                         ++handled;

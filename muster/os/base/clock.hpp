@@ -7,12 +7,13 @@
 
 namespace muster::os {
 
-/// The steady clock as the cores' time. Any thread.
+/// Reads the steady clock as an `instant`, the time type that the cores use. Thread-safe.
 [[nodiscard]] inline instant now() noexcept {
   return instant{std::chrono::duration_cast<duration>(std::chrono::steady_clock::now().time_since_epoch())};
 }
 
-/// The same point on the steady clock, for waits of the standard library. `instant_never` stays the largest value.
+/// Converts an `instant` to a steady clock time point, for the standard library's wait functions. `instant_never` stays
+/// the largest value.
 [[nodiscard]] inline std::chrono::steady_clock::time_point to_steady(instant when) noexcept {
   return std::chrono::steady_clock::time_point{
       std::chrono::duration_cast<std::chrono::steady_clock::duration>(when.time_since_epoch())};

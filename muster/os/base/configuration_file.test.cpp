@@ -25,14 +25,14 @@ class configuration_file : public ::testing::Test {
   const std::filesystem::path path_;
 };
 
-TEST_F(configuration_file, gives_its_values_by_their_names) {
+TEST_F(configuration_file, is_read_into_properties_with_full_names) {
   write("cluster { name = shop }\n");
   const auto read = read_configuration(path_);
   ASSERT_TRUE(read) << read.error().message;
   EXPECT_THAT(*read, ElementsAre(Pair("cluster.name", "shop")));
 }
 
-TEST_F(configuration_file, is_named_where_it_is_wrong_or_not_there) {
+TEST_F(configuration_file, is_named_in_the_error_if_it_is_invalid_or_missing) {
   write("cluster {\n  name = ${x}\n}\n");
   const auto wrong = read_configuration(path_);
   ASSERT_FALSE(wrong);
@@ -42,7 +42,7 @@ TEST_F(configuration_file, is_named_where_it_is_wrong_or_not_there) {
   EXPECT_THAT(missing.error().message, HasSubstr(path_.string() + "/none"));
 }
 
-TEST_F(configuration_file, may_not_be_larger_than_a_configuration_is) {
+TEST_F(configuration_file, is_refused_if_it_is_too_large) {
   write(std::string(2'000'000, ' '));
   const auto read = read_configuration(path_);
   ASSERT_FALSE(read);

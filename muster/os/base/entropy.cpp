@@ -15,7 +15,7 @@ void fill(std::span<std::uint8_t> out) noexcept {
   while (!out.empty()) {
     const ssize_t got = ::getrandom(out.data(), out.size(), 0);
     if (got < 0) {
-      MUSTER_INVARIANT(errno == EINTR, "the kernel has random numbers");
+      MUSTER_INVARIANT(errno == EINTR, "getrandom fails only when it is interrupted");
       continue;
     }
     out = out.subspan(static_cast<std::size_t>(got));

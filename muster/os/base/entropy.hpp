@@ -7,8 +7,8 @@
 
 namespace muster::os {
 
-/// 64 random bits from the kernel (getrandom(2)), to seed a `prng`. Any thread; blocks only before the kernel's pool is
-/// ready, early at boot.
+/// 64 random bits from the kernel (getrandom(2)), to seed a `prng`. Thread-safe. It blocks only before the kernel's
+/// pool is ready, early at boot.
 [[nodiscard]] std::uint64_t entropy_seed() noexcept;
 
 /// A generator with a random seed.

@@ -13,7 +13,7 @@
 namespace muster::os {
 namespace {
 
-/// Syncs what `path` names; `flags` as for open(2).
+/// Syncs the file or directory at `path`. `flags` is passed to open(2).
 result<void> sync_path(const std::filesystem::path& path, int flags) {
   const file_descriptor opened{::open(path.c_str(), flags | O_RDONLY | O_CLOEXEC)};
   if (!opened) return storage_failure(errno, fmt::format("cannot open '{}' to sync it", path.string()));

@@ -16,7 +16,7 @@ namespace muster::os {
 inline constexpr mode_t file_mode = 0640;
 inline constexpr mode_t directory_mode = 0750;
 
-/// The text of an `errno` value. Any thread.
+/// The text of an `errno` value. Thread-safe.
 [[nodiscard]] std::string system_message(int errno_value);
 
 /// Returns `storage_full` for a full disk or quota, and `io_error` otherwise. The message is `description` followed by
@@ -45,7 +45,8 @@ class file_descriptor {
 /// change the result. It is empty if statx(2) fails.
 [[nodiscard]] bytes file_identity(int fd);
 
-/// `file` names the descriptor in errors. After a failure, a part of the content may have been written.
+/// Writes all of `content`. `file` is used only in error messages. After a failure, a part of the content may have been
+/// written.
 [[nodiscard]] result<void> write_all(int fd, byte_view content, const std::filesystem::path& file);
 
 /// Makes the names in a directory durable: a file that was made or renamed survives a power cut only after this.
@@ -59,7 +60,8 @@ class file_descriptor {
 /// content then remains, unless only the last sync failed.
 [[nodiscard]] result<void> save_file(const std::filesystem::path& file, byte_view content);
 
-/// The whole content; `not_found`, `limit_exceeded` above `bytes_max`, or `io_error`.
+/// Reads the whole file. Fails with `not_found`, with `io_error`, or with `limit_exceeded` if the file is larger than
+/// `bytes_max`.
 [[nodiscard]] result<bytes> read_file(const std::filesystem::path& file, std::size_t bytes_max);
 
 }  // namespace muster::os

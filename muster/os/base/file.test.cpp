@@ -12,7 +12,7 @@ namespace {
 
 bytes of(std::string_view text) { return {text.begin(), text.end()}; }
 
-TEST(save_file, replaces_the_content_and_leaves_nothing_beside_it) {
+TEST(save_file, replaces_the_content_and_leaves_no_temporary_file) {
   const tests::scratch_directory scratch;
   const auto file = scratch.path() / "tail";
   ASSERT_TRUE(save_file(file, of("first")));
@@ -21,7 +21,7 @@ TEST(save_file, replaces_the_content_and_leaves_nothing_beside_it) {
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator{scratch.path()}, {}), 1);
 }
 
-TEST(save_file, says_what_it_could_not_write) {
+TEST(save_file, names_the_file_that_it_could_not_write) {
   const tests::scratch_directory scratch;
   const auto saved = save_file(scratch.path() / "missing" / "tail", of("x"));
   ASSERT_FALSE(saved);
@@ -29,8 +29,8 @@ TEST(save_file, says_what_it_could_not_write) {
   EXPECT_NE(saved.error().message.find("missing/tail.new"), std::string::npos) << saved.error().message;
 }
 
-TEST(save_file, keeps_what_was_there_when_the_disk_is_full) {
-  // /dev/full takes no byte: a name in it cannot be made, a write to it fails as on a full disk.
+TEST(save_file, keeps_the_old_content_when_the_disk_is_full) {
+  // The temporary file is a link to /dev/full, so writing to it fails as on a full disk.
   const tests::scratch_directory scratch;
   const auto file = scratch.path() / "tail";
   ASSERT_TRUE(save_file(file, of("good")));

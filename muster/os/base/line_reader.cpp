@@ -64,7 +64,7 @@ bool line_reader::hand_over(std::string text, bool is_too_long) {
 void line_reader::run() {
   std::array<pollfd, 2> waiting{pollfd{options_.fd, POLLIN, 0}, pollfd{stop_.get(), POLLIN, 0}};
   std::array<char, 16384> block{};
-  std::string begun;
+  std::string partial_line;
   bool is_too_long = false;
   while (true) {
     if (::poll(waiting.data(), waiting.size(), -1) < 0) {
@@ -79,18 +79,18 @@ void line_reader::run() {
     while (!rest.empty()) {
       const std::size_t end = rest.find('\n');
       const std::string_view part = rest.substr(0, end);
-      is_too_long = is_too_long || begun.size() + part.size() > options_.line_bytes_max;
+      is_too_long = is_too_long || partial_line.size() + part.size() > options_.line_bytes_max;
       if (is_too_long) {
-        begun.clear();
+        partial_line.clear();
       } else {
-        begun += part;
+        partial_line += part;
       }
       if (end == std::string_view::npos) break;
       rest.remove_prefix(end + 1);
-      if (!hand_over(std::exchange(begun, {}), std::exchange(is_too_long, false))) return;
+      if (!hand_over(std::exchange(partial_line, {}), std::exchange(is_too_long, false))) return;
     }
   }
-  if ((!begun.empty() || is_too_long) && !hand_over(std::move(begun), is_too_long)) return;
+  if ((!partial_line.empty() || is_too_long) && !hand_over(std::move(partial_line), is_too_long)) return;
   options_.on_end();
 }
 

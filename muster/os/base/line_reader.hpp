@@ -18,7 +18,7 @@ namespace muster::os {
 class line_reader {
  public:
   struct line {
-    std::size_t number{0};  ///< from 1
+    std::size_t number{0};  ///< counts from 1
     std::string text;       ///< empty when it was too long
     bool is_too_long{false};
     std::shared_ptr<const void> held{};  ///< release it when the line has been processed
@@ -27,7 +27,7 @@ class line_reader {
     int fd{0};  ///< the caller keeps ownership
     std::size_t line_bytes_max{std::size_t{64} * 1024};
     std::size_t lines_max{1024};
-    /// Both run on the reader's thread. Text after the last line feed counts as a line.
+    /// Both callbacks run on the reader's thread. Text after the last line feed counts as a line.
     std::function<void(line)> on_line{};
     std::function<void()> on_end{};
   };
@@ -43,7 +43,7 @@ class line_reader {
   void run();
   [[nodiscard]] bool hand_over(std::string text, bool is_too_long);
 
-  /// Counts the lines in use, which may outlive the reader.
+  /// Counts the lines that the consumer still holds. It is shared, because lines may outlive the reader.
   struct account {
     std::mutex mutex;
     std::condition_variable changed;

@@ -36,7 +36,7 @@ class line_writer {
   [[nodiscard]] bool write(std::string line);
   /// True if everything has been written.
   [[nodiscard]] bool is_empty() const;
-  /// Waits until all has been written, but not longer than `bound`. False when something was left.
+  /// Waits at most `bound` until all lines are written. Returns false on a timeout or if the output is broken.
   bool drain(duration bound);
 
  private:
@@ -49,7 +49,7 @@ class line_writer {
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  // Under the mutex.
+  // Guarded by `mutex_`.
   std::string waiting_;
   std::size_t writing_bytes_{0};
   bool stopping_{false};

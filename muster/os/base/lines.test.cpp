@@ -48,7 +48,7 @@ struct pipe_ends {
 };
 
 /// Collects values from other threads, and lets the test wait for them.
-class heard {
+class collector {
  public:
   void tell(std::string text) {
     const std::lock_guard lock{mutex_};
@@ -67,7 +67,7 @@ class heard {
   std::vector<std::string> all_;
 };
 
-TEST(line_writer, writes_each_line_at_once) {
+TEST(line_writer, writes_each_line_immediately) {
   const pipe_ends ends;
   const auto out = line_writer::start({.fd = ends.write.get()}).value();
   ASSERT_TRUE(out->write("one"));
@@ -94,17 +94,17 @@ TEST(line_writer, refuses_whole_lines_while_the_reader_stalls_and_then_resumes) 
   EXPECT_EQ(ends.get(1000).size(), 1000U);
 }
 
-TEST(line_writer, ends_without_a_reader) {
+TEST(line_writer, can_be_destroyed_while_the_reader_stalls) {
   const pipe_ends ends;
   const auto out = line_writer::start({.fd = ends.write.get()}).value();
   ASSERT_TRUE(out->write(std::string(1'000'000, 'x')));
-  EXPECT_FALSE(out->drain(10ms)) << "a pipe holds less";
+  EXPECT_FALSE(out->drain(10ms)) << "the line does not fit into the pipe";
 }
 
-TEST(line_writer, says_once_that_the_reader_is_gone) {
+TEST(line_writer, reports_a_closed_reader_once) {
   let_writes_fail();
   pipe_ends ends;
-  heard broken;
+  collector broken;
   const auto out =
       line_writer::start({.fd = ends.write.get(), .on_broken = [&](int cause) { broken.tell(system_message(cause)); }})
           .value();
@@ -115,14 +115,14 @@ TEST(line_writer, says_once_that_the_reader_is_gone) {
   EXPECT_FALSE(out->drain(patience));
 }
 
-TEST(line_reader, hands_over_lines_and_the_end) {
+TEST(line_reader, delivers_the_lines_and_then_the_end_of_input) {
   pipe_ends ends;
-  heard lines;
-  const auto in =
-      line_reader::start({.fd = ends.read.get(),
-                          .on_line = [&](const auto& one) { lines.tell(fmt::format("{} {}", one.number, one.text)); },
-                          .on_end = [&] { lines.tell("end"); }})
-          .value();
+  collector lines;
+  const auto in = line_reader::start(
+                      {.fd = ends.read.get(),
+                       .on_line = [&](const auto& line) { lines.tell(fmt::format("{} {}", line.number, line.text)); },
+                       .on_end = [&] { lines.tell("end"); }})
+                      .value();
   ends.put("one\ntw");
   (void)lines.wait_for(1);
   ends.put("o\n\nrest");
@@ -130,13 +130,13 @@ TEST(line_reader, hands_over_lines_and_the_end) {
   EXPECT_THAT(lines.wait_for(5), ElementsAre("1 one", "2 two", "3 ", "4 rest", "end"));
 }
 
-TEST(line_reader, passes_over_what_is_too_long_and_says_so) {
+TEST(line_reader, drops_the_text_of_overlong_lines_and_marks_them) {
   pipe_ends ends;
-  heard lines;
+  collector lines;
   const auto in =
       line_reader::start({.fd = ends.read.get(),
                           .line_bytes_max = 4,
-                          .on_line = [&](const auto& one) { lines.tell(one.is_too_long ? "too long" : one.text); },
+                          .on_line = [&](const auto& line) { lines.tell(line.is_too_long ? "too long" : line.text); },
                           .on_end = [&] { lines.tell("end"); }})
           .value();
   ends.put("1234\n12345\n" + std::string(50'000, 'x') + "\nab\n");
@@ -146,16 +146,16 @@ TEST(line_reader, passes_over_what_is_too_long_and_says_so) {
 
 TEST(line_reader, reads_no_faster_than_lines_are_used) {
   pipe_ends ends;
-  heard lines;
+  collector lines;
   std::mutex mutex;
   std::vector<line_reader::line> kept;
   const auto in = line_reader::start({.fd = ends.read.get(),
                                       .lines_max = 2,
                                       .on_line =
-                                          [&](line_reader::line one) {
-                                            lines.tell(one.text);
+                                          [&](line_reader::line line) {
+                                            lines.tell(line.text);
                                             const std::lock_guard lock{mutex};
-                                            kept.push_back(std::move(one));
+                                            kept.push_back(std::move(line));
                                           },
                                       .on_end = [&] { lines.tell("end"); }})
                       .value();
@@ -169,16 +169,16 @@ TEST(line_reader, reads_no_faster_than_lines_are_used) {
   EXPECT_THAT(lines.wait_for(4), ElementsAre("a", "b", "c", "end"));
 }
 
-TEST(line_reader, ends_without_a_writer_or_consumer) {
+TEST(line_reader, can_be_destroyed_while_the_writer_and_the_consumer_stall) {
   const pipe_ends ends;
-  heard lines;
+  collector lines;
   std::shared_ptr<const void> held;
   const auto in = line_reader::start({.fd = ends.read.get(),
                                       .lines_max = 1,
                                       .on_line =
-                                          [&](const auto& one) {
-                                            held = one.held;
-                                            lines.tell(one.text);
+                                          [&](const auto& line) {
+                                            held = line.held;
+                                            lines.tell(line.text);
                                           },
                                       .on_end = [] {}})
                       .value();

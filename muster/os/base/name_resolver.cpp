@@ -47,9 +47,9 @@ result<std::vector<std::string>> addresses_of(const std::string& host) {
   }
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{all, &::freeaddrinfo};
   std::vector<std::string> out;
-  for (const addrinfo* one = all; one != nullptr; one = one->ai_next) {
+  for (const addrinfo* entry = all; entry != nullptr; entry = entry->ai_next) {
     std::array<char, NI_MAXHOST> text{};
-    if (::getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) {
+    if (::getnameinfo(entry->ai_addr, entry->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) {
       continue;
     }
     std::string address{text.data()};
@@ -66,14 +66,15 @@ struct name_resolver::state {
 
   std::mutex mutex;
   std::condition_variable changed;
-  // Under the mutex.
+  // Guarded by `mutex`.
   std::deque<question> waiting;
   bool is_busy{false};
   bool is_stopping{false};
 };
 
 name_resolver::name_resolver() : state_{std::make_shared<state>()} {
-  // Signals go to the thread that waits for them (signals.hpp): a new thread inherits the mask of its maker.
+  // Block all signals while starting the thread, which inherits the mask. Only the `signal_listener` may receive
+  // signals.
   sigset_t all;
   sigset_t before;
   sigfillset(&all);

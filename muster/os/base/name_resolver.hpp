@@ -10,10 +10,10 @@
 
 namespace muster::os {
 
-/// The name of this machine; "host" where it has none.
+/// The name of this machine, or "host" if it has no name.
 [[nodiscard]] std::string host_name();
 
-/// An IPv4 or IPv6 address, not a name that must be looked up.
+/// True if `host` is an IPv4 or IPv6 address, and false if it is a name that must be looked up.
 [[nodiscard]] bool is_numeric_host(const std::string& host);
 
 /// Returns the host's numeric addresses in order of preference, without duplicates, or `not_found`. Blocks until the
@@ -32,8 +32,8 @@ class name_resolver {
   /// Does not wait for a running lookup. Its result and all queued lookups are dropped.
   ~name_resolver();
 
-  /// Queues a lookup; `then` runs on the resolver's thread. Returns false if 1,000 lookups are already queued. Any
-  /// thread.
+  /// Queues a lookup; `then` runs on the resolver's thread. Returns false if 1,000 lookups are already queued.
+  /// Thread-safe.
   bool look_up(std::string host, found then);
 
  private:

@@ -31,7 +31,7 @@ TEST(name_resolver, says_which_name_is_unknown) {
   EXPECT_NE(found.error().message.find("nowhere.invalid"), std::string::npos);
 }
 
-TEST(name_resolver, ends_while_names_wait) {
+TEST(name_resolver, can_be_destroyed_while_lookups_are_queued) {
   name_resolver names;
   std::promise<void> entered;
   ASSERT_TRUE(names.look_up("localhost", [&](const auto&) { entered.set_value(); }));
@@ -39,7 +39,7 @@ TEST(name_resolver, ends_while_names_wait) {
   entered.get_future().get();
 }
 
-TEST(name_resolver, tells_numbers_from_names) {
+TEST(name_resolver, distinguishes_numeric_addresses_from_names) {
   for (const char* number : {"127.0.0.1", "::1", "fe80::1%eth0", "2001:db8::7"}) EXPECT_TRUE(is_numeric_host(number));
   for (const char* name : {"localhost", "10.0.0", "node7.example", ""}) EXPECT_FALSE(is_numeric_host(name)) << name;
   EXPECT_FALSE(host_name().empty());

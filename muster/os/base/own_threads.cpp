@@ -38,12 +38,12 @@ void own_threads::execute(runnable& owner) {
   found->second->changed.notify_one();
 }
 
-void own_threads::work(thread_state& mine) noexcept {
+void own_threads::work(thread_state& state) noexcept {
   std::unique_lock lock{mutex_};
   while (true) {
-    mine.changed.wait(lock, [&] { return mine.asked != nullptr || mine.dismissed; });
-    if (mine.asked == nullptr) return;
-    runnable& turn = *std::exchange(mine.asked, nullptr);
+    state.changed.wait(lock, [&] { return state.asked != nullptr || state.dismissed; });
+    if (state.asked == nullptr) return;
+    runnable& turn = *std::exchange(state.asked, nullptr);
     lock.unlock();
     // The result is always null: only a brief turn has a successor.
     int length = 0;
@@ -55,9 +55,9 @@ void own_threads::work(thread_state& mine) noexcept {
 void own_threads::join() {
   {
     const std::lock_guard lock{mutex_};
-    for (const auto& [owner, one] : std::exchange(states_, {})) {
-      one->dismissed = true;
-      one->changed.notify_one();
+    for (const auto& [owner, state] : std::exchange(states_, {})) {
+      state->dismissed = true;
+      state->changed.notify_one();
     }
   }
   threads_.join();

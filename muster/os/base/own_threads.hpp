@@ -12,7 +12,7 @@
 
 namespace muster::os {
 
-/// Dedicated threads, one for each admitted runnable. Any thread may use it.
+/// Dedicated threads, one for each admitted runnable. Thread-safe.
 class own_threads {
  public:
   /// `pool` identifies the owner to `turn_chain`.
@@ -26,7 +26,7 @@ class own_threads {
   /// Ends the thread after its running or scheduled turn.
   void dismiss(const runnable& owner);
   void execute(runnable& owner);
-  /// Dismisses all, and waits for their threads.
+  /// Dismisses all runnables and waits for their threads.
   void join();
 
  private:
@@ -35,7 +35,7 @@ class own_threads {
     runnable* asked{nullptr};
     bool dismissed{false};
   };
-  void work(thread_state& mine) noexcept;
+  void work(thread_state& state) noexcept;
 
   const void* const pool_;
   std::mutex mutex_;

@@ -55,21 +55,21 @@ result<void> run_apart(std::string_view description, const std::function<result<
   }
   const file_descriptor from{ends[0]};
   file_descriptor to{ends[1]};
-  const pid_t copy = ::fork();
-  if (copy < 0) return fail(errc::io_error, "cannot make a process: {}", system_message(errno));
-  if (copy == 0) {
+  const pid_t child = ::fork();
+  if (child < 0) return fail(errc::io_error, "cannot make a process: {}", system_message(errno));
+  if (child == 0) {
     const bytes answer = encode(work());
-    const bool told = ::write(to.get(), answer.data(), answer.size()) == static_cast<ssize_t>(answer.size());
-    ::_exit(told ? 0 : 1);
+    const bool is_written = ::write(to.get(), answer.data(), answer.size()) == static_cast<ssize_t>(answer.size());
+    ::_exit(is_written ? 0 : 1);
   }
   to = file_descriptor{};
   const bytes answer = read_all(from.get());
-  int ended = 0;
-  while (::waitpid(copy, &ended, 0) < 0 && errno == EINTR) {
+  int status = 0;
+  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
-  if (WIFSIGNALED(ended)) {
-    return fail(errc::corrupt, "{} ended by signal {} ({})", description, WTERMSIG(ended),
-                ::strsignal(WTERMSIG(ended)));
+  if (WIFSIGNALED(status)) {
+    return fail(errc::corrupt, "{} ended by signal {} ({})", description, WTERMSIG(status),
+                ::strsignal(WTERMSIG(status)));
   }
   return decode(answer, description);
 }

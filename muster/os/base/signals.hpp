@@ -9,8 +9,8 @@
 
 namespace muster::os {
 
-/// Blocks the signals in this thread and in all that it starts from now on, so that only a `signal_listener` receives
-/// them. Call it in `main` before anything makes a thread (the Ice communicator makes several).
+/// Blocks the signals in this thread and in all threads that it starts afterwards, so that only a `signal_listener`
+/// receives them. Call it in `main` before anything makes a thread (the Ice communicator makes several).
 void block_signals(std::initializer_list<int> signals) noexcept;
 
 /// Lets writes to closed sockets and pipes fail with EPIPE, and writes beyond a file size limit with EFBIG, instead of
@@ -21,7 +21,8 @@ void let_writes_fail() noexcept;
 /// restrictions. The signals must be blocked everywhere (see `block_signals`).
 class signal_listener {
  public:
-  /// `received` is called on the listener's own thread; it posts, and does not block.
+  /// `received` is called on the listener's own thread. It must not block, so it should post any work to another
+  /// thread.
   [[nodiscard]] static result<signal_listener> start(const std::vector<int>& signals,
                                                      std::function<void(int)> received);
 

@@ -33,7 +33,7 @@ result<void> receive_three() {
   return {};
 }
 
-TEST(signal_listener, hands_each_signal_of_the_process_to_its_function_and_ends_with_its_owner) {
+TEST(signal_listener, passes_each_signal_to_its_callback_and_stops_when_destroyed) {
   const auto done = run_apart("receiving signals", receive_three);
   EXPECT_TRUE(done) << done.error().message;
 }

@@ -8,7 +8,7 @@
 namespace muster::os {
 namespace {
 
-/// A batch's memory is kept for the next one, unless it has grown beyond what usual turns need.
+/// A batch's memory is reused for the next batch, unless its capacity exceeds this number of tasks.
 constexpr std::size_t batch_kept_max = 4096;
 
 }  // namespace
@@ -16,7 +16,7 @@ constexpr std::size_t batch_kept_max = 4096;
 strand::strand(options settings) : options_{std::move(settings)} {
   MUSTER_INVARIANT(options_.queue_max > 0 && options_.turn_tasks_max > 0, "a strand takes at least one function");
   {
-    const signals_blocked while_it_is_made;
+    const signals_blocked while_thread_starts;
     thread_ = std::thread{[this] { run(); }};
   }
   set_name(thread_, options_.name);
@@ -158,7 +158,7 @@ void strand::run() noexcept {
 
 void strand::stop() {
   MUSTER_INVARIANT(!on_this_thread(), "a strand cannot wait for its own end");
-  const std::lock_guard only_one{stop_mutex_};
+  const std::lock_guard stop_lock{stop_mutex_};
   if (!thread_.joinable()) return;
   {
     const std::lock_guard lock{mutex_};

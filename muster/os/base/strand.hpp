@@ -20,12 +20,12 @@
 
 namespace muster::os {
 
-/// One thread with a queue: functions posted from any thread run on it one after the other, in the order of their
-/// posting. A core lives on a strand and needs no lock.
+/// One thread with a queue. Functions posted from any thread run on it one at a time, in the order in which they were
+/// posted. A core lives on a strand and needs no lock.
 ///
 /// The thread works in *turns*. A turn runs the due timers, then the functions that were queued when it began (at most
 /// `turn_tasks_max`), then the `at_turn_end` hook. Work that arrives while a turn waits for the disk is handled
-/// together in the next turn. This gives group commit without delaying a single change.
+/// together in the next turn. This gives group commit without delaying a change that arrives alone.
 ///
 /// Functions must not throw (the process would end) and must not block on anything but the store.
 class strand final : public executor {
@@ -46,13 +46,13 @@ class strand final : public executor {
   };
 
   struct usage {
-    std::size_t depth = 0;           ///< functions that wait now
-    std::size_t depth_max_seen = 0;  ///< most that ever waited
+    std::size_t depth = 0;           ///< the number of queued functions
+    std::size_t depth_max_seen = 0;  ///< the highest `depth` so far
     std::size_t queue_max = 0;
     std::size_t timers = 0;
     std::uint64_t turns = 0;
     std::uint64_t tasks = 0;
-    std::uint64_t refused = 0;  ///< by `try_post`, since the queue was full
+    std::uint64_t refused = 0;  ///< calls of `try_post` that found the queue full
     duration longest_turn{};
   };
 
@@ -62,15 +62,15 @@ class strand final : public executor {
   ~strand() override;
 
   /// Posts new work from outside. Fails with `limit_exceeded` if the queue is full, or `unavailable` after `stop`; the
-  /// function is then destroyed. Any thread.
+  /// function is then destroyed. Thread-safe.
   [[nodiscard]] result<void> try_post(task function) override;
 
   /// Posts a continuation of accepted work, such as a peer's answer, ignoring `queue_max`. After `stop` it returns
-  /// false and destroys the function. Any thread.
+  /// false and destroys the function. Thread-safe.
   bool post(task function) override;
 
-  /// Runs the function in the first turn at or after `when`; timers of one turn run in the order of their instants.
-  /// Any thread; a timer that has not run when the strand stops never runs.
+  /// Runs the function in the first turn at or after `when`. The timers of one turn run in the order of their
+  /// deadlines. Timers that are still pending when the strand stops never run. Thread-safe.
   timer at(instant when, task function);
 
   /// Returns true if the timer was still pending. On another thread, false can also mean that it is running right now.
@@ -88,7 +88,7 @@ class strand final : public executor {
 
   [[nodiscard]] bool on_this_thread() const noexcept { return std::this_thread::get_id() == thread_id_.load(); }
   [[nodiscard]] instant now() const noexcept override { return os::now(); }
-  /// Any thread.
+  /// Thread-safe.
   [[nodiscard]] usage measure() const;
 
  private:
@@ -100,7 +100,7 @@ class strand final : public executor {
 
   mutable std::mutex mutex_;
   std::condition_variable wake_;
-  // Under the mutex.
+  // Guarded by `mutex_`.
   std::vector<task> queue_;
   std::map<timer, task> timers_;
   std::uint64_t last_timer_ = 0;

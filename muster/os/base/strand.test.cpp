@@ -16,10 +16,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Far beyond what any wait here takes on a busy machine.
+/// A timeout that no wait in these tests reaches, even on a busy machine.
 constexpr auto generous = 30s;
 
-/// Occupies the strand until released, so that a test can put things behind it.
+/// Occupies the strand until released, so that a test can queue functions while the strand is busy.
 class hold {
  public:
   explicit hold(strand& on) {
@@ -43,13 +43,13 @@ void wait_until_done(strand& on) {
   ASSERT_EQ(done.get_future().wait_for(generous), std::future_status::ready);
 }
 
-TEST(task, of_any_size_destroys_what_it_owns_exactly_once) {
+TEST(task, of_any_size_destroys_its_captures_exactly_once) {
   auto counted = std::make_shared<int>(0);
   {
     task small{[counted] { ++*counted; }};
     task large{[counted, padding = std::array<char, 200>{}] { *counted += 1 + padding[0]; }};
     task moved{std::move(large)};
-    EXPECT_FALSE(large);  // NOLINT(bugprone-use-after-move): that is what is asked here
+    EXPECT_FALSE(large);  // NOLINT(bugprone-use-after-move): the moved-from state is under test
     small();
     moved();
     small = std::move(moved);
@@ -91,7 +91,7 @@ TEST(strand, keeps_each_posters_order_among_many) {
   }
 }
 
-TEST(strand, takes_functions_that_can_only_be_moved) {
+TEST(strand, accepts_move_only_functions) {
   strand on{{.name = "moved"}};
   std::promise<int> answer;
   auto seen = answer.get_future();
@@ -101,7 +101,7 @@ TEST(strand, takes_functions_that_can_only_be_moved) {
   EXPECT_EQ(seen.get(), 7);
 }
 
-TEST(strand, handles_what_came_during_a_turn_in_one_turn) {
+TEST(strand, runs_all_functions_posted_during_a_turn_in_the_next_turn) {
   int turns = 0;
   std::vector<int> turn_of;
   strand on{{.name = "turns"}};
@@ -114,10 +114,10 @@ TEST(strand, handles_what_came_during_a_turn_in_one_turn) {
   wait_until_done(on);
   ASSERT_EQ(turn_of.size(), 100U);
   EXPECT_EQ(turn_of.front(), 1);
-  EXPECT_EQ(turn_of.back(), 1) << "a hundred waiting functions are one turn, so one commit";
+  EXPECT_EQ(turn_of.back(), 1) << "all queued functions run in one turn and share one commit";
 }
 
-TEST(strand, ends_long_turns_so_that_timers_get_theirs) {
+TEST(strand, does_not_let_a_long_queue_delay_timers) {
   strand on{{.name = "fair", .turn_tasks_max = 10}};
   int ran = 0;
   int ran_before_timer = -1;
@@ -132,7 +132,7 @@ TEST(strand, ends_long_turns_so_that_timers_get_theirs) {
   EXPECT_EQ(ran_before_timer, 0);
 }
 
-TEST(strand, refuses_input_when_its_queue_is_full_and_runs_what_it_took) {
+TEST(strand, refuses_input_when_its_queue_is_full_and_runs_the_accepted_functions) {
   strand on{{.name = "full", .queue_max = 3}};
   int ran = 0;
   hold first{on};
@@ -143,7 +143,7 @@ TEST(strand, refuses_input_when_its_queue_is_full_and_runs_what_it_took) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::limit_exceeded);
   EXPECT_EQ(refused.error().message, "3 requests wait for 'full' already, which is the limit");
-  EXPECT_TRUE(on.post([&ran] { ++ran; })) << "consequences of earlier work are not bounded here";
+  EXPECT_TRUE(on.post([&ran] { ++ran; })) << "post ignores queue_max";
   EXPECT_EQ(on.measure().depth, 4U);
   EXPECT_EQ(on.measure().depth_max_seen, 4U);
   EXPECT_EQ(on.measure().refused, 1U);
@@ -218,14 +218,14 @@ TEST(strand, lets_a_timer_set_the_next_one_without_starving_the_queue) {
   EXPECT_EQ(stopped.get_future().wait_for(generous), std::future_status::ready);
 }
 
-TEST(strand, ends_a_turn_at_the_instant_asked_for_and_not_again) {
+TEST(strand, runs_exactly_one_turn_at_the_requested_time) {
   std::promise<instant> woken;
   int turns_since_asked = -1;
   instant asked;
   strand on{{.name = "wake"}};
   on.at_turn_end([&] {
     if (turns_since_asked >= 0 && ++turns_since_asked == 1) {
-      // The end of the turn that asked.
+      // This is the end of the turn that called `wake_at`.
     } else if (turns_since_asked == 2) {
       woken.set_value(on.now());
     }
@@ -243,7 +243,7 @@ TEST(strand, ends_a_turn_at_the_instant_asked_for_and_not_again) {
   EXPECT_EQ(on.measure().turns, 3U);
 }
 
-TEST(strand, runs_what_waits_before_it_stops_and_takes_no_more) {
+TEST(strand, runs_queued_functions_before_it_stops_and_refuses_new_ones) {
   auto owned_by_timer = std::make_shared<int>(0);
   strand on{{.name = "stop"}};
   int ran = 0;

@@ -18,7 +18,7 @@ bool thread_group::start(std::function<void()> body) {
     const std::lock_guard lock{mutex_};
     ++alive_;
   }
-  const signals_blocked while_it_is_made;
+  const signals_blocked while_thread_starts;
   pthread_t made{};
   if (pthread_create(&made, nullptr, &thread_group::enter, with.get()) == 0) {
     static_cast<void>(with.release());
@@ -30,11 +30,11 @@ bool thread_group::start(std::function<void()> body) {
 }
 
 void* thread_group::enter(void* with) noexcept {
-  std::unique_ptr<start_args> mine{static_cast<start_args*>(with)};
-  thread_group& group = mine->of;
+  std::unique_ptr<start_args> args{static_cast<start_args*>(with)};
+  thread_group& group = args->of;
   set_name(pthread_self(), group.name_);
-  mine->body();
-  mine.reset();
+  args->body();
+  args.reset();
   group.leave();
   return nullptr;
 }

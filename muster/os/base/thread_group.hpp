@@ -14,10 +14,10 @@ namespace muster::os {
 /// A changing set of threads, all of which get joined. Each exiting thread joins the one that exited before it, and
 /// `join` joins the last. So no working thread waits for another's exit, which may run slow thread-local destructors.
 ///
-/// Signals are blocked in them (signals.hpp). Any thread may use it.
+/// The threads block all signals (signals.hpp). The class is thread-safe.
 class thread_group {
  public:
-  /// The name is what ps and debuggers show.
+  /// `name` is the thread name that ps and debuggers show.
   explicit thread_group(std::string name) : name_{std::move(name)} {}
   thread_group(const thread_group&) = delete;
   thread_group& operator=(const thread_group&) = delete;
@@ -36,7 +36,7 @@ class thread_group {
   const std::string name_;
   std::mutex mutex_;
   std::condition_variable ended_;
-  // Under that mutex.
+  // Guarded by `mutex_`.
   std::size_t alive_{0};
   std::optional<pthread_t> last_ended_;
 };

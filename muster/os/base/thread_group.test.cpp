@@ -8,7 +8,7 @@
 namespace muster::os {
 namespace {
 
-TEST(thread_group, joins_all_threads_also_those_that_others_started) {
+TEST(thread_group, joins_all_threads_including_those_started_by_its_threads) {
   std::atomic<int> ended{0};
   thread_group group{"test"};
   for (int i = 0; i < 50; ++i) {
@@ -21,7 +21,7 @@ TEST(thread_group, joins_all_threads_also_those_that_others_started) {
   EXPECT_EQ(ended, 100);
 }
 
-/// Blocks its thread at the very end.
+/// Delays the exit of its thread until the future is ready.
 struct late {
   std::future<void> until;
   ~late() {

@@ -24,7 +24,7 @@ class thread_sleep {
   void let_go_on() noexcept { may_go_on_.store(1, std::memory_order_release); }
   [[nodiscard]] bool may_go_on() const noexcept { return may_go_on_.load(std::memory_order_acquire) != 0; }
 
-  /// After `let_go_on`.
+  /// Wakes the sleeping thread. Call `let_go_on` first.
   static void wake(const thread_sleep* which) noexcept {
     syscall(SYS_futex, &which->may_go_on_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
   }

@@ -9,8 +9,8 @@
 
 namespace muster::os {
 
-/// Blocks all signals in this thread for its lifetime. Threads started meanwhile inherit the mask, so signals reach
-/// only the `signal_listener`.
+/// Blocks all signals in the current thread while this object exists. Threads started meanwhile inherit the mask, so
+/// signals reach only the `signal_listener`.
 class signals_blocked {
  public:
   signals_blocked() {
@@ -26,7 +26,7 @@ class signals_blocked {
   sigset_t before_{};
 };
 
-/// The name that ps and debuggers show: its first 15 bytes, which is what Linux keeps (pthread_setname_np(3)).
+/// Sets the thread name that ps and debuggers show. Linux keeps only the first 15 bytes (pthread_setname_np(3)).
 inline void set_name(pthread_t of, std::string_view name) {
   pthread_setname_np(of, std::string{name.substr(0, 15)}.c_str());
 }

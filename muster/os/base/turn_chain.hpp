@@ -6,9 +6,9 @@
 
 namespace muster::os {
 
-/// Runs a chain of turns on one thread, without a lock or a queue. The first turn that a brief turn schedules runs
-/// right after it, because waking another thread takes longer than most turns. The state is thread-local; `pool` serves
-/// only as an identity.
+/// Runs a chain of turns on one thread, without a lock or a queue. When a brief turn schedules other turns, the first
+/// of them (its *successor*) runs next on the same thread, because waking another thread takes longer than most turns.
+/// The state is thread-local; `pool` serves only as an identity.
 class turn_chain {
  public:
   /// Where the chain runs. This decides which turns may follow.
@@ -17,7 +17,7 @@ class turn_chain {
     user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
     teller,       ///< a sender's thread, inside `tell`: system turns only
   };
-  /// The longest chain. After that, queued turns go first.
+  /// The maximum length of a chain. After that many turns, the queued turns run first.
   static constexpr int length_max = 8;
 
   /// Runs `first` and its successors, and adds their number to `length`. Returns a successor that the caller must

@@ -3,7 +3,8 @@
 namespace muster::os {
 namespace {
 
-/// The most system turns in a row while a user turn is ready. This keeps system actors from starving user actors.
+/// The maximum number of consecutive system turns while a user turn is ready. This keeps system actors from starving
+/// user actors.
 constexpr int system_in_a_row_max = 8;
 
 }  // namespace

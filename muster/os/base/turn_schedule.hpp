@@ -48,7 +48,7 @@ class turn_schedule {
  public:
   /// The slot that a thread holds during a turn.
   enum class slot : std::uint8_t { none, system, shared, lent, blocking };
-  /// The most extra threads that lending can cause.
+  /// The maximum number of lent slots, and so of extra threads.
   static constexpr std::size_t lent_max = 256;
 
   turn_schedule(std::size_t shared_slots, std::size_t blocking_slots) noexcept

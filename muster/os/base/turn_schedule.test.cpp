@@ -33,7 +33,7 @@ struct scheduled {
   slot at{slot::none};
 };
 
-TEST(turn_schedule, begins_turns_of_the_system_first_and_others_in_their_order) {
+TEST(turn_schedule, starts_system_turns_first_and_other_turns_in_order) {
   scheduled s{3, 1, 4};
   s.push(turn_kind::plain, 1);
   s.push(turn_kind::brief, 2);
@@ -43,7 +43,7 @@ TEST(turn_schedule, begins_turns_of_the_system_first_and_others_in_their_order) 
   EXPECT_EQ((std::vector{s.begin(), s.begin(), s.begin(), s.begin(), s.begin()}), (std::vector{3, 1, 2, 4, 0}));
 }
 
-TEST(turn_schedule, leaves_a_thread_to_the_system_whatever_waits) {
+TEST(turn_schedule, always_keeps_a_thread_free_for_system_turns) {
   scheduled s{2, 5, 3};
   for (int i = 1; i <= 5; ++i) {
     s.push(turn_kind::plain, i);
@@ -73,7 +73,7 @@ TEST(turn_schedule, wants_one_thread_per_slot_and_one_more) {
   EXPECT_TRUE(s.schedule.lacks_slots());
 }
 
-TEST(turn_schedule, lets_a_user_in_when_the_system_never_rests) {
+TEST(turn_schedule, starts_a_user_turn_despite_endless_system_turns) {
   scheduled s{1, 1, 2};
   s.push(turn_kind::plain, 1);
   int before = 0;
@@ -99,7 +99,7 @@ TEST(turn_schedule, starts_the_next_turn_in_a_lent_slot_and_keeps_the_limit_afte
   EXPECT_EQ(s.begin(), 3);
 }
 
-TEST(turn_schedule, spares_no_thread_that_the_system_needs_while_others_are_blocked) {
+TEST(turn_schedule, does_not_count_the_system_thread_as_spare_while_others_are_blocked) {
   scheduled s{1, 1, 4};
   s.push(turn_kind::blocking, 1);
   s.push(turn_kind::plain, 2);
@@ -114,7 +114,7 @@ TEST(turn_schedule, spares_no_thread_that_the_system_needs_while_others_are_bloc
   EXPECT_TRUE(s.schedule.has_spare_threads());
 }
 
-TEST(turn_schedule, puts_a_turn_that_follows_another_before_the_rest_only_if_it_can_begin) {
+TEST(turn_schedule, queues_a_successor_at_the_front_only_if_it_can_start) {
   scheduled s{1, 1, 2};
   s.push(turn_kind::plain, 1);
   numbered_turn follows{turn_kind::plain, 2};

@@ -23,9 +23,9 @@ constexpr duration check_interval{std::chrono::milliseconds{10}};
 constexpr duration quick_check_interval{std::chrono::milliseconds{1}};
 constexpr int quick_checks = 20;
 /// A computing turn lends its slot only after this many checks without any new turn, because extra threads do not speed
-/// up computation. It must lend eventually: it may be spinning on a turn that needs its slot.
+/// up computation. It must lend the slot eventually, because it may be busy-waiting for a turn that needs the slot.
 constexpr std::size_t checks_without_turn_max = 10;
-/// The most threads that one check inspects.
+/// The maximum number of threads that one check inspects.
 constexpr std::size_t checked_threads_max = 32;
 
 /// True if the thread is blocked, for example on a lock, a socket or a disk (proc(5), /proc/pid/stat).
@@ -77,14 +77,14 @@ void turn_threads::execute(runnable& turn) {
 }
 
 const thread_sleep* turn_threads::call_idle() {
-  worker& one = *std::exchange(idle_, idle_->next_idle);
-  one.asleep.let_go_on();
+  worker& idle = *std::exchange(idle_, idle_->next_idle);
+  idle.asleep.let_go_on();
   ++waking_;
-  return &one.asleep;
+  return &idle.asleep;
 }
 
 const thread_sleep* turn_threads::keep_up() {
-  // Waking one thread is enough: it calls this function again when it takes its turn.
+  // Waking one thread is enough, because that thread calls this function again when it takes its turn.
   const thread_sleep* const called = idle_ != nullptr && waking_ < schedule_.startable() ? call_idle() : nullptr;
   const keeper needed = schedule_.lacks_threads() ? keeper::called
                         : schedule_.lacks_slots() ? keeper::comes_back
@@ -97,29 +97,29 @@ const thread_sleep* turn_threads::keep_up() {
 }
 
 void turn_threads::work() noexcept {
-  worker me;
-  me.thread = gettid();
+  worker self;
+  self.thread = gettid();
   runnable* left = nullptr;
   int length = 0;
   std::unique_lock lock{mutex_};
-  workers_.push_back(&me);
+  workers_.push_back(&self);
   while (true) {
-    runnable* const turn = schedule_.begin(me.at);
+    runnable* const turn = schedule_.begin(self.at);
     if (turn == nullptr) {
-      if (sleep(me, lock)) continue;
+      if (sleep(self, lock)) continue;
       break;
     }
     if (turn != left) length = 0;
-    ++me.turn;
-    if (me.at == slot::shared) ++users_turns_;
+    ++self.turn;
+    if (self.at == slot::shared) ++users_turns_;
     const thread_sleep* const called = keep_up();
-    const auto where = me.at == slot::system ? turn_chain::on::system_slot : turn_chain::on::user_slot;
+    const auto where = self.at == slot::system ? turn_chain::on::system_slot : turn_chain::on::user_slot;
     lock.unlock();
     if (called != nullptr) thread_sleep::wake(called);
     left = turn_chain::run(pool_, *turn, where, length);
     lock.lock();
-    schedule_.end(std::exchange(me.at, slot::none));
-    if (std::exchange(me.crowds, false)) --crowding_;
+    schedule_.end(std::exchange(self.at, slot::none));
+    if (std::exchange(self.lent_while_computing, false)) --computing_lenders_;
     if (left != nullptr && length < turn_chain::length_max) {
       schedule_.push_next(*left);
     } else if (left != nullptr) {
@@ -128,25 +128,25 @@ void turn_threads::work() noexcept {
       idle_now_.notify_all();
     }
   }
-  std::erase(workers_, &me);
+  std::erase(workers_, &self);
   schedule_.remove_thread();
 }
 
-bool turn_threads::sleep(worker& me, std::unique_lock<std::mutex>& lock) {
+bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   if (stopping_) return false;
-  me.asleep.prepare();
-  me.next_idle = std::exchange(idle_, &me);
+  self.asleep.prepare();
+  self.next_idle = std::exchange(idle_, &self);
   const bool is_spare = schedule_.has_spare_threads();
   lock.unlock();
-  me.asleep.sleep(is_spare ? std::optional{spare_max_} : std::nullopt);
+  self.asleep.sleep(is_spare ? std::optional{spare_max_} : std::nullopt);
   lock.lock();
-  if (me.asleep.may_go_on()) {
+  if (self.asleep.may_go_on()) {
     --waking_;
     return true;
   }
-  worker** to_me = &idle_;
-  while (*to_me != &me) to_me = &(*to_me)->next_idle;
-  *to_me = me.next_idle;
+  worker** link = &idle_;
+  while (*link != &self) link = &(*link)->next_idle;
+  *link = self.next_idle;
   return !schedule_.has_spare_threads();
 }
 
@@ -188,32 +188,34 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     bool sleeps;
   };
   std::vector<long_turn> found;
-  for (worker* const one : workers_) {
-    if (one->at != slot::shared || found.size() == checked_threads_max) continue;
-    if (std::exchange(one->turn_seen, one->turn) == one->turn) found.push_back({one->thread, one->turn, false});
+  for (worker* const candidate : workers_) {
+    if (candidate->at != slot::shared || found.size() == checked_threads_max) continue;
+    if (std::exchange(candidate->turn_seen, candidate->turn) == candidate->turn) {
+      found.push_back({candidate->thread, candidate->turn, false});
+    }
   }
   const bool none_began = std::exchange(users_turns_seen_, users_turns_) == users_turns_;
   checks_without_turn_ = none_began ? checks_without_turn_ + 1 : 0;
   if (found.empty()) return false;
 
   lock.unlock();
-  for (auto& one : found) one.sleeps = is_asleep(one.thread);
+  for (auto& entry : found) entry.sleeps = is_asleep(entry.thread);
   lock.lock();
 
   bool has_lent = false;
-  for (worker* const one : workers_) {
+  for (worker* const candidate : workers_) {
     const auto same = std::find_if(found.begin(), found.end(), [&](const long_turn& turn) {
-      return turn.thread == one->thread && turn.number == one->turn;
+      return turn.thread == candidate->thread && turn.number == candidate->turn;
     });
-    if (same == found.end() || one->at != slot::shared || !schedule_.lacks_slots()) continue;
+    if (same == found.end() || candidate->at != slot::shared || !schedule_.lacks_slots()) continue;
     if (!same->sleeps) {
       // Each computing turn that has lent its slot makes the next one wait longer.
-      if (checks_without_turn_ < checks_without_turn_max * (1 + crowding_)) continue;
+      if (checks_without_turn_ < checks_without_turn_max * (1 + computing_lenders_)) continue;
       checks_without_turn_ = 0;
-      one->crowds = true;
-      ++crowding_;
+      candidate->lent_while_computing = true;
+      ++computing_lenders_;
     }
-    one->at = slot::lent;
+    candidate->at = slot::lent;
     schedule_.lend();
     has_lent = true;
     if (const auto* const called = keep_up()) thread_sleep::wake(called);

@@ -19,7 +19,7 @@
 
 namespace muster::os {
 
-/// The threads that actors share, and the lock of their schedule. Any thread may use it.
+/// The threads that actors share, and the lock of their schedule. Thread-safe.
 ///
 /// A separate keeper thread calls `tend` to start threads and find long turns, so this work never delays `execute`.
 class turn_threads {
@@ -50,9 +50,9 @@ class turn_threads {
   struct worker {
     pid_t thread{0};
     turn_schedule::slot at{turn_schedule::slot::none};
-    std::uint64_t turn{0};       // counts this thread's turns
-    std::uint64_t turn_seen{0};  // `turn` at the keeper's last check
-    bool crowds{false};          // it has lent its slot while still computing
+    std::uint64_t turn{0};             // counts this thread's turns
+    std::uint64_t turn_seen{0};        // `turn` at the keeper's last check
+    bool lent_while_computing{false};  // the current turn lent its slot without being blocked
     worker* next_idle{nullptr};
     thread_sleep asleep{};
   };
@@ -60,7 +60,7 @@ class turn_threads {
 
   void work() noexcept;
   /// Sleeps until there is work. Returns false if the thread should exit.
-  [[nodiscard]] bool sleep(worker& me, std::unique_lock<std::mutex>& lock);
+  [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
   /// Releases an idle thread. The caller wakes it after unlocking.
   [[nodiscard]] const thread_sleep* call_idle();
   /// Call this after each change of the schedule. Calls the keeper if needed, and returns a thread to wake, or null.
@@ -75,7 +75,7 @@ class turn_threads {
   const std::function<void()> call_keeper_;
 
   std::mutex mutex_;
-  // Under that mutex.
+  // Guarded by `mutex_`.
   turn_schedule schedule_;
   std::vector<worker*> workers_;
   worker* idle_{nullptr};  // a stack: the top thread has warm caches, and spare threads stay asleep
@@ -86,7 +86,7 @@ class turn_threads {
   std::uint64_t users_turns_{0};
   std::uint64_t users_turns_seen_{0};  // `users_turns_` at the keeper's last check
   std::size_t checks_without_turn_{0};
-  std::size_t crowding_{0};
+  std::size_t computing_lenders_{0};
   bool stopping_{false};
   std::condition_variable idle_now_;
 

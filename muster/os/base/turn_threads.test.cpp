@@ -14,7 +14,7 @@ namespace {
 
 using tests::eventually;
 
-/// Counts the threads that have called `count_me` and live.
+/// Counts the threads that have called `count_me` and are still alive.
 std::atomic<int> threads_alive{0};
 struct counted {
   counted() { ++threads_alive; }
@@ -23,7 +23,7 @@ struct counted {
 };
 thread_local counted counted_thread;
 
-TEST(turn_threads, end_those_that_were_made_for_turns_that_blocked) {
+TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   constexpr int blocked_turns = 5;
   turn_threads threads{{.name = "test", .shared = 1, .spare_max = std::chrono::milliseconds{1}}, nullptr, [] {}};
   std::atomic<bool> go_on{false};
