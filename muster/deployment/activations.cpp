@@ -64,7 +64,7 @@ bool activations::advance(search& wanted) {
   const auto& active = pictures_.current().activity.adapters;
   if (std::ranges::any_of(demand.adapters, [&](const auto& id) { return active.find(id) != nullptr; })) return false;
 
-  // A member that hangs in its start must not keep clients from the others.
+  // Try more members over time, so that a member that hangs while starting does not block clients.
   if (shared_.now - wanted.widened >= shared_.settings.widening_interval) {
     wanted.widened = shared_.now;
     demand.wanted = std::min(demand.wanted * 2, demand.adapters.size());

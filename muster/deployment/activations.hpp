@@ -9,7 +9,8 @@
 namespace muster::deployment {
 
 /// Activates adapters on demand, and keeps the locate requests that wait for them. An adapter has at most one
-/// activation at a time, and all requests for one adapter or replica group share one search.
+/// activation at a time, and all requests for one adapter or replica group share one *search*, which tries adapters
+/// until one is active.
 class activations {
  public:
   activations(shared_state& shared, picture_builder& pictures, node_requests& requests)
@@ -19,7 +20,8 @@ class activations {
   void activate(const std::string& adapter);
   void locate(ticket caller, const std::string& id, locator::demand demand);
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);
-  /// Answers the searches that have an active adapter or none left to try, and starts the activations of the others.
+  /// Answers each search that has found an active adapter or has no adapter left to try. Starts activations for the
+  /// other searches.
   void review();
   void fail_all(const request_failure& failure);
 

@@ -33,7 +33,7 @@ class activation : public tracker_fixture {
   std::uint64_t last_request{0};
 };
 
-TEST_F(activation, happens_once_however_many_ask) {
+TEST_F(activation, happens_once_for_any_number_of_callers) {
   tracker->handle_activate("a", now);
   poll();
   EXPECT_EQ(requested(), names{"a"});
@@ -58,7 +58,7 @@ TEST_F(activation, tries_each_member_once_and_logs_the_reason) {
   EXPECT_THAT(log, HasSubstr("activation_failed exit code 3"));
 }
 
-TEST_F(activation, that_failed_makes_the_server_a_last_resort_for_a_while) {
+TEST_F(activation, failure_makes_the_server_a_last_resort_for_a_while) {
   locate("a", {"a"});
   EXPECT_EQ(requested(), names{"a"});
   fail_last();
@@ -69,7 +69,7 @@ TEST_F(activation, that_failed_makes_the_server_a_last_resort_for_a_while) {
   EXPECT_EQ(seen.activity.servers.find("a")->start, locator::prospect::startable);
 }
 
-TEST_F(activation, that_hangs_does_not_keep_clients_from_another_member) {
+TEST_F(activation, of_another_member_begins_while_the_first_member_hangs) {
   const auto caller = locate("group", {"a", "b"});
   pass(3s);
   EXPECT_EQ(requested(), (names{"a", "b"}));

@@ -9,7 +9,7 @@
 namespace muster::deployment {
 namespace {
 
-// Older entries can go, because a later confirmation covers them.
+// Beyond this limit the oldest entries are dropped. That is safe, because a later confirmation covers them.
 constexpr std::size_t unconfirmed_max = 1024;
 
 bool installs_servers(const by_name<std::vector<server_change>>& changes) {
@@ -46,7 +46,7 @@ void assignments::note_removals(const by_name<std::vector<server_change>>& chang
   }
   for (const auto& [node, of_node] : changes) {
     const bool is_away = !subscribers_.contains(node);
-    // Beyond the limits, the data stays on the node.
+    // A removal that exceeds the limits is not recorded, so its data stays on the node.
     const bool has_room = !is_away || removals_.size() < shared_.settings.nodes_max;
     auto& pending = removals_[node];
     auto& unsent = never_sent_[node];
@@ -137,7 +137,8 @@ void assignments::review() {
 
 void assignments::add(draft& next, const descriptor::server_entry& server, const descriptor::server_entry* former) {
   const auto& known = pictures_.current();
-  // A node that has not reported may have the server already, and would drop it if its assignment lacked it.
+  // Never withhold a server from a node that has not reported yet. That node may already have the server, and would
+  // drop it if the assignment lacked it.
   const bool is_new =
       former == nullptr && known.nodes.find(server.node) != nullptr && known.servers.find(server.id) == nullptr;
   if (is_new && known.leaving_servers.find(server.id) != nullptr) {

@@ -19,7 +19,7 @@ struct confirmation {
   std::vector<std::string> failures{};
 };
 
-/// Sends subscribed nodes their servers: all at first, then those whose plans change.
+/// Sends each subscribed node its servers: first all of them, and later the servers whose plans change.
 ///
 /// A server that moves is withheld from its new node while it is among `picture::leaving_servers`.
 ///
@@ -34,7 +34,8 @@ class assignments {
   void subscribe(const std::string& node);
   void unsubscribe(const std::string& node);
 
-  /// For changes that this master has committed itself. Call it before `handle_changes`.
+  /// Records the removals among these changes. Call it only for changes that this master has committed itself, and
+  /// before `handle_changes`.
   void note_removals(const by_name<std::vector<server_change>>& changes);
   /// Sends the removals that are held for the change with this serial. Returns the nodes that were sent any.
   name_set release_removals(std::uint64_t serial);
@@ -45,7 +46,7 @@ class assignments {
   [[nodiscard]] bool handle_changes(const std::string& node, const std::vector<server_change>& changes);
   /// Sends the server again if its plan depends on its owner.
   void handle_owner_changed(const std::string& server);
-  /// Nothing if the node was not expected to confirm this assignment.
+  /// Returns nothing if the node was not expected to confirm this assignment.
   [[nodiscard]] std::optional<confirmation> handle_applied(const std::string& node,
                                                            const node_protocol::applied& applied);
   /// Sends the withheld servers that have stopped on their former nodes.
@@ -76,7 +77,8 @@ class assignments {
   /// Adds the server to the draft, unless it is withheld or its plan equals that of `former`.
   void add(draft& next, const descriptor::server_entry& server, const descriptor::server_entry* former = nullptr);
   void send(const std::string& node, draft next);
-  /// Adds the node's due removals to the message, and sends a `removal_notice` for the held ones.
+  /// Adds to the message the node's removals that are ready to be sent. Sends a `removal_notice` for the removals that
+  /// are still held.
   void add_removals(const std::string& node, node_protocol::assignment& message);
 
   shared_state& shared_;
@@ -85,7 +87,8 @@ class assignments {
   by_name<std::deque<unconfirmed>> subscribers_;
   by_name<name_set> withheld_;                      ///< by node; no set is empty
   by_name<std::vector<pending_removal>> removals_;  ///< by node
-  /// By node: the servers that were added while it was away. Data of these names is from another registry.
+  /// By node: the servers that were added while it was away. Any data that the node has under these ids comes from
+  /// another registry, and must not be deleted.
   by_name<name_set> never_sent_;
   std::uint64_t last_number_{0};
 };

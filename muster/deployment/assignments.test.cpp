@@ -101,7 +101,7 @@ TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_th
   EXPECT_EQ(received(subscribe("n")), "all");
 }
 
-TEST_F(assignment, keeps_a_removal_from_a_node_that_returns_before_the_update_has_succeeded) {
+TEST_F(assignment, holds_a_removal_for_a_returning_node_until_the_update_has_succeeded) {
   const auto other = subscribe("m");
   disconnect(node);
   deploy(application_with({{.adapter = "b", .node = "m"}}));

@@ -7,10 +7,10 @@ namespace {
 
 using locator::node_presence;
 
-// For a server that its node has not reported yet: the default of IceGrid.Node.WaitTime.
+// The timeout of a server that its node has not reported yet. It equals the default of IceGrid.Node.WaitTime.
 constexpr duration default_server_timeout = std::chrono::seconds{60};
 
-// Null if the node answers the command without waiting for a server's process.
+// The id of the server whose process the command waits for. Null if the command waits for no process.
 const std::string* awaited_server(const node_protocol::command& command) {
   if (const auto* activate = std::get_if<node_protocol::activate_adapter>(&command)) return &activate->server;
   if (const auto* start = std::get_if<node_protocol::start_server>(&command)) return &start->server;
@@ -19,7 +19,8 @@ const std::string* awaited_server(const node_protocol::command& command) {
 }
 
 // A server that registers shows that its node runs. After a pause of this replica or of the network, the server may
-// arrive before its node, and a refusal would end it. So it waits as it would for a silent node.
+// arrive before its node, and a refusal would make the server exit. So the registration waits for the node, as a
+// request to a silent node does.
 bool announces_node(const node_protocol::command& command) {
   if (const auto* adapter = std::get_if<node_protocol::register_adapter>(&command)) return !adapter->proxy.is_null();
   return std::holds_alternative<node_protocol::register_process>(command);

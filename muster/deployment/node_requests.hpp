@@ -15,8 +15,8 @@ namespace muster::deployment {
 /// A caller's ticket, or the id of the adapter that the tracker activates.
 using requester = std::variant<ticket, std::string>;
 
-/// Sends requests to nodes, and finishes each exactly once within its bound. A request for a node that is awaited or
-/// silent is held back, so the node does not carry it out long after the caller was told of a failure.
+/// Sends requests to nodes, and finishes each exactly once within its time limit. A request for a node that is awaited
+/// or silent is held back, so the node does not carry it out long after the caller has received a failure.
 class node_requests {
  public:
   using finished = std::vector<std::pair<requester, request_outcome>>;
@@ -44,7 +44,8 @@ class node_requests {
   };
   using queue = std::map<std::uint64_t, pending>;
 
-  /// Sends or fails the request if its time has come. Returns whether it is still pending.
+  /// Sends the request if the node is responsive, and fails it if it has expired or cannot succeed. Returns whether it
+  /// is still pending.
   [[nodiscard]] bool advance(const std::string& node, pending& entry);
   void advance_all(const std::string& node, queue& requests);
   [[nodiscard]] duration time_for(const node_protocol::command& command) const;

@@ -19,7 +19,7 @@ class node_request : public tracker_fixture {
   }
 };
 
-TEST_F(node_request, tells_a_refusal_of_the_node_from_an_unreachable_node) {
+TEST_F(node_request, distinguishes_a_refusal_by_the_node_from_an_unreachable_node) {
   EXPECT_TRUE(has_failed(ask(), failure_origin::unreachable));
   const auto node = connect("n");
   const auto refused = ask();
@@ -91,7 +91,7 @@ TEST_F(node_request, does_not_refuse_a_server_that_registers_just_before_its_nod
   EXPECT_TRUE(has_failed(to_absent_node, failure_origin::unreachable));
 }
 
-TEST_F(node_request, blames_the_replica_when_it_is_full_or_stops) {
+TEST_F(node_request, fails_with_origin_replica_when_the_replica_is_full_or_stops) {
   restart({.requests_max = 1});
   connect("n");
   const auto waiting = ask();

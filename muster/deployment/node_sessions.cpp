@@ -145,7 +145,8 @@ void node_sessions::tick() {
   if (shared_.now >= next_ping_) ping_all();
 }
 
-// Silence is counted in pings, so that a replica that was paused itself does not blame its nodes.
+// Silence is counted in pings, not only in time. Otherwise a replica that was paused would consider all its nodes
+// silent.
 void node_sessions::ping_all() {
   next_ping_ = shared_.now + ping_interval();
   const auto timeout = shared_.settings.session_timeout;
@@ -195,7 +196,7 @@ const descriptor::node_facts& node_sessions::facts_of(const std::string& node) c
   return sessions_.at(node).node.hello.facts;
 }
 
-// --- The end ---
+// --- Ending sessions ---
 
 void node_sessions::handle_closed(node_protocol::link_id link) { forget(link, "its connection has closed"); }
 

@@ -27,7 +27,7 @@ struct applicant {
 /// Admits nodes, pings them, and ends their sessions. A name has at most one session.
 class node_sessions {
  public:
-  /// Its functions may send messages, but must not open or end a session.
+  /// The observer's functions may send messages, but must not open or end a session.
   class observer {
    public:
     virtual ~observer() = default;
@@ -69,10 +69,11 @@ class node_sessions {
     std::uint64_t pongs_received{0};
   };
 
-  /// Another process claims the name of a session.
+  /// Another process, the *rival*, claims the name of a node that has a session.
   struct challenge {
     applicant rival;
-    /// An earlier pong proves nothing: the node may have sent it just before it died.
+    /// The number of the first pong that proves that the node is alive. An earlier pong proves nothing, because the
+    /// node may have sent it just before it died.
     std::uint64_t deciding_pong{0};
     instant deadline{};
   };
@@ -89,7 +90,7 @@ class node_sessions {
   observer& observer_;
   by_name<session> sessions_;
   by_name<challenge> challenges_;                        ///< each name here has a session
-  std::map<node_protocol::link_id, std::string> names_;  ///< of the links of sessions and rivals
+  std::map<node_protocol::link_id, std::string> names_;  ///< the node name for each link of a session or rival
   instant next_ping_{};
 };
 

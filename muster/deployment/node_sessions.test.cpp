@@ -54,7 +54,7 @@ TEST_F(node_session, outlasts_a_pause_of_the_replica) {
   EXPECT_TRUE(closed.empty());
 }
 
-TEST_F(node_session, of_the_same_incarnation_is_replaced_at_once) {
+TEST_F(node_session, of_the_same_incarnation_is_replaced_immediately) {
   const auto first = connect("n");
   const auto second = connect("n");
   EXPECT_EQ(closed, std::set{first});
@@ -63,7 +63,7 @@ TEST_F(node_session, of_the_same_incarnation_is_replaced_at_once) {
   EXPECT_EQ(seen.nodes.find("n")->address, "address 2");
 }
 
-TEST_F(node_session, of_a_live_node_refuses_a_second_one_with_its_address) {
+TEST_F(node_session, of_a_live_node_stays_and_the_refusal_of_a_rival_names_its_address) {
   connect("n");
   const auto rival = send_hello("n", 2);
   const auto reason = take<wire::refusal>(rival).at(0).reason;
@@ -102,7 +102,7 @@ TEST_F(node_session, stays_when_the_rival_leaves) {
   EXPECT_TRUE(closed.empty());
 }
 
-TEST_F(node_session, hears_of_new_replicas_but_not_of_each_change) {
+TEST_F(node_session, gets_a_status_for_a_new_replica_but_not_for_each_change) {
   const auto node = connect("n");
   deploy(application_with({{"a"}}));
   EXPECT_TRUE(take<wire::replica_status>(node).empty());

@@ -6,7 +6,7 @@
 namespace muster::deployment {
 namespace {
 
-// All time limits are seconds long, so one periodic sweep serves them.
+// All time limits are seconds long, so one periodic sweep is precise enough for all of them.
 constexpr duration sweep_interval = std::chrono::milliseconds{250};
 
 bool is_same_term(const node_protocol::position& left, const node_protocol::position& right) {

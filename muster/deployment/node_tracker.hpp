@@ -19,8 +19,8 @@ class node_tracker final : private node_sessions::observer {
   node_tracker(const node_tracker&) = delete;
   node_tracker& operator=(const node_tracker&) = delete;
 
-  /// Cheap unless applications have changed. A change counts as this master's own only if the replica took changes
-  /// before and after it, in the same term.
+  /// Takes the replica's present state. This is cheap unless applications have changed. A change counts as this
+  /// master's own only if the replica accepted changes before and after it, in the same term.
   void handle_replica(replica_state present, instant now);
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);
@@ -31,7 +31,7 @@ class node_tracker final : private node_sessions::observer {
   void handle_locate(ticket caller, const std::string& id, locator::demand demand, instant now);
   void handle_activate(const std::string& adapter, instant now);
   void handle_owner(const std::string& server, const descriptor::server_owner& owner, instant now);
-  /// Answered in `ready::rollouts`. `handle_replica` must have shown the change with this serial.
+  /// Answered in `ready::rollouts`. The change with this serial must already have been passed to `handle_replica`.
   void handle_await_applied(ticket caller, std::uint64_t serial, instant now);
 
   /// Ends all sessions, and fails present and later calls. The last picture stays valid for requests in progress.

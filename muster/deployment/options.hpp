@@ -12,9 +12,9 @@ struct options {
   std::string replica_name{};
   bool logs_nodes{false};    ///< log each session that begins or ends (IceGrid.Registry.Trace.Node)
   bool logs_servers{false};  ///< log each server that a node gains or loses (IceGrid.Registry.Trace.Server)
-  /// A node loses its session after so long a silence. Zero: never.
+  /// A node loses its session after a silence of this length. Zero: never.
   duration session_timeout{std::chrono::seconds{30}};
-  /// Shortened where needed, so that a session timeout has three pings.
+  /// The interval is shortened if necessary, so that three pings fit into the session timeout.
   duration ping_interval{std::chrono::seconds{1}};
   /// A node that misses this many pings in a row is silent: its requests fail, but its session continues.
   unsigned missed_pings_max{3};
@@ -24,17 +24,17 @@ struct options {
   duration arrival_timeout{std::chrono::seconds{5}};
   /// How long a request waits for a node that is silent already.
   duration silence_timeout{std::chrono::seconds{2}};
-  /// The time of a responsive node for a request, in addition to the timeouts of the server concerned.
+  /// How long a responsive node may take for a request, in addition to the timeouts of the server concerned.
   duration request_timeout{std::chrono::seconds{10}};
-  /// The time of a responsive node for an assignment, in addition to the deactivation timeouts of its servers.
+  /// How long a responsive node may take for an assignment, in addition to the deactivation timeouts of its servers.
   duration assignment_timeout{std::chrono::seconds{30}};
   /// While a replica group has no active member, the number of members being activated doubles at this interval.
   duration widening_interval{std::chrono::seconds{2}};
-  /// Replica groups pass over a server for this long after its activation has failed.
+  /// Replica groups skip a server for this long after its activation has failed.
   duration failure_pause{std::chrono::seconds{5}};
 
   std::size_t nodes_max{10'000};
-  /// For each node: the servers that it reports, and the removals that wait for it.
+  /// Limits, for each node, both the servers that it reports and the removals that wait for it.
   std::size_t servers_max{100'000};
   std::size_t requests_max{20'000};  ///< for each node
   std::size_t waiting_locates_max{100'000};

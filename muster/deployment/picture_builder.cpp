@@ -17,7 +17,7 @@ catalog::ref<Record> make_record(Args&&... args) {
   return catalog::ref<Record>{new Record{std::forward<Args>(args)...}};
 }
 
-// Loads are sorted, which NaN would break.
+// Nodes are sorted by load, and NaN would break the order.
 node_protocol::load_averages comparable(node_protocol::load_averages load) {
   std::ranges::replace_if(
       load, [](float average) { return !std::isfinite(average); }, -1.0F);
@@ -209,7 +209,7 @@ locator::prospect picture_builder::prospect_of(const node_protocol::server_statu
   return is_starting ? prospect::starting : prospect::startable;
 }
 
-// --- Questions ---
+// --- Queries ---
 
 std::optional<node_presence> picture_builder::presence_of(std::string_view node) const noexcept {
   const auto* condition = picture_.activity.nodes.find(node);

@@ -10,8 +10,8 @@
 
 namespace muster::deployment {
 
-/// Keeps the reports of the nodes, and shows in the picture those parts that agree with the catalog. A report may
-/// arrive before or after the change of the catalog that it belongs to.
+/// Keeps the reports of the nodes, and builds the picture from the parts of them that agree with the catalog. A report
+/// may arrive before or after the change of the catalog that it belongs to.
 class picture_builder {
  public:
   explicit picture_builder(shared_state& shared) : shared_{shared} {}
@@ -26,7 +26,7 @@ class picture_builder {
   void handle_ended(const std::string& node);
   void handle_applications_changed();
   void handle_owner(const std::string& server, const descriptor::server_owner& owner);
-  /// Makes replica groups pass over the server for a while.
+  /// Makes replica groups skip the server for a while.
   void handle_failed_activation(const std::string& server);
   void tick();
 
@@ -35,7 +35,7 @@ class picture_builder {
   [[nodiscard]] bool has_changed() const noexcept { return has_changed_; }
   [[nodiscard]] bool take_change() noexcept { return std::exchange(has_changed_, false); }
   [[nodiscard]] bool has_timers() const noexcept { return !awaited_.empty() || !failing_.empty(); }
-  /// Nothing for a node that is neither active nor awaited.
+  /// Returns nothing for a node that is neither active nor awaited.
   [[nodiscard]] std::optional<locator::node_presence> presence_of(std::string_view node) const noexcept;
   /// The longest deactivation timeout among the servers that the node has reported.
   [[nodiscard]] duration longest_deactivation(std::string_view node) const;

@@ -9,17 +9,17 @@
 
 namespace muster::deployment {
 
-/// Follows each change of applications until the nodes that it concerns have carried it out. First the nodes stop and
+/// Tracks each change of applications until the affected nodes have carried it out. First the nodes stop and
 /// install servers. If no installation fails, they then delete the data of removed servers and services.
 ///
-/// The latest outcomes are kept, because a caller asks only after the slaves have its change. By then the nodes may
-/// have finished.
+/// The latest outcomes are kept, because a caller calls `await` only after the slaves have its change. By then the
+/// nodes may have finished.
 class rollouts {
  public:
   rollouts(shared_state& shared, const picture_builder& pictures, assignments& assigned)
       : shared_{shared}, pictures_{pictures}, assignments_{assigned} {}
 
-  /// Follows the changes from `first_serial` up to the replica's present serial.
+  /// Tracks the changes from `first_serial` up to the replica's present serial.
   void begin(std::uint64_t first_serial, name_set nodes);
   void await(ticket caller, std::uint64_t serial);
   void handle_confirmation(const std::string& node, const confirmation& confirmed);

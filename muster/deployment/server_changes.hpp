@@ -17,8 +17,9 @@ struct server_change {
 [[nodiscard]] by_name<std::vector<server_change>> changes_between(const catalog::state& before,
                                                                   const catalog::state& after);
 
-/// The server or its services, as far as `state` provably lacks them. A server that has moved to another node is not
-/// removed, nor is any part of an application with problems, whose expansion may be incomplete.
+/// Returns a removal for the server if `state` lacks it, or else for each of its services that `state` lacks. A server
+/// that has moved to another node does not count as removed. Nothing is removed from an application with problems,
+/// because its expansion may be incomplete.
 [[nodiscard]] std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& former,
                                                               const catalog::state& state);
 

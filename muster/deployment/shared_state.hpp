@@ -24,7 +24,7 @@ struct replica_state {
   bool takes_changes{false};
 };
 
-/// The inputs that all parts of the tracker read, and the effects that they add to.
+/// The inputs that all parts of the tracker read, and the effects that they produce.
 struct shared_state {
   options settings;
   replica_state replica{};

@@ -97,7 +97,7 @@ class tracker_fixture : public ::testing::Test {
     now = end;
   }
 
-  /// Returns and forgets the messages of this type that the link has got.
+  /// Removes the messages of this type from the link's inbox, and returns them.
   template <typename Message>
   std::vector<Message> take(link_number to) {
     std::vector<Message> taken;
