@@ -8,8 +8,8 @@
 
 namespace muster::grid_node {
 
-/// Delays between attempts that fail. Each is twice the one before, and up to a quarter shorter at random, so that
-/// attempts that failed together do not come again together.
+/// Exponential backoff with jitter. Each delay is twice the previous one, shortened at random by up to a quarter. So
+/// attempts that failed together are not retried together.
 class backoff {
  public:
   explicit backoff(duration first) noexcept : first_{first} {}

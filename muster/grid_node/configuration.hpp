@@ -30,8 +30,8 @@ struct configuration {
 /// Escapes a value for a configuration file or an argument `--Name=value`.
 [[nodiscard]] std::string escaped_value(std::string_view value);
 
-/// The content of a communicator's configuration file. Ice before 3.3 knows no escapes, so it gets none. The format
-/// cannot express a line break within a property; each one becomes a space.
+/// The content of a communicator's configuration file. Ice before 3.3 does not support escapes, so its files have none.
+/// The format cannot express a line break within a property; each one becomes a space.
 [[nodiscard]] std::string configuration_text(const descriptor::communicator_plan& communicator,
                                              std::int32_t ice_version);
 

@@ -33,7 +33,7 @@ TEST(configure, keeps_the_discovery_plugin_of_a_server_in_another_language) {
   EXPECT_EQ(property_lines(box[0]), "Plugin=java\nInstance=Lab\n");
 }
 
-TEST(configure, lets_overrides_win_in_servers_and_services) {
+TEST(configure, applies_overrides_to_servers_and_services) {
   const configuration added{.default_locator = "node", .overrides = {{"A", "2"}, {"Ice.Default.Locator", "other"}}};
   for (const auto& communicator : configured_box({{"A", "1"}}, added)) {
     EXPECT_EQ(property_value(communicator, "A"), "2");

@@ -9,8 +9,9 @@
 #include "muster/base/error.hpp"
 #include "muster/descriptor/server_plan.hpp"
 
-/// What the node asks of its machine, and what the machine tells it, as data. The host performs the actions of one
-/// server in their order, and reports its events in their order.
+/// The *host* is the node's interface to the files and processes of its machine. This file has the actions that the
+/// node requests and the events that the host reports. The host performs the actions of one server in their order, and
+/// reports its events in their order.
 namespace muster::grid_node {
 
 using shared_plan = std::shared_ptr<const descriptor::server_plan>;
@@ -65,7 +66,8 @@ struct process_ended {
 struct found_server {
   std::string id;
   bool is_enabled{true};
-  /// A process that an earlier node started and that still runs; or 0. The host watches it like a child of its own.
+  /// The pid of a server process that an earlier node process started and that still runs, or 0. The host watches that
+  /// process as it watches its own children.
   std::int32_t pid{0};
   std::int32_t deactivation_timeout_s{0};  ///< of the plan that this process was started with
 };

@@ -46,7 +46,7 @@ void node::handle_message(link_id link, node_protocol::to_node message, instant 
 
 void node::receive(link_id link, const node_protocol::refusal& message) {
   sessions_.handle(link, message);
-  // A node that already runs servers continues: the other one may be the mistake.
+  // A node that already runs servers keeps running, because the other node may be the one with the wrong name.
   if (message.reason.code != errc::already_exists || sessions_.has_assignment()) return;
   failure_ = message.reason.message;
   handle_stop(shared_.now);
@@ -214,7 +214,7 @@ void node::settle_assignments() {
     }
   }
   std::erase_if(assignments_, [&](const auto& assignment) { return !sessions_.has(assignment.link); });
-  // In order, so that an answer also stands for the assignments before it.
+  // Assignments are answered in order, so an answer also confirms all earlier assignments.
   while (!assignments_.empty() && assignments_.front().unsettled.empty()) {
     shared_.answers.push_back({assignments_.front().link, std::move(assignments_.front().answer)});
     assignments_.erase(assignments_.begin());
@@ -233,7 +233,7 @@ void node::report() {
     }
     if (status.state != node_protocol::server_state::destroyed) continue;
     known.reported.reset();
-    // A disabled server stays, so that it is still disabled if it is assigned again.
+    // The entry of a disabled server is kept, so that it is still disabled if it is assigned again.
     if (status.is_enabled && known.life.is_settled()) servers_.erase(id);
   }
   // The first report makes the node active at a replica, so it waits until the node knows its servers.

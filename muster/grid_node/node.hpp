@@ -28,7 +28,7 @@ class node {
   void handle_message(link_id link, node_protocol::to_node message, instant now);
   /// The link has closed, or could not be opened.
   void handle_closed(link_id link, const std::string& reason, instant now);
-  /// The load that the next `hello` and `pong` report.
+  /// Sets the load that the next `hello` and `pong` report.
   void handle_load(const node_protocol::load_averages& load) noexcept { load_ = load; }
 
   void handle_action_done(const action_done& done, instant now);
@@ -36,7 +36,7 @@ class node {
   void handle_process_ended(const process_ended& ended, instant now);
   void handle_inspected(outgoing reply, instant now);
 
-  /// Stops all servers, reports that, and closes the links. It waits for no replica.
+  /// Stops all servers, reports their state, and closes the links. It does not wait for any replica.
   void handle_stop(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);
@@ -46,7 +46,7 @@ class node {
   [[nodiscard]] bool has_servers() const noexcept { return has_servers_; }
   /// The process may end once the driver has performed the last effects.
   [[nodiscard]] bool has_stopped() const noexcept { return has_stopped_; }
-  /// Why the node stops; empty if it was asked to.
+  /// The reason why the node stops. Empty if it was asked to stop.
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   /// All servers, as the last `poll_ready` has reported them.
   [[nodiscard]] std::vector<node_protocol::server_status> statuses() const;

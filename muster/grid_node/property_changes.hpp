@@ -7,7 +7,7 @@
 
 namespace muster::grid_node {
 
-/// Properties by the facet of the process object that takes them.
+/// Properties, grouped by the facet of the server's process object that receives them.
 using properties_by_facet = std::map<std::string, std::map<std::string, std::string>>;
 
 /// The properties to set in a running server, for a change that needs no restart. A removed property has an empty

@@ -28,12 +28,12 @@ struct set_properties {
   std::map<std::string, std::string> changes;  ///< an empty value removes the property
 };
 
-/// Finds the account of a descriptor's user, which may be empty.
+/// Maps the `user` of a descriptor to an account of the system. The user may be empty.
 struct map_user {
   std::string user;
 };
 
-/// The driver answers each call with one `call_done`, within a bound.
+/// The driver answers each call with one `call_done`, within a bounded time.
 struct remote_call {
   std::string server;
   std::uint64_t ticket{0};
@@ -72,7 +72,8 @@ struct ready {
   std::vector<event> events;
   std::vector<host_action> actions;
   std::vector<outgoing> messages;
-  /// After the messages, so that replicas stop giving out a server's endpoints before the server is asked to stop.
+  /// Calls come after the messages, so that replicas stop giving out a server's endpoints before the server is asked to
+  /// stop.
   std::vector<remote_call> calls;
   std::vector<inspection_job> inspections;
   std::vector<link_id> closed_links;  ///< to close after their messages

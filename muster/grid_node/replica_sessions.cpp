@@ -8,9 +8,9 @@ namespace muster::grid_node {
 namespace {
 
 constexpr duration retry_delay_first = std::chrono::milliseconds{40};
-/// Less than the time for which a restarted replica holds requests for its nodes.
+/// This must be less than the time for which a restarted replica holds requests for its nodes.
 constexpr duration retry_delay_max = std::chrono::seconds{1};
-/// A master announces each active replica, so a search finds only slaves that do not reach it.
+/// A master announces each active replica, so searches can be rare. They only add slaves that cannot reach the master.
 constexpr duration search_delay_with_master = std::chrono::seconds{15};
 constexpr duration retry_delay_after_refusal = std::chrono::seconds{5};
 constexpr duration handshake_timeout = std::chrono::seconds{5};
@@ -76,7 +76,7 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
     if (auto* peer = learn(listed.internal); peer != nullptr && !peer->link) {
       peer->retries.reset();
       peer->deadline = shared_.now;
-      search_soon();  // The search remembers its client endpoints, which outlast a restart.
+      search_soon();  // A search records the replica's client endpoints, which stay valid after a restart.
     }
   }
 }
@@ -179,7 +179,7 @@ bool replica_sessions::may_be_source(const replica& peer) const {
   if (!peer.is_open) return false;
   const auto& own = peer.status.at;
   if (peer.status.is_master) {
-    // A master may have a restored or a new database. But a later term shows that another has taken its place.
+    // A master may have a restored or a new database. But a later term shows that another master has replaced it.
     return std::ranges::none_of(replicas_, [&](const auto& entry) {
       const auto& other = entry.second.status.at;
       return other.database == own.database && other.term > own.term;
@@ -243,8 +243,8 @@ replica_sessions::replica* replica_sessions::learn(const catalog::encoded_proxy&
 }
 
 bool replica_sessions::is_worth_trying(const std::string& endpoints, const replica& peer) const {
-  // Perhaps only the connection has ended. But former endpoints may lead to a replica that has a session at its present
-  // ones, and each of the two links would replace the other forever.
+  // A lost session is retried, because perhaps only its connection has ended. It is not retried if the same replica has
+  // a session through other endpoints, because the two links would replace each other forever.
   const auto has_its_name = [&](const auto& entry) { return entry.second.is_open && entry.second.name == peer.name; };
   return peer.is_found || is_listed(endpoints) || (peer.is_just_lost && std::ranges::none_of(replicas_, has_its_name));
 }

@@ -29,16 +29,16 @@ class replica_sessions {
   void handle(link_id link, const node_protocol::welcome& message);
   void handle(link_id link, const node_protocol::replica_status& message);
   void handle(link_id link, const node_protocol::ping& message);
-  /// Whether the node is to carry out this assignment. If so, its position becomes the node's.
+  /// Returns whether the node must carry out this assignment. If so, the assignment's position is recorded as applied.
   [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
-  /// Whether this source may have data deleted. A master of an earlier term than the node has followed may be a
-  /// restored one, which assigns servers. But it may also be a deposed one, with removals that its successor has
-  /// undone.
+  /// Whether this source may make the node delete data. A master whose term is older than the latest term that the node
+  /// has followed may assign servers, because it may have been restored from a backup. It may not delete data, because
+  /// it may instead be a deposed master whose successor has undone the removals.
   [[nodiscard]] bool may_remove(link_id link) const;
   /// The replica has sent `welcome`.
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
 
-  /// Opens and closes links, searches, and subscribes. To be called at the end of each turn.
+  /// Opens and closes links, searches, and subscribes. Call it at the end of each turn.
   void advance();
   [[nodiscard]] instant next_deadline() const noexcept;
   void close_all();
@@ -50,10 +50,11 @@ class replica_sessions {
   struct replica {
     catalog::encoded_proxy internal;
     backoff retries;
-    bool is_found{false};      ///< by a search, since the last attempt
+    bool is_found{false};      ///< a search has found it since the last attempt
     bool is_just_lost{false};  ///< the last attempt led to a session, which has ended
     std::optional<link_id> link{};
-    instant deadline{};  ///< with a link: when it has been silent too long. Without: the next attempt.
+    /// With a link, the time when the link counts as silent; without one, the time of the next attempt.
+    instant deadline{};
     bool is_open{false};
     std::string name{};
     duration session_timeout{};
@@ -78,10 +79,11 @@ class replica_sessions {
   std::uint64_t last_link_{0};
   backoff searches_;
   instant search_at_;
-  std::optional<instant> warn_at_;  ///< if there is still no session then
+  std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
   std::optional<link_id> source_;
-  bool awaits_complete_{false};  ///< the source's partial assignments belong to an earlier subscription
+  /// Until a complete assignment arrives, partial ones belong to an earlier subscription.
+  bool awaits_complete_{false};
   std::optional<node_protocol::position> applied_;
   std::uint64_t latest_term_{0};  ///< of all assignments from the database of `applied_`
   std::optional<instant> awaits_master_until_;

@@ -63,7 +63,7 @@ TEST(sessions, a_taken_name_ends_only_a_node_that_has_no_servers_yet) {
   EXPECT_EQ(first.steps(), "");
 }
 
-TEST(source, a_slave_that_is_behind_or_foreign_does_not_take_the_place_of_a_lost_master) {
+TEST(source, a_slave_that_is_behind_or_has_another_database_does_not_replace_a_lost_master) {
   test_node grid;
   const auto master = grid.connect(1);
   grid.receive(assignment{.at = {.serial = 5}, .is_complete = true});
@@ -86,7 +86,7 @@ TEST(source, a_master_of_an_earlier_term_is_not_obeyed) {
   EXPECT_EQ(grid.steps(), "");
 }
 
-TEST(source, a_deposed_master_that_is_the_last_one_in_reach_deletes_no_data) {
+TEST(source, a_deposed_master_deletes_no_data_even_if_no_other_replica_is_reachable) {
   test_node grid;
   const auto successor = grid.connect(1, {.is_master = true, .at = {.term = 2}});
   grid.receive(assignment{.at = {.term = 2}, .is_complete = true, .servers = {test_plan()}});

@@ -13,9 +13,9 @@ using descriptor::activation_mode;
 
 constexpr duration restart_delay_first = std::chrono::milliseconds{500};
 constexpr duration restart_delay_max = std::chrono::seconds{30};
-/// A process that has run so long was not part of a crash loop.
+/// A process that has run this long was not part of a crash loop.
 constexpr duration stable_run = std::chrono::seconds{10};
-/// Longer than a replica holds a request for a node that it does not reach.
+/// This is longer than the time for which a replica holds a request for an unreachable node.
 constexpr duration registration_delay_max = std::chrono::seconds{10};
 
 std::string_view name_of(node_protocol::server_state state) {
@@ -78,7 +78,7 @@ void server::remove_data(std::string service) {
 
 void server::advance() {
   expire();
-  // The endpoints of a process that the node did not start must not keep clients from starting the server.
+  // Forget the endpoints of a process that the node did not start. They would prevent a start on demand.
   if (state_ == state::inactive && starts_on_demand() && is_enabled()) adapters_.clear();
   stop_if_due();
   if (is_start_requested_) {
@@ -120,9 +120,10 @@ void server::stop_if_due() {
   const bool must_stop = is_outdated_ || shared_.is_stopping || !stop_waiters_.empty();
   if (must_stop && std::exchange(ends_unasked_, false)) ask_process_to_end();
   if (!must_stop || !runs() || step_ == step::spawning) return;
-  // Callers that wait for this process get the next one.
+  // If callers wait for this process to start, start a new process for them after the stop.
   if (!start_waiters_.empty()) is_start_requested_ = true;
-  // A server that is still starting gets time to register its process object, and then to end by it.
+  // A server that is still starting gets time to register its process object, so that the node can shut it down through
+  // that object.
   if (state_ == state::activating && running_->registers_process && process_.is_null()) {
     terminate_at_ = std::min(deadline_, shared_.now + deactivation_timeout_ / 2);
   } else {
@@ -279,7 +280,7 @@ void server::delay_restart() {
   if (has_mode(activation_mode::always)) restart_at_ = shared_.now + restarts_.next(restart_delay_max, shared_.random);
 }
 
-// --- What has happened ---
+// --- Results of actions and calls ---
 
 void server::handle(const action_done& done) {
   if (const auto waiter = host_waiters_.extract(done.ticket)) {
@@ -289,7 +290,8 @@ void server::handle(const action_done& done) {
   }
   const auto finished = done.ticket == step_ticket_ ? std::exchange(step_, step::none) : step::none;
   if (finished == step::spawning) return finish_spawn(done);
-  // The mark of a disabled server goes with its directory, in the order of the host's actions.
+  // Erasing the directory also erases the stored "disabled" mark. The flag changes only here, so that it follows the
+  // order of the host's actions.
   if (finished == step::erasing_all && !done.failure) is_disabled_ = false;
   if (!done.failure) return;
   if (finished == step::installing) return fail_install(*done.failure);
@@ -317,7 +319,8 @@ void server::handle(const process_ended& ended) {
       .with("pid", pid_)
       .with("cause", ended.cause);
   if (!is_expected) fail_start({errc::unavailable, "the server terminated unexpectedly with " + ended.cause});
-  // A process that ends well and unasked may be a script that has left the server in the background.
+  // Refuse late registrations for a while, unless the process exited successfully without being asked to. Such a
+  // process may be a script that has started the real server in the background.
   expects_late_until_ = shared_.now + (is_expected || ended.has_failed ? registration_delay_max : duration{});
   if (ended.has_failed) disable_after_failure();
   become_inactive();

@@ -13,24 +13,24 @@
 
 namespace muster::grid_node {
 
-/// The life of one server. Inputs record what is wanted and what has happened; `advance` then takes the next step
-/// towards what is wanted. There is one step at a time, in this order:
+/// The life cycle of one server. The inputs update the desired state and the actual state. `advance` then takes the
+/// next step towards the desired state. One step runs at a time, in this order:
 ///
 ///     stop the process -> erase removed data -> map the user -> install -> start, or deliver properties
 ///
-/// So a server never has two processes, and no data is erased while a process uses it. server.cpp has the steps,
-/// server_commands.cpp the requests of replicas.
+/// So a server never has two processes, and no data is erased while a process uses it. server.cpp implements the steps,
+/// and server_commands.cpp handles the requests of replicas.
 class server {
  public:
-  /// Stops the process that an earlier node has left, if there is one.
+  /// Stops the server's process if an earlier node process has left it running.
   server(const found_server& found, context& shared);
 
-  /// Sets what the server should be. Null: it stops, and its data stays.
+  /// Sets the desired plan. With a null plan the server stops, and its data stays.
   void assign(shared_plan plan);
-  /// Erases the data of a service, or with an empty name all of the server's.
+  /// Erases the data of a service. An empty name erases all data of the server.
   void remove_data(std::string service);
 
-  // Only for an assigned server. Each caller gets one answer.
+  // Call these only for an assigned server. Each caller gets one answer.
   void handle(const node_protocol::activate_adapter& command, const caller& asking);
   void handle(const node_protocol::start_server& command, const caller& asking);
   void handle(const node_protocol::stop_server& command, const caller& asking);
@@ -44,7 +44,7 @@ class server {
   void handle(const call_done& done);
   void handle(const process_ended& ended);
 
-  /// To be called after each input, and at `next_deadline`.
+  /// Call it after each input, and at `next_deadline`.
   void advance();
   [[nodiscard]] instant next_deadline() const noexcept;
 
@@ -56,7 +56,7 @@ class server {
   /// The last `assign` and `remove_data` have taken effect, or `install_failure` says why not.
   [[nodiscard]] bool is_settled() const noexcept;
   [[nodiscard]] const std::string& install_failure() const noexcept { return install_failure_; }
-  /// The server has no process, and the host does nothing for it.
+  /// The server has no process, and no action of the host is pending for it.
   [[nodiscard]] bool is_at_rest() const noexcept;
 
  private:
@@ -101,7 +101,7 @@ class server {
   [[nodiscard]] bool has_mode(descriptor::activation_mode mode) const noexcept;
   [[nodiscard]] bool starts_on_demand() const noexcept;
   [[nodiscard]] bool wants_start() const noexcept;
-  /// The server has a process, or is getting one, that has not begun to stop.
+  /// The server's process is starting or running, and has not begun to stop.
   [[nodiscard]] bool runs() const noexcept { return state_ != state::inactive && state_ != state::deactivating; }
   [[nodiscard]] duration timeout(std::int32_t seconds) const noexcept;
 
@@ -112,7 +112,7 @@ class server {
   const std::string id_;
   context& shared_;
 
-  // What is wanted.
+  // The desired state.
   shared_plan wanted_;
   std::set<std::string> removed_data_;     ///< by service
   bool is_disabled_{false};                ///< by an administrator
@@ -126,20 +126,21 @@ class server {
   step step_{step::none};
   std::uint64_t step_ticket_{0};
   shared_plan installed_;     ///< the plan of the last installation that has begun
-  shared_plan with_account_;  ///< the same, with the account in place of the user
+  shared_plan with_account_;  ///< the same plan, with the user replaced by the mapped account
   std::string install_failure_;
 
   // The process.
   state state_{state::inactive};  ///< never `destroying` or `destroyed`
-  shared_plan running_;           ///< the plan whose properties the process has; null for an earlier node's
+  shared_plan running_;           ///< the plan whose properties the process has; null for a left-over process
   bool is_outdated_{false};       ///< the process must stop, because of `wanted_` or `removed_data_`
-  bool ends_unasked_{false};      ///< it has deactivated an adapter of server lifetime, but may not mean to end
+  /// The process has deactivated an adapter with server lifetime, but might keep running.
+  bool ends_unasked_{false};
   std::int32_t pid_{0};
   catalog::encoded_proxy process_;
   std::map<std::string, catalog::encoded_proxy> adapters_;
-  std::set<std::string> seen_adapters_;  ///< all that the last process has registered
-  instant expects_late_until_{};         ///< its other registrations may still be on their way
-  instant has_rival_until_{};            ///< a second process was refused, and withdraws all adapters as it ends
+  std::set<std::string> seen_adapters_;  ///< all adapters that the last process has registered
+  instant expects_late_until_{};         ///< until then, more registrations of that process may arrive
+  instant has_rival_until_{};            ///< until then, deregistrations may come from a refused second process
   std::set<std::uint64_t> deliveries_;   ///< the tickets of unanswered `set_properties`
   std::uint64_t shutdown_ticket_{0};
   duration deactivation_timeout_{};

@@ -79,7 +79,7 @@ TEST(activation, an_always_server_that_crashes_restarts_with_growing_delays) {
   }
 }
 
-TEST(activation, a_failed_server_is_disabled_for_a_time_that_callers_are_told) {
+TEST(activation, a_failed_server_is_disabled_and_the_error_says_for_how_long) {
   test_node grid{{.disable_on_failure = 30s}};
   grid.run(test_plan());
   grid.end_process(3);
@@ -183,7 +183,7 @@ TEST(deactivation, a_stop_during_the_start_does_not_wait_for_the_whole_timeout) 
   EXPECT_EQ(grid.steps(), "spawn SIGTERM");
 }
 
-TEST(deactivation, a_client_of_a_server_that_ends_by_itself_gets_the_next_process) {
+TEST(deactivation, a_client_of_a_server_that_is_shutting_itself_down_gets_the_next_process) {
   test_node grid;
   grid.run(test_plan());
   grid.ask(register_adapter{"s", "a", {}});
@@ -271,7 +271,7 @@ TEST(data, of_a_service_is_erased_without_a_restart_if_the_process_does_not_have
   EXPECT_EQ(grid.steps(), "shutdown");
 }
 
-TEST(data, is_reported_as_kept_only_once_the_announced_removal_does_not_come) {
+TEST(data, is_reported_as_kept_only_if_the_announced_removal_is_cancelled) {
   const std::vector<std::pair<assignment, int>> warnings_after{
       {{.removed = {{"s"}}}, 0}, {{.dropped = {"s"}}, 1}, {{.is_complete = true}, 1}};
   for (const auto& [next, warnings] : warnings_after) {
@@ -294,7 +294,7 @@ TEST(registration, of_a_dead_process_does_not_outlast_the_time_for_which_its_ser
   EXPECT_TRUE(grid.reported().adapters.empty());
 }
 
-TEST(data, takes_the_mark_of_a_disabled_server_with_it_only_if_it_is_erased) {
+TEST(data, erasure_enables_a_disabled_server_only_if_it_succeeds) {
   for (const bool is_erased : {true, false}) {
     test_node grid{{}, {{.id = "s", .is_enabled = false}}};
     grid.assign(test_plan());
@@ -306,7 +306,7 @@ TEST(data, takes_the_mark_of_a_disabled_server_with_it_only_if_it_is_erased) {
   }
 }
 
-TEST(data, outlasts_an_empty_registry_and_a_slave_that_asks_for_its_removal) {
+TEST(data, is_kept_when_a_slave_asks_for_its_removal) {
   test_node grid;
   grid.connect(1, {.is_master = false});
   grid.run(test_plan());

@@ -7,7 +7,7 @@
 namespace muster::grid_node {
 namespace {
 
-/// The time for a process to end after its registration was refused.
+/// How long a second process of a server may take to exit after its registration was refused.
 constexpr duration rival_exit_max = std::chrono::seconds{10};
 
 }  // namespace
@@ -74,7 +74,7 @@ void server::handle(const node_protocol::signal_server& command, const caller& a
 
 void server::handle(const node_protocol::inspect& command, const caller& asking) {
   const bool is_call = std::holds_alternative<node_protocol::facet_call>(command.content);
-  // Files are read with the account's rights, so a user that is not mapped must not pass for an account.
+  // Files are read with the account's rights, so an unmapped user name must not be used as an account.
   const bool lacks_account = shared_.settings.maps_users && (step_ == step::mapping || !install_failure_.empty());
   if (!with_account_ || (lacks_account && !is_call)) {
     return shared_.answer(asking, fail(errc::unavailable, "server '{}' is not installed", id_));
@@ -114,9 +114,10 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
   if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter);
 
   if (command.proxy.is_null()) {
-    // A withdrawal does not say who sends it. If it is the server's own, the end of the process removes the endpoints.
+    // A deregistration does not identify its sender, and a refused second process deregisters all adapters as it exits.
+    // So it is ignored for a while. If the real server sent it, the end of its process removes the endpoints.
     if (shared_.now < has_rival_until_) return {};
-    // The server ends by itself, for example after Ice.ServerIdleTime.
+    // The server is shutting itself down, for example after Ice.ServerIdleTime.
     if (adapters_.erase(adapter->id) != 0 && adapter->has_server_lifetime && pid_ != 0) {
       fail_start({errc::unavailable, fmt::format("the server deactivated adapter '{}' as it started", adapter->id)});
       begin_deactivation();
@@ -124,8 +125,8 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
     }
     return {};
   }
-  // The node cannot see the end of a process that it did not start. Its endpoints would keep clients from starting the
-  // server, and so would the late registration of a process that has ended.
+  // The node cannot see the end of a process that it did not start. The stale endpoints of that process would prevent a
+  // start on demand. So would a late registration from a process that has ended.
   if (state_ == state::inactive && starts_on_demand() && is_enabled()) {
     return fail(errc::not_found,
                 "the node did not start the process that registers adapter '{}'; to run server '{}' by hand, disable "
@@ -155,7 +156,8 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
 }
 
 void server::handle(const node_protocol::register_process& command, const caller& asking) {
-  // A second process that uses the configuration of an active server must not take the place of the node's own.
+  // A second process that uses the configuration of an active server must not replace the process that the node
+  // started.
   if (runs() && (state_ != state::active || process_.is_null())) process_ = command.proxy;
   if (state_ == state::deactivating && process_.is_null()) {
     process_ = command.proxy;

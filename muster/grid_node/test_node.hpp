@@ -29,7 +29,7 @@ inline descriptor::server_plan test_plan(descriptor::activation_mode mode = desc
           .communicators = {{"", {{"Color", "red"}}}}};
 }
 
-/// A node in virtual time, with a host that answers at once. The test plays the replicas and the server "s".
+/// A node in virtual time, with a host that answers immediately. The test plays the replicas and the server "s".
 class test_node {
  public:
   explicit test_node(options settings = {}, const std::vector<found_server>& found = {})
@@ -98,9 +98,9 @@ class test_node {
     if (!effects.actions.empty()) turn();
   }
 
-  /// The actions and calls since this was last asked: "install spawn".
+  /// The actions and calls since the last call of `steps`, for example "install spawn".
   std::string steps() { return fmt::format("{}", fmt::join(std::exchange(steps_, {}), " ")); }
-  /// "waits", "done", or the sentence of the failure.
+  /// "waits", "done", or the error message.
   [[nodiscard]] std::string outcome(std::uint64_t request) const {
     for (const auto& reply : sent<node_protocol::reply>(link)) {
       if (reply.request == request) return reply.failure ? reply.failure->message : "done";
@@ -110,8 +110,10 @@ class test_node {
   template <typename Message>
   [[nodiscard]] std::vector<Message> sent(link_id to) const {
     std::vector<Message> all;
-    for (const auto& one : messages_) {
-      if (one.link == to && std::holds_alternative<Message>(one.message)) all.push_back(std::get<Message>(one.message));
+    for (const auto& outbound : messages_) {
+      if (outbound.link == to && std::holds_alternative<Message>(outbound.message)) {
+        all.push_back(std::get<Message>(outbound.message));
+      }
     }
     return all;
   }
@@ -131,7 +133,7 @@ class test_node {
   std::vector<remote_call> calls;
   std::vector<new_link> new_links;
   std::vector<link_id> closed_links;
-  std::vector<std::string> events;  ///< the names of all that were logged
+  std::vector<std::string> events;  ///< the names of all logged events
 
  private:
   void perform(const host_action& action) {
