@@ -16,7 +16,7 @@
 /// process's `Ice.Admin` object, or reads one of its files. The order of members and alternatives is the wire format.
 namespace muster::node_protocol {
 
-/// It is long, because a call may start an IceBox service.
+/// This timeout is long, because a call may start an IceBox service.
 inline constexpr std::chrono::seconds facet_call_timeout{60};
 
 /// In the order of `Ice::OperationMode`.
@@ -39,7 +39,7 @@ enum class file_kind : std::uint8_t { standard_output, standard_error, log };
 
 /// How far a file has been read. The reader keeps it, so the file's machine has nothing to clean up.
 struct file_position {
-  bytes file{};  ///< identifies the file under any name
+  bytes file{};  ///< identifies the file, even after it is renamed
   std::uint64_t offset{0};
   bytes preceding{};  ///< the last bytes before `offset`; if they change, the file was truncated
 };
@@ -53,10 +53,10 @@ inline constexpr std::uint32_t chunk_bytes_max = 1U << 20U;
 struct file_read {
   file_kind kind{};
   std::string log{};  ///< for `file_kind::log`: the path, which the server's descriptor must list
-  /// Without it the answer has no text, only the position of the `last_lines`.
+  /// Where to read. If it is not set, the answer has no text, only the position at which the `last_lines` begin.
   std::optional<file_position> from{};
   std::int32_t last_lines{-1};  ///< negative: the whole file
-  std::uint32_t bytes_max{0};   ///< of the lines, each with its overhead
+  std::uint32_t bytes_max{0};   ///< limits the size of the lines, counting `line_overhead_bytes` for each
 };
 
 struct file_chunk {

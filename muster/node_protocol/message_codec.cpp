@@ -87,7 +87,7 @@ class message_reader {
     duration::rep count = 0;
     get(count);
     value = duration{count};
-    // The receiver adds a few of them to an instant, which must not overflow.
+    // The receiver adds several such durations to an instant, which must not overflow.
     require(count >= 0 && value <= std::chrono::seconds{std::numeric_limits<std::int32_t>::max()});
   }
   void get(std::string& text) { text = in_.string(); }

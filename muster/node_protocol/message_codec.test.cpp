@@ -86,7 +86,7 @@ TEST(wire, version_2_adds_the_removal_notice) {
   expect_bytes_of<to_node>("nodes-2", {{"removal_notice", removal_notice{{"s"}}}}, decode_to_node);
 }
 
-TEST(wire, numbers_that_the_receiver_cannot_compute_with_are_refused) {
+TEST(wire, nan_loads_and_out_of_range_durations_are_refused) {
   EXPECT_FALSE(decode_to_replica(encode(pong{{std::numeric_limits<float>::quiet_NaN(), 0, 0}})));
   EXPECT_FALSE(decode_to_node(encode(welcome{.session_timeout = -1s})));
   EXPECT_FALSE(decode_to_node(encode(welcome{.session_timeout = duration::max()})));

@@ -66,8 +66,8 @@ struct server_status {
   server_state state{server_state::inactive};  ///< `destroyed`: the node has forgotten the server
   std::int32_t pid{0};
   bool is_enabled{true};
-  bool starts_on_demand{false};            ///< by its activation mode, a locate request may start it
-  duration activation_timeout{};           ///< in effect: the descriptor's, or else the node's
+  bool starts_on_demand{false};            ///< its activation mode lets a locate request start it
+  duration activation_timeout{};           ///< the descriptor's timeout, or else the node's default
   duration deactivation_timeout{};         ///< likewise
   std::vector<active_adapter> adapters{};  ///< the registered ones; none once the server deactivates
 
@@ -88,7 +88,8 @@ struct hello {
   load_averages load{};
 };
 
-/// The servers that have changed. The first report of a session has all servers, and makes the node active there.
+/// The servers that have changed. The first report of a session has all servers, and makes the node active at that
+/// replica.
 struct report {
   std::vector<server_status> servers{};
 };
@@ -110,11 +111,11 @@ struct applied {
   std::vector<std::string> failures{};  ///< a sentence for each server that could not be installed
 };
 
-/// Follows the report of all that the request has changed.
+/// The answer to a `request`. The node sends it after the report of the changes that the request has caused.
 struct reply {
   std::uint64_t request{0};
   std::optional<error> failure{};  ///< `not_found`: no such server or adapter; each command names its other codes
-  finding content{};               ///< of `inspect`
+  finding content{};               ///< the result of `inspect`
 };
 
 [[nodiscard]] inline reply reply_with(std::uint64_t request_id, const result<finding>& outcome) {
@@ -127,11 +128,12 @@ using to_replica = std::variant<hello, report, pong, subscription, applied, repl
 
 /// The replica closes the link afterwards.
 struct refusal {
-  /// `already_exists`: a live node has the name. `incompatible`, `permission_denied`. `unavailable`: try again.
+  /// `already_exists` means that a live node has the name. `unavailable` means that the node should try again. Other
+  /// codes include `incompatible` and `permission_denied`.
   error reason{};
 };
 
-/// Sent when the role, the term or the active replicas change. The node answers nothing.
+/// Sent when the role, the term or the active replicas change. The node does not answer it.
 struct replica_status {
   bool is_master{false};
   position at{};
@@ -141,7 +143,7 @@ struct replica_status {
 struct welcome {
   std::uint32_t version{version_newest};
   std::string replica{};
-  duration session_timeout{};  ///< each side closes the link after so long a silence; zero: never
+  duration session_timeout{};  ///< each side closes the link after a silence of this length; zero: never
   replica_status status{};
 };
 
@@ -175,35 +177,37 @@ struct removal_notice {
   std::vector<std::string> servers{};
 };
 
-/// Starts the server if its mode allows that. Answered when the adapter has registered. `unavailable`, `timed_out`.
+/// Starts the server if its mode allows that. Answered when the adapter has registered. Fails with `unavailable` or
+/// `timed_out`.
 struct activate_adapter {
   std::string server{};
   std::string adapter{};
 };
 
-/// Answered when the server is active. `conflict`: it runs already. `unavailable`: it failed. `timed_out`.
+/// Answered when the server is active. Fails with `conflict` if it is already active, with `unavailable` if it cannot
+/// start, or with `timed_out`.
 struct start_server {
   std::string server{};
 };
 
-/// Answered when the process has ended. `conflict`: it does not run.
+/// Answered when the process has ended. Fails with `conflict` if the server does not run.
 struct stop_server {
   std::string server{};
 };
 
-/// `invalid_argument`: no signal has this name or number.
+/// Fails with `invalid_argument` if no signal has this name or number.
 struct signal_server {
   std::string server{};
   std::string signal{};
 };
 
-/// Answered when the node has stored it.
+/// Answered when the node has stored the setting.
 struct enable_server {
   std::string server{};
   bool is_enabled{true};
 };
 
-/// A null proxy removes the registration. `already_exists`: a running process has registered the adapter.
+/// A null proxy removes the registration. Fails with `already_exists` if a running process has registered the adapter.
 struct register_adapter {
   std::string server{};  ///< empty: the running server that has this adapter
   std::string adapter{};
@@ -215,7 +219,7 @@ struct register_process {
   catalog::encoded_proxy proxy{};
 };
 
-/// Answered at once, after a `pong` with the present load.
+/// Answered immediately, after a `pong` with the present load.
 struct ping_node {};
 
 /// Answered before the node begins to stop.
