@@ -33,12 +33,12 @@ enum class admin_failure : std::uint8_t {
   not_inspected,  ///< the file or the facet is not available
 };
 
-/// An error, with the thing that it is about.
+/// An error, with the name of the object, adapter, server or other item that it concerns.
 struct admin_error {
   error cause{};
   admin_failure failure{admin_failure::refused};
-  std::string name{};      ///< of the thing that `failure` names; for `locked`, the user who holds the lock
-  Ice::Identity object{};  ///< takes the place of `name` for objects
+  std::string name{};      ///< of the item that `failure` refers to; for `locked`, the user who holds the lock
+  Ice::Identity object{};  ///< used instead of `name` for objects
 };
 
 template <typename T>

@@ -36,7 +36,7 @@ struct process_name {
 using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(const std::string& path)>;
 
 /// The requests of administrators to one replica, and the rules for them, independent of the interface that they arrive
-/// through. Make one for a service, in a `shared_ptr`.
+/// through. Create one instance for each service, in a `shared_ptr`.
 ///
 /// Any thread may call it. Each `answer` runs once, within a bounded time, on the strand or within the call, and must
 /// not block.
@@ -55,7 +55,7 @@ class administration : public std::enable_shared_from_this<administration> {
   /// The settings must outlive this object.
   administration(const config::registry_settings& settings, ports used);
 
-  /// `not_master`, with the master's name, unless this replica takes changes. Each change checks this first.
+  /// Fails with `not_master`, and names the master, unless this replica accepts changes. Each change checks this first.
   [[nodiscard]] result<void> may_change() const;
 
   // --- Objects and adapters ---
@@ -70,8 +70,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
   // --- Applications ---
 
-  /// Takes the update lock: until it is released, other sessions cannot change applications. Answers with the serial
-  /// that observers of applications see, once the changes that they were allowed to make before are visible.
+  /// Takes the update lock: until it is released, other sessions cannot change applications. Waits until all changes
+  /// that were accepted earlier are visible. Then answers with the serial that observers of applications see.
   void start_update(const requester& by, admin_answer<std::int32_t> answer);
   void finish_update(const requester& by, done answer);
 
@@ -96,7 +96,7 @@ class administration : public std::enable_shared_from_this<administration> {
 
   // --- Servers and nodes. These work on every replica, also without a master. ---
 
-  /// The descriptor has the facts of the server's node filled in if that is connected.
+  /// If the server's node is connected, the node's facts are substituted into the descriptor.
   [[nodiscard]] admin_result<IceGrid::ServerInfo> server_info(const std::string& id) const;
   /// The node's last report of the server.
   void server_status(const std::string& id, admin_answer<node_protocol::server_status> answer) const;

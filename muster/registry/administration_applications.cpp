@@ -27,7 +27,7 @@ result<const catalog::application*> find_application(const published& at, const 
   return fail(errc::not_found, "no application is named `{}'", name);
 }
 
-/// An empty variable can turn a distribution off.
+/// The distribution is expanded first, because a variable with an empty value can turn it off.
 bool has_distribution(const IceGrid::ApplicationDescriptor& application) {
   if (application.distrib.icepatch.empty()) return false;
   descriptor::findings ignored;

@@ -8,7 +8,7 @@
 namespace muster::registry {
 namespace {
 
-/// A peer chooses the type of its answer, so it is checked.
+/// Checks the type of the answer, because a peer could send any type.
 template <typename Finding>
 admin_answer<node_protocol::finding> expecting(admin_answer<Finding> answer) {
   return [answer = std::move(answer)](const admin_result<node_protocol::finding>& outcome) {
@@ -18,7 +18,7 @@ admin_answer<node_protocol::finding> expecting(admin_answer<Finding> answer) {
   };
 }
 
-// Ice does not mark the operations of its facets that only read, so the others are listed.
+// Ice does not mark which operations of its facets are read-only, so this lists the operations that modify the process.
 bool changes_process(const node_protocol::facet_call& call) {
   constexpr std::array operations{"setProperties", "shutdown",          "startService",
                                   "stopService",   "enableMetricsView", "disableMetricsView"};

@@ -15,7 +15,8 @@ admin_result<const catalog::deployed_server*> find_server(const published& at, c
                 id);
 }
 
-/// The name of the server's node. A server of an invalid application that an earlier version stored has none.
+/// The name of the server's node. Fails for a server of an invalid application, which an earlier version may have
+/// stored.
 admin_result<std::string> node_of(const published& at, const std::string& id) {
   const auto server = find_server(at, id);
   if (!server) return tl::unexpected{server.error()};

@@ -11,7 +11,7 @@ namespace muster::registry {
 /// The allocatable objects of all applications, with the state of their servers.
 [[nodiscard]] session::offer offer_of(const locator::view& at);
 
-/// True only if `offer_of` gives the same for both. It costs O(log n) for each difference between them.
+/// True only if `offer_of` gives the same result for both views. It costs O(log n) for each difference between them.
 [[nodiscard]] bool have_same_offer(const locator::view& left, const locator::view& right);
 
 /// The server, if it exists and has `activation="session"`; otherwise null.

@@ -157,7 +157,8 @@ void allocations::release_now(session::session_id holder, const Ice::Identity& i
   const auto frees_server = table_.handle_release(holder, id);
   if (!frees_server) return done(fail(frees_server.error()));
   const auto* server = *frees_server ? find_session_server(offered_->view.state, table_.server_of(id)) : nullptr;
-  // The new plan alone would stop the server, but this tells when. It must precede the start for the next owner.
+  // The new plan alone would stop the server, but only the reply to `stop_server` shows when it has stopped. The
+  // command must be sent before the start for the next owner.
   if (server != nullptr) {
     ports_.nodes.send(server->node, node_protocol::stop_server{server->id},
                       [done](const deployment::request_outcome&) { done({}); });

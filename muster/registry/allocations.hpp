@@ -34,12 +34,12 @@ class allocations {
 
   allocations(ports used, std::uint64_t seed) : ports_{used}, table_{seed}, last_number_{seed / 2} {}
 
-  /// Waits for a free object, without a bound if `timeout` is negative. A server with session activation has then
-  /// started, or failed to, before `done` runs. Any thread.
+  /// Waits for a free object, without a time limit if `timeout` is negative. If the object's server has session
+  /// activation, `done` runs after the server has started or has failed to start. Any thread may call it.
   void allocate(session::session_id asker, session::allocation_target target, duration timeout, allocated done);
-  /// If this frees a server with session activation, it has stopped before `done` runs. Any thread.
+  /// If this frees a server with session activation, `done` runs after the server has stopped. Any thread may call it.
   void release(session::session_id holder, Ice::Identity id, released done);
-  /// Fails all waiting requests, and ends all client sessions. Any thread; safe to repeat.
+  /// Fails all waiting requests, and ends all client sessions. Any thread may call it, also more than once.
   void stop();
 
   // The rest is for callers on the strand.
@@ -74,7 +74,8 @@ class allocations {
   std::shared_ptr<const published> offered_;  ///< the state that the table knows; null until a session allocates
   std::map<session::session_id, client> clients_;
   std::map<session::allocation_ticket, allocated> requests_;
-  /// Begins at random, so that a node can tell this master's allocations from those of the master before it.
+  /// The number of the last allocation. It starts at a random value, so that a node can distinguish this master's
+  /// allocations from those of the previous master.
   std::uint64_t last_number_;
 };
 

@@ -30,15 +30,15 @@ struct audit_record {
 /// Port: stores records. Called on the strand.
 using audit_sink = std::function<void(std::span<const audit_record>)>;
 
-/// Passes records to the sink in batches, because a write beside each commit would slow changes down. A record after a
-/// pause is written in its own turn. Owned by the strand.
+/// Passes records to the sink in batches, because a write beside each commit would slow changes down. The first record
+/// after an idle period is written without delay, in the same turn. Owned by the strand.
 class audit_trail {
  public:
   /// With an empty sink, nothing is recorded.
   audit_trail(const executor& strand, audit_sink sink) : strand_{strand}, sink_{std::move(sink)} {}
 
   void add(audit_record record);
-  /// Leaves out a request that was refused. Any thread may pass such an outcome.
+  /// Records nothing if the request was refused. With such an outcome, any thread may call it.
   void add(audit_record record, const result<replication::serial>& outcome);
 
   /// Flushes if the deadline has come.

@@ -21,7 +21,8 @@ class catalog_machine final : public replication::state_machine {
 
   void observe(observer on_published) { on_published_ = std::move(on_published); }
 
-  /// While this is on, the state after each change of a batch is kept, so no change can reuse memory in place.
+  /// While this is on, the state after each change of a batch is kept, so a change cannot modify the previous state in
+  /// place.
   void keep_steps(bool is_wanted) noexcept { keeps_steps_ = is_wanted; }
   /// For the observer: the kept states of the batch that is being published, the oldest first.
   [[nodiscard]] const std::vector<catalog::state>& steps() const noexcept { return steps_; }
@@ -52,7 +53,7 @@ class catalog_machine final : public replication::state_machine {
   catalog::loader loader_;
   catalog::state published_;
   catalog::state staged_;
-  std::vector<catalog::row> rows_;  // kept between calls for its memory
+  std::vector<catalog::row> rows_;  // a member, so that its capacity is reused
   observer on_published_;
   bool keeps_steps_{false};
   std::vector<catalog::state> steps_;

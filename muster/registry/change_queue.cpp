@@ -22,7 +22,7 @@ void change_queue::finish() {
 }
 
 void change_queue::start_next() {
-  // Without this, each change that is refused at once would start the next one deeper in the stack.
+  // Prevents recursion: a change that is refused immediately calls `finish`, which would start the next change.
   if (std::exchange(is_starting_, true)) return;
   while (!waiting_.empty() && (undecided_ == 0 || waiting_.front().of_change == kind::independent)) {
     auto start = std::move(waiting_.front().start);

@@ -10,8 +10,8 @@
 namespace muster::registry {
 
 /// Starts changes of applications in the order of their arrival. A change that is computed from the published state, or
-/// checked against it, waits until all earlier ones are decided. So it applies to exactly the applications that it saw.
-/// Other changes overlap, and may share a commit. Owned by the strand.
+/// checked against it, waits until all earlier changes are published or refused. So it applies to exactly the
+/// applications that it saw. Other changes overlap, and may share a commit. Owned by the strand.
 class change_queue {
  public:
   enum class kind : std::uint8_t { independent, reads_state };
@@ -20,7 +20,7 @@ class change_queue {
 
   /// Calls `start` now or later. `limit_exceeded` if too many changes wait.
   [[nodiscard]] result<void> push(kind of_change, task start);
-  /// Call it once for each started change, when that is published or refused. `start` itself may call it.
+  /// Call it once for each started change, when the change is published or refused. `start` itself may call it.
   void finish();
 
  private:

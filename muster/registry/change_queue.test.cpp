@@ -20,18 +20,18 @@ TEST(change_queue, holds_a_change_that_reads_the_state_until_earlier_ones_are_de
   }
 }
 
-TEST(change_queue, is_bounded_and_goes_on_after_changes_that_are_refused_at_once) {
+TEST(change_queue, is_bounded_and_continues_after_changes_that_are_refused_immediately) {
   change_queue queue;
   std::size_t refused = 0;
-  const auto refuse_at_once = [&] {
+  const auto refuse_immediately = [&] {
     ++refused;
     queue.finish();
   };
   ASSERT_TRUE(queue.push(change_queue::kind::independent, [] {}));
   for (std::size_t count = 0; count < change_queue::waiting_max; ++count) {
-    ASSERT_TRUE(queue.push(change_queue::kind::reads_state, refuse_at_once));
+    ASSERT_TRUE(queue.push(change_queue::kind::reads_state, refuse_immediately));
   }
-  EXPECT_FALSE(queue.push(change_queue::kind::reads_state, refuse_at_once));
+  EXPECT_FALSE(queue.push(change_queue::kind::reads_state, refuse_immediately));
   queue.finish();
   EXPECT_EQ(refused, change_queue::waiting_max);
 }

@@ -27,8 +27,8 @@ namespace muster::registry {
 /// The nodes of this replica: their sessions, their assignments, and requests to them. Any thread may call it.
 ///
 /// Each callback runs exactly once, within a bounded time, and must not block. It runs on the strand, after
-/// `published::nodes` shows all that the node reported before its answer. If the strand refuses the call, the callback
-/// runs in the caller's thread.
+/// `published::nodes` shows everything that the node reported before its answer. If the strand refuses the call, the
+/// callback runs in the caller's thread.
 class node_registry {
  public:
   using request_done = std::function<void(deployment::request_outcome)>;
@@ -42,15 +42,16 @@ class node_registry {
   node_registry& operator=(const node_registry&) = delete;
   ~node_registry();
 
-  /// Once, before the first message. The transport must live until the strand has stopped.
+  /// Call it once, before the first message. The transport must live until the strand has stopped.
   void attach(node_transport& transport) noexcept { transport_ = &transport; }
   /// `address` names the node's end of the link in logs and refusals. It matters only with a `hello`.
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message);
   /// An unknown link is ignored.
   void handle_closed(node_protocol::link_id link);
 
-  /// Sends a command to a node. A node without a session fails it at once, unless the node is awaited. A silent node
-  /// fails it within a few seconds. A responsive node gets the server's timeouts to start or stop it.
+  /// Sends a command to a node. The command fails immediately if the node has no session and is not awaited. It fails
+  /// within a few seconds if the node is silent. A responsive node may take as long as the server's timeouts to start
+  /// or stop a server.
   void send(std::string node, node_protocol::command command, request_done done);
 
   /// Gives a server to a session, or takes it back. Its node gets the new plan before any later command.
@@ -59,14 +60,14 @@ class node_registry {
   /// Waits until the nodes that a change concerns have carried it out. `change` is the serial from `service::propose`.
   void await_applied(replication::serial change, rollout_done done);
 
-  /// Activates these adapters, unless that is under way. Failures are logged.
+  /// Activates these adapters, unless their activation is already in progress. Failures are logged.
   void activate(std::vector<std::string> adapters);
   /// Activates adapters for the locate request for `id`, and waits until one is active or none is left to try. It fails
   /// only with `failure_origin::replica`.
   void await_active(std::string id, locator::demand demand, request_done done);
 
   // The service calls these on the strand.
-  /// Takes note of the replica's state, and performs the effects of this turn's calls.
+  /// Passes the replica's state to the tracker, and performs the effects of this turn's calls.
   void turn(const std::shared_ptr<const published>& state, const replication::history& history);
   [[nodiscard]] instant next_deadline() const noexcept;
   /// While this is on, the messages of one turn each get their own picture, so that observers miss no state.

@@ -13,7 +13,7 @@ class node_transport {
   node_transport& operator=(const node_transport&) = delete;
   virtual ~node_transport() = default;
 
-  /// Sends a message of any size. If that fails, or if too much waits for the node, the link closes.
+  /// Sends a message of any size. If that fails, or if too much data is queued for the node, the link closes.
   virtual void send(node_protocol::link_id link, const node_protocol::to_node& message) = 0;
   /// Closes the link after the messages that were sent before.
   virtual void close(node_protocol::link_id link) = 0;

@@ -33,7 +33,8 @@ class observer_registry {
 
   observer_registry(std::size_t queue_max, ports used);
 
-  /// Replaces all observers of a session. Each gets a first picture. `not_found` if the session has ended.
+  /// Replaces all observers of a session. Each observer first gets the complete present state. `not_found` if the
+  /// session has ended.
   void set(requester session, links observers, done answer);
   /// Removes all observers of a session.
   void remove(session::session_id session);

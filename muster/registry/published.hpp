@@ -24,7 +24,7 @@ struct replica_list {
   }
 };
 
-/// All that a reader may see, at one instant. It is immutable: each commit and each change of the role or of the
+/// Everything that a reader may see, at one instant. It is immutable: each commit and each change of the role or of the
 /// replicas makes a new one. A reader holds its pointer for as long as it reads.
 struct published {
   locator::view view;
@@ -38,8 +38,8 @@ struct published {
   bool takes_changes{false};
   /// The master that this slave follows, or this master itself. Empty if there is none.
   std::string master_name;
-  /// The same, or else the last known master, also from before a restart. Errors name it, so that a caller knows where
-  /// to send changes. Empty on a replica that has never known a master.
+  /// Equal to `master_name` if that is set. Otherwise the last known master, which is remembered across restarts.
+  /// Errors name it, so that a caller knows where to send changes. Empty on a replica that has never known a master.
   std::string last_master_name;
   replication::phase phase{replication::phase::asking};
   replication::term term;

@@ -31,7 +31,7 @@ class publisher {
   }
 
   void republish();
-  /// The replication core changes its trouble without an event, so each turn has to look.
+  /// The replication core changes its `trouble` text without an event, so each turn must check it.
   void republish_if_trouble_changed();
   /// Publishes a new list of the active replicas.
   void adopt(std::shared_ptr<const replication::roster> replicas);
@@ -41,7 +41,7 @@ class publisher {
   void set_nodes(const deployment::picture& nodes);
 
  private:
-  /// Nothing if this replica has never met a master.
+  /// Returns nothing if this replica has never met a master.
   [[nodiscard]] std::optional<replica_endpoints> endpoints_of_last_master() const;
 
   std::string instance_name_;

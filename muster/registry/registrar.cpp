@@ -9,7 +9,7 @@
 namespace muster::registry {
 namespace {
 
-// As in Ice 3.7, a server whose node is unreachable is told that its adapter or id is `unknown`.
+// As in Ice 3.7, a server whose node is unreachable gets the failure `unknown`, as if its adapter or id did not exist.
 node_registry::request_done to_request_done(registration_done done, registration_failure unknown) {
   return [done = std::move(done), unknown](const deployment::request_outcome& outcome) {
     if (outcome) {

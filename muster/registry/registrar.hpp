@@ -44,10 +44,11 @@ class registrar {
   void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
 
  private:
-  /// Whether a slave may forward this registration. Its own DynamicRegistration must allow it, like the master's.
+  /// Whether a slave may forward this registration. DynamicRegistration must allow it on the slave as well as on the
+  /// master.
   [[nodiscard]] registration_outcome may_forward(const adapter_registration& registration) const;
   [[nodiscard]] static registration_outcome may_forward(const process_registration& /*registration*/) { return {}; }
-  /// Returns false, and leaves `done` alone, if no application describes the adapter or server.
+  /// Returns false, and does not use `done`, if no application describes the adapter or server.
   [[nodiscard]] bool pass_to_node(const adapter_registration& registration, registration_done& done);
   [[nodiscard]] bool pass_to_node(const process_registration& registration, registration_done& done);
   void register_here(adapter_registration registration, registration_done done);

@@ -54,7 +54,7 @@ using registration_done = std::function<void(registration_outcome)>;
 [[nodiscard]] registration_outcome may_register(const catalog::state& state, const adapter_registration& registration,
                                                 bool dynamic_registration);
 
-/// The last of these rules alone: whether the adapter is known or may become known.
+/// Checks only the last of these rules: whether the adapter is known or may become known.
 [[nodiscard]] registration_outcome may_be_known(const catalog::state& state, const std::string& adapter_id,
                                                 bool dynamic_registration);
 

@@ -27,7 +27,7 @@ state with_adapter(std::string id, std::string group = {}) {
   return made;
 }
 
-TEST(registration, a_new_adapter_is_welcome_while_dynamic_registration_is_on) {
+TEST(registration, a_new_adapter_is_accepted_while_dynamic_registration_is_on) {
   EXPECT_TRUE(may_register(state{}, of("hello"), true));
 }
 
@@ -38,13 +38,13 @@ TEST(registration, a_new_adapter_is_unknown_while_dynamic_registration_is_off_an
   EXPECT_NE(outcome.error().reason.find("IceGrid.Registry.DynamicRegistration"), std::string::npos);
 }
 
-TEST(registration, an_adapter_of_before_is_unknown_when_dynamic_registration_is_switched_off) {
+TEST(registration, a_registered_adapter_is_unknown_once_dynamic_registration_is_switched_off) {
   const auto outcome = may_register(with_adapter("hello"), of("hello"), false);
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().failure, registration_failure::adapter_unknown);
 }
 
-TEST(registration, an_adapter_can_be_taken_back_when_the_id_of_its_group_has_become_an_adapters) {
+TEST(registration, an_adapter_can_deregister_after_its_group_id_has_become_an_adapter_id) {
   const state now = with_adapter("group");
   EXPECT_FALSE(may_register(now, of("member", "group"), true));
   EXPECT_TRUE(may_register(now, {"member", "group", {}}, true));
@@ -56,7 +56,7 @@ TEST(registration, an_empty_id_is_refused) {
   EXPECT_EQ(outcome.error().failure, registration_failure::adapter_unknown);
 }
 
-TEST(registration, the_id_of_a_replica_group_is_no_adapter_and_the_reverse) {
+TEST(registration, an_adapter_and_a_replica_group_cannot_share_an_id) {
   const auto as_group = may_register(with_adapter("member", "group"), of("group"), true);
   ASSERT_FALSE(as_group);
   EXPECT_EQ(as_group.error().failure, registration_failure::adapter_unknown);

@@ -25,7 +25,7 @@ class replica_figures {
   void count_event(const replication::event& reported);
 
   void measure_catalog(const catalog::state& state);
-  /// The figures of the log and of the slaves are renewed only at intervals, and after each event.
+  /// The figures of the log and of the slaves are updated only at intervals, and after each event.
   void measure_replica(const replication::replica& replica, activity current, instant now);
 
  private:

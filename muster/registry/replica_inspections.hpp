@@ -11,7 +11,7 @@ namespace muster::registry {
 
 class replication_driver;
 
-/// Takes an inspection to the replica that it is for. Only a master reaches other replicas, and a slave answers only
+/// Routes an inspection to its target replica. Only a master reaches other replicas, and a slave answers only
 /// its master. Any thread may call it.
 ///
 /// `outcome_unknown` means that the replica was not reached. Other errors are the replica's answer.
@@ -23,7 +23,7 @@ class replica_inspections {
   replica_inspections(std::string own_name, executor& strand, replication_driver& driver, transport& peers)
       : own_name_{std::move(own_name)}, strand_{strand}, driver_{driver}, peers_{peers} {}
 
-  /// Once, before the first inspection of this replica.
+  /// Call it once, before the first inspection of this replica.
   void attach(inspector own) { own_ = std::move(own); }
 
   void inspect(const std::string& replica, node_protocol::inspection wanted,

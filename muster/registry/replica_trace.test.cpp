@@ -37,11 +37,11 @@ TEST(replica_trace, shows_no_changes) {
   EXPECT_FALSE(is_shown(replication::snapshot_chunk{}, 9));
 }
 
-TEST(replica_trace, says_who_refuses_and_why) {
-  replication::refused no;
-  no.from.name = "Master";
-  no.reason = replication::refusal::other_database;
-  const auto line = trace_of(no, traffic::received, replication::peer_id{7}, 2);
+TEST(replica_trace, names_the_refusing_replica_and_the_reason) {
+  replication::refused denial;
+  denial.from.name = "Master";
+  denial.reason = replication::refusal::other_database;
+  const auto line = trace_of(denial, traffic::received, replication::peer_id{7}, 2);
   ASSERT_TRUE(line);
   EXPECT_EQ(line->name, "replica_message_received");
   std::map<std::string_view, std::string> said;

@@ -114,7 +114,7 @@ void replication_driver::propose(const catalog::change& change, change_done done
   const auto now = strand_.now();
   const auto ticket = enlist({.done = std::move(done), .since = now});
   if (is_needless(change)) {
-    // The answer rests on the published state, which some slave may not have yet: it waits for the slaves.
+    // The answer depends on the published state, which some slave may not have yet. So the answer waits for the slaves.
     replica_->handle_barrier(ticket, now);
   } else {
     replica_->handle_proposal(ticket, catalog::encode(change), now);

@@ -32,7 +32,7 @@ class replication_driver {
     replica_figures& figures;
   };
 
-  /// Each is called before any caller learns the outcome of a change of the same step.
+  /// Each observer is called before any caller learns the outcome of a change of the same step.
   struct observers {
     catalog_machine::observer on_state;
     std::function<void(std::shared_ptr<const replication::roster>)> on_roster;
@@ -65,7 +65,7 @@ class replication_driver {
   void tick(instant now);
   /// Performs effects until the core has no more.
   void perform_effects();
-  /// Answers the waiting callers and drops all other effects. For a core that has stopped.
+  /// Answers the waiting callers and drops all other effects. Use it after the core has stopped.
   void answer_only();
 
  private:

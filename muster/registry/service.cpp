@@ -8,7 +8,7 @@
 namespace muster::registry {
 namespace {
 
-/// The endpoints of a replica for clients or, before it serves any, those for other replicas.
+/// Returns a replica's client endpoints, or its internal endpoints if it has no client endpoints yet.
 std::string describe_place(byte_view encoded) {
   const auto endpoints = decode_replica_endpoints(encoded);
   if (!endpoints) return {};

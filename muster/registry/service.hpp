@@ -26,7 +26,7 @@ class allocations;
 
 struct service_options {
   std::string instance_name;
-  replica_endpoints own;  ///< this replica's, as known at the start; `set_endpoints` replaces them
+  replica_endpoints own;  ///< this replica's endpoints at the start; `set_endpoints` replaces them
   bool dynamic_registration{false};
   replication::options replication;  ///< its `endpoints` are filled in from `own`
   session::session_options sessions;

@@ -39,7 +39,7 @@ void session_registry::keep_alive(session::session_id id, done answer) {
   auto shared = std::make_shared<done>(std::move(answer));
   auto posted = strand_.try_post([this, id, shared] {
     const auto now = strand_.now();
-    tick(now);  // A session that survives its timeouts must not count as overdue.
+    tick(now);  // Restarts the timers of overdue sessions that have a `silent` callback.
     (*shared)(table_.keep_alive(id, now));
   });
   if (!posted) (*shared)(std::move(posted));

@@ -32,7 +32,7 @@ class session_registry {
     std::string user;
     duration timeout{};  ///< zero: the session lives as long as its connection
     std::function<void()> ended;
-    /// If set, a timeout does not end the session: this is called, and the time starts again.
+    /// If set, a timeout does not end the session. Instead this function is called, and the timeout starts again.
     std::function<void()> silent{};
   };
 
@@ -53,7 +53,7 @@ class session_registry {
   /// The same check, for a caller on the strand.
   [[nodiscard]] session::update_lock::outcome check_lock(session::session_id id) const { return lock_.check(id); }
 
-  /// For state that lives and ends with a session.
+  /// The strand, for callers that keep their own state for each session.
   [[nodiscard]] executor& strand() const noexcept { return strand_; }
 
   // The service calls these on the strand.

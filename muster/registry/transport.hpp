@@ -19,7 +19,7 @@ class transport {
   /// Sends the message, or drops it if it cannot be sent. Calls `service::handle_peer_gone` when a peer is gone.
   virtual void send(replication::outgoing message) = 0;
 
-  /// Asks every reachable replica the question, in parallel and within a time limit. Then it calls
+  /// Sends the request to every reachable replica, in parallel and within a time limit. Then it calls
   /// `service::handle_discovery_complete`.
   virtual void discover(replication::discover request) = 0;
 

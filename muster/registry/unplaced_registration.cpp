@@ -53,7 +53,7 @@ registration_done or_search(node_protocol::command registration, const publisher
 
 registration_done or_ask_nodes(const adapter_registration& registration, const publisher& states, node_registry& nodes,
                                registration_done done) {
-  // A removal may come from a former process, and must not reach its successor.
+  // A deregistration may come from an earlier process, and must not remove the endpoints of the present one.
   if (registration.proxy.is_null()) return done;
   return or_search(node_protocol::register_adapter{"", registration.adapter_id, registration.proxy}, states, nodes,
                    std::move(done));
