@@ -19,7 +19,8 @@ std::string_view flaw_of(const node_protocol::server_status& status, const inten
   if (found == host.processes().end()) {
     if (status.state != server_state::inactive) return "has no process, but is not inactive";
     if (status.is_enabled && wanted.activation == "always") return "does not run, although it always should";
-    // A manual or disabled server may be run by hand, so the node takes a very late registration for a new one.
+    // A manual or disabled server may be run by hand, so the node treats a very late registration as that of a new
+    // process.
     return status.is_enabled && status.starts_on_demand && !status.adapters.empty() ? "has dead endpoints" : "";
   }
   const auto& process = found->second;

@@ -4,7 +4,7 @@
 
 namespace muster::sim::nodes {
 
-/// Checks the promises that hold once a grid is quiet, and names the first that does not:
+/// Checks the properties that must hold once faults and calls have ended. The error names the first violation.
 /// - Each node has exactly the servers that the administrator wants there, with their present files.
 /// - Each process belongs to an active server, and has its present program and properties.
 /// - Each enabled `always` server runs, and a server is enabled exactly if its directory says so.

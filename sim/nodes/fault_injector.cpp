@@ -9,7 +9,7 @@ void restart_later(grid& all, replica& ended) {
   all.clock().after(fault_length(all.place.random, std::chrono::seconds{6}), [&ended] { ended.start(); });
 }
 
-// The operator is careful: the old master is down, and the new one has every change.
+// Simulates a safe promotion: the old master is down, and the new master has every change.
 void promote(grid& all, node_index successor) {
   for (const auto index : {all.committed.master(), successor}) {
     all.replicas[index].kill();
@@ -60,12 +60,12 @@ void cause(grid& all, fault kind) {
 
 }  // namespace
 
-void keep_troubling(grid& all) {
+void keep_injecting_faults(grid& all) {
   all.clock().after(until_next_fault(all.place.random, all.place.settings.fault_interval), [&all] {
     const auto& faults = all.place.settings.faults;
     if (all.place.is_fault_free || faults.empty()) return;
     cause(all, faults[all.place.random.below(faults.size())]);
-    keep_troubling(all);
+    keep_injecting_faults(all);
   });
 }
 

@@ -4,7 +4,7 @@
 
 namespace muster::sim::nodes {
 
-/// Causes the scenario's faults at random, until the fault phase ends. Each fault ends by itself.
-void keep_troubling(grid& all);
+/// Causes the scenario's faults at random, until the fault phase ends. Each fault lasts for a limited time.
+void keep_injecting_faults(grid& all);
 
 }  // namespace muster::sim::nodes

@@ -15,7 +15,7 @@ struct grid {
   }
 
   [[nodiscard]] scheduler& clock() noexcept { return place.clock; }
-  /// False once a promise is broken.
+  /// Runs the next event. Returns false once a check has failed.
   [[nodiscard]] bool step() { return place.violation.empty() && place.clock.run_one(); }
 
   site& place;

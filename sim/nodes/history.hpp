@@ -15,7 +15,7 @@ namespace muster::sim::nodes {
 struct intent {
   std::string node;
   std::string activation;
-  /// New each time the id is deployed, and larger than before. The node sees it as the server's first option.
+  /// Increases each time a server with this id is added. The node sees it as the server's first option.
   std::uint64_t generation{0};
   std::string executable;  ///< a change restarts the server
   std::string setting;     ///< the value of the property `setting_name`; a change is delivered to the running server
@@ -24,7 +24,7 @@ struct intent {
 inline constexpr const char* group_id = "group";
 inline constexpr const char* setting_name = "Setting";
 
-/// The committed states of the catalog, by serial. It stands for replication, which has a world of its own.
+/// The committed states of the catalog, by serial. It replaces replication, which has its own simulation.
 class history {
  public:
   explicit history(site& place);

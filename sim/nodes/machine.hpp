@@ -25,7 +25,7 @@ class machine {
 
   struct directory {
     grid_node::shared_plan installed;
-    std::uint64_t generation{0};  ///< the latest one that has used it
+    std::uint64_t generation{0};  ///< the latest `intent::generation` that has used the directory
     bool is_enabled{true};
   };
 

@@ -19,7 +19,7 @@ class stream {
       : site_{place}, cuts_{cuts}, from_{from}, to_{to} {}
 
   void send(Message message) { push(std::move(message)); }
-  /// The receiver learns of it after the messages that were sent before.
+  /// The receiver sees the close after the messages that were sent before.
   void close() {
     push(std::nullopt);
     is_closed_ = true;

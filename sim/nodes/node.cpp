@@ -13,7 +13,7 @@ node::node(site& place, const history& committed, replica_list& replicas, networ
       machine_{place, committed, replicas, number, [this](const auto& ended) { handle_ended(ended); }},
       timer_{place.clock, [this] { turn(); }} {}
 
-// --- Its life ---
+// --- Start and stop ---
 
 void node::start() {
   site_.note(machine_.name(), "** starts");

@@ -16,10 +16,10 @@ class node {
   node(site& place, const history& committed, replica_list& replicas, network& wires, std::size_t number);
 
   void start();
-  /// In good order. A service manager starts the node again after each end.
+  /// Stops the node cleanly. However the node ends, a simulated service manager starts it again.
   void stop();
   void kill();
-  /// Its servers end too, and its connections fall silent without closing.
+  /// Kills the node and its servers. Its connections become silent, but do not close.
   void lose_power();
 
   /// Null while the node does not run.
@@ -43,7 +43,7 @@ class node {
   void handle_ended(const grid_node::process_ended& ended);
   /// Runs an input of the core at that time, unless this process has ended by then.
   void input_at(instant when, task input);
-  /// The same after a delay of the host, and after the earlier inputs of this queue.
+  /// Like `input_at`, but runs the input after a random host delay, and after the earlier inputs of this queue.
   void input_in_order(instant& queue, task input);
 
   site& site_;

@@ -18,7 +18,8 @@ class observer {
   void handle_picture(const deployment::picture& nodes);
 
  private:
-  /// A value for each node, server and adapter, by the node and a name. Default values have no entry.
+  /// The observed value of each node, server and adapter. The key is the node's name and the item's name. Default
+  /// values have no entry.
   using facts = std::map<std::pair<std::string, std::string>, std::string>;
 
   [[nodiscard]] static facts facts_of(const deployment::picture& nodes);

@@ -6,7 +6,7 @@
 namespace muster::sim::nodes {
 namespace {
 
-// Above the longest time limit of the tracker: that of a start of a server that its node has not reported.
+// This exceeds the tracker's longest time limit, which applies to starting a server that its node has not reported.
 constexpr duration answer_bound = std::chrono::seconds{90};
 
 catalog::encoded_proxy proxy_of(const locator::located& answer) {
@@ -23,7 +23,7 @@ replica::replica(site& place, const history& committed, node_index index)
       address_{proxy_at(static_cast<std::int32_t>(index))},
       timer_{place.clock, [this] { turn(); }} {}
 
-// --- Its life ---
+// --- Start and stop ---
 
 void replica::start() {
   if (runs()) return;

@@ -15,7 +15,7 @@
 namespace muster::sim::nodes {
 
 /// A replica's process: a real tracker and resolver, on a copy of the history that may lag. It checks that each call
-/// gets one answer within its bound.
+/// gets one answer within the time limit.
 class replica {
  public:
   using call_done = std::function<void(bool has_succeeded)>;
@@ -31,7 +31,7 @@ class replica {
   void catch_up(std::uint64_t serial);
   void accept(connection& opened);
 
-  // The replica must run.
+  // Call the following three only while the replica runs.
   /// Sends the command to the node that this replica's catalog names for the server.
   void request(const std::string& server, node_protocol::command command, const call_done& done);
   void locate(const std::string& id, const locate_done& done);
@@ -73,7 +73,7 @@ class replica {
 
 using replica_list = std::deque<replica>;
 
-/// Null if none runs.
+/// Returns a random running replica, or null if none runs.
 [[nodiscard]] replica* any_running(replica_list& replicas, prng& random);
 
 }  // namespace muster::sim::nodes

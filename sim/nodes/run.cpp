@@ -67,7 +67,7 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
 
   grid all{place};
   keep_calling(all);
-  keep_troubling(all);
+  keep_injecting_faults(all);
   run_for(all, settings.fault_phase);
   if (place.violation.empty()) end_faults(all);
   if (place.violation.empty()) locate_all(all);

@@ -22,7 +22,7 @@ TEST(simulated_nodes, give_the_same_trace_for_the_same_seed_and_get_work_done) {
   EXPECT_GT(succeeded, 100U);
 }
 
-TEST(simulated_nodes, show_each_sabotage_as_the_promise_that_it_breaks) {
+TEST(simulated_nodes, report_the_expected_violation_for_each_sabotage) {
   EXPECT_TRUE(is_found(sabotage::loses_reports, "wrong picture"));
   EXPECT_TRUE(is_found(sabotage::loses_plans, "outdated"));
   EXPECT_TRUE(is_found(sabotage::removes_dropped, "no administrator has removed"));

@@ -17,7 +17,7 @@ enum class sabotage : std::uint8_t {
   loses_reports,        ///< a replica misses some reports
   loses_plans,          ///< a node misses the plans of partial assignments
   removes_dropped,      ///< a master tells a node to delete the data of a moved server
-  overlooks_leftovers,  ///< a restarted node is not told of its predecessor's processes
+  overlooks_leftovers,  ///< a restarted node does not find the server processes that are left over
   loses_notifications,  ///< an observer misses some calls
   loses_answers,        ///< a replica leaves some callers without an answer
 };
@@ -37,7 +37,7 @@ enum class fault : std::uint8_t {
   server_crash
 };
 
-/// The choices of a seed.
+/// The parameters of one run, drawn from its seed.
 struct scenario {
   std::size_t replicas{};
   std::size_t nodes{};

@@ -19,7 +19,7 @@ struct site {
   trace& log;
   scheduler clock{};
   bool is_fault_free{false};  ///< the faults are over, and nothing is slow
-  std::string violation{};    ///< the first broken promise
+  std::string violation{};    ///< describes the first check that failed
 
   /// A random time up to `longest`.
   [[nodiscard]] duration delay(duration longest);
