@@ -156,7 +156,7 @@ class TakeOverTest(NodeTest):
         stock.admin().addApplication(application(node1=[SERVER, BOX]))
         return old
 
-    def test_the_servers_of_a_running_stock_node_do_not_get_a_second_node(self) -> None:
+    def test_a_node_refuses_the_directory_of_a_stock_node_that_runs_servers(self) -> None:
         old = self.start_stock_node()
         old.grid.admin().startServer("a")
         self.start_grid()  # A node with another directory may run beside it.
