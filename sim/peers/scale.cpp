@@ -259,7 +259,7 @@ scale_report run_scale(const scale_options& settings) {
     for (node_index i = 0; i < lost; ++i) simulated.lose(nodes - 1 - i * 10);
   };
   then("a tenth is lost", lose_a_tenth, &totals::lost, lost * (nodes - lost));
-  out.events = all.clock().events_run();
+  out.events = simulated.clock().events_run();
   return out;
 }
 

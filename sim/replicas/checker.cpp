@@ -248,7 +248,7 @@ void checker::on_completion(node_index at, ticket id, const result<serial>& outc
   }
 }
 
-bool checker::found_it_there(node_index at, const call& asked, serial number) const {
+bool checker::had_no_effect(node_index at, const call& asked, serial number) const {
   const auto change = catalog::decode(asked.change);
   if (!change) return false;
   const auto* known = ledger_.find(ledger::at(nodes_[at]->replica()->history(), number.value()));
