@@ -1,10 +1,7 @@
-# Tests with real processes. The *.cpp files in this folder form one test program. Each clients/<name>.cpp becomes a
-# program bin/<name>_client, which is built with the *stock* headers and libraries, like a user's client.
-file(GLOB sources CONFIGURE_DEPENDS *.cpp)
-file(GLOB tests CONFIGURE_DEPENDS *.test.cpp)
+# Tests with real processes. Each clients/<name>.cpp is a program bin/<name>_client. It is built with the stock headers
+# and libraries, like a user's client.
 file(GLOB clients CONFIGURE_DEPENDS clients/*.cpp)
 
-set(client_targets)
 foreach(file IN LISTS clients)
   get_filename_component(name ${file} NAME_WE)
   add_executable(${name}_client ${file})
@@ -12,7 +9,6 @@ foreach(file IN LISTS clients)
   find_library(STOCK_GLACIER2_LIBRARY Glacier2++11 REQUIRED)
   target_link_libraries(${name}_client PRIVATE
       muster_warnings muster_ice_runtime ${STOCK_ICEGRID_LIBRARY} ${STOCK_GLACIER2_LIBRARY})
-  list(APPEND client_targets ${name}_client)
 endforeach()
 
 # The server and the IceBox service that nodes run. They are built without sanitizers, because tests start the server a
@@ -36,16 +32,6 @@ add_executable(test_member ${member_sources})
 muster_compile_together(test_member)
 target_link_libraries(test_member PRIVATE muster_warnings muster_runtime)
 target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
-
-if(tests AND TARGET muster)
-  muster_test(integration_test LABEL integration SOURCES ${sources} LIBRARIES muster_slice muster_base fmt::fmt
-              PROPERTIES TIMEOUT 300)
-  target_compile_definitions(integration_test PRIVATE
-      MUSTER_BINARY="$<TARGET_FILE:muster>"
-      MUSTER_CLIENTS_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}"
-      MUSTER_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-  add_dependencies(integration_test muster ${client_targets})
-endif()
 
 # Each test_*.py is one test, which starts real processes. The scripts use the stock Python run time of Ice, which
 # belongs to Debian's own interpreter. MUSTER_CLIENTS is the folder of the programs from clients/ and servers/.
