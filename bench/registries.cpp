@@ -108,7 +108,6 @@ std::uint64_t registry::database_bytes() const {
 
 void registry::wait_for_identity(const Ice::Identity& id, std::string_view text) {
   const Ice::CommunicatorHolder client{make_client()};
-  client->getProperties();
   const auto locator =
       Ice::uncheckedCast<Ice::LocatorPrx>(client->stringToProxy(locator_text())->ice_invocationTimeout(10'000));
   const auto deadline = clock::now() + startup_timeout;

@@ -22,10 +22,10 @@ std::vector<double> p50_and_p99(const std::vector<double>& samples) {
 
 // The time from registering on node a until the subscriber on node b has the listing. Each registration is withdrawn
 // before the next one.
-std::vector<double> one_change_at_a_time(receptionist_context& env, side contender) {
+std::vector<double> one_change_at_a_time(receptionist_context& env, side contender, std::size_t subscriber_node) {
   peer_group nodes{env, contender};
   auto& a = nodes[0];
-  auto& b = nodes[1];
+  auto& b = nodes[subscriber_node];
   b.ask("follow one-change-key-0");
   std::vector<double> samples;
   const int count = static_cast<int>(env.scaled(1'000));
@@ -70,12 +70,21 @@ void measure_one_change(receptionist_context& env) {
   // The bare transport is measured in turn with pg and Muster, as a baseline.
   interleaved(env.pairs, env.sides.size() + 1, [&](std::size_t n) {
     const bool is_raw = n == env.sides.size();
-    const auto samples = is_raw ? raw_one_way(env) : one_change_at_a_time(env, env.sides[n]);
+    const auto samples = is_raw ? raw_one_way(env) : one_change_at_a_time(env, env.sides[n], 1);
     for (std::size_t i = 0; i < rows.size(); ++i) {
       (is_raw ? rows[i].constant : column_of(rows[i], env.sides[n])).push_back(samples[i]);
     }
   });
   for (auto& line : rows) env.rows.push_back(std::move(line));
+
+  // pg always sends to the second node before the third. Muster's order is random.
+  std::vector<row> at_third;
+  for (const auto* part : {"p50", "p99"}) {
+    at_third.push_back({.measurement = "one-change",
+                        .label = fmt::format("the same, with the subscriber on the third node, {}", part),
+                        .unit = "µs"});
+  }
+  measure_in_turns(env, at_third, [&](side contender) { return one_change_at_a_time(env, contender, 2); });
 }
 
 void measure_first_message(receptionist_context& env) {
