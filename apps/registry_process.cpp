@@ -165,7 +165,7 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   if (auto opened = open_data(); !opened) return opened;
 
   strand_ = std::make_unique<os::strand>(os::strand::options{.name = "replica"});
-  shell_ = std::make_unique<os::strand>(os::strand::options{.name = "shell"});
+  background_ = std::make_unique<os::strand>(os::strand::options{.name = "background"});
   peers_ = ice::replica_transport::make(communicator_,
                                         {.instance_name = settings_.instance_name,
                                          .replica_name = settings_.replica_name,
@@ -176,12 +176,13 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                          .requires_certificate_name = settings_.require_replica_certificate_name},
                                         log_);
 
-  auto host = ice::registry_host::make(communicator_, options, {.shell = *shell_, .log = log_, .metrics = metrics_},
-                                       {.add_servants = {[passwords](const ice::open_adapters& open) {
-                                          return ice::add_administration(open, passwords, read_default_templates);
-                                        }},
-                                        .on_ready = std::move(on_ready),
-                                        .on_end = [this](std::string reason) { life_.end(std::move(reason)); }});
+  auto host =
+      ice::registry_host::make(communicator_, options, {.background = *background_, .log = log_, .metrics = metrics_},
+                               {.add_servants = {[passwords](const ice::open_adapters& open) {
+                                  return ice::add_administration(open, passwords, read_default_templates);
+                                }},
+                                .on_ready = std::move(on_ready),
+                                .on_end = [this](std::string reason) { life_.end(std::move(reason)); }});
   if (!host) return fail(std::move(host).error());
   host_ = std::move(*host);
   host_->internal_adapter()->add(peers_->servant(), peers_->identity());
@@ -194,7 +195,8 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                           .sessions = {.sessions_max_per_kind = settings_.sessions.sessions_max},
                                           .nodes = {.logs_nodes = settings_.trace.node > 0,
                                                     .logs_servers = settings_.trace.server > 0,
-                                                    .session_timeout = settings_.sessions.node_session_timeout},
+                                                    .session_timeout = settings_.sessions.node_session_timeout,
+                                                    .replication_timeout = settings_.replication.acknowledge_timeout},
                                           .replica_trace = settings_.trace.replica,
                                           .observer_queue_max = settings_.sessions.observer_queue_max},
                                          {.strand = *strand_,
@@ -279,7 +281,7 @@ registry_process::~registry_process() {
   }
   // Ice's callbacks use the service and the strands until the communicator is destroyed.
   if (peers_) peers_->close();
-  if (shell_) shell_->stop();
+  if (background_) background_->stop();
   inspector_.close();  // destroys the communicator
   if (strand_) strand_->stop();
   service_.reset();

@@ -70,7 +70,7 @@ class registry_process final : public daemon_process {
   std::unique_ptr<os::crypt_password_worker> client_passwords_;
   std::unique_ptr<os::crypt_password_worker> admin_passwords_;
   std::unique_ptr<os::strand> strand_;
-  std::unique_ptr<os::strand> shell_;
+  std::unique_ptr<os::strand> background_;
   Ice::CommunicatorPtr communicator_;
   std::shared_ptr<ice::replica_transport> peers_;
   std::unique_ptr<ice::registry_host> host_;

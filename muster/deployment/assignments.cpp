@@ -12,12 +12,6 @@ namespace {
 // Beyond this limit the oldest entries are dropped. That is safe, because a later confirmation covers them.
 constexpr std::size_t unconfirmed_max = 1024;
 
-bool installs_servers(const by_name<std::vector<server_change>>& changes) {
-  return std::ranges::any_of(changes, [](const auto& of_node) {
-    return std::ranges::any_of(of_node.second, [](const server_change& change) { return change.after != nullptr; });
-  });
-}
-
 }  // namespace
 
 void assignments::subscribe(const std::string& node) {
@@ -40,7 +34,6 @@ void assignments::unsubscribe(const std::string& node) {
 void assignments::note_removals(const by_name<std::vector<server_change>>& changes) {
   const auto& state = shared_.replica.contents;
   const auto serial = shared_.replica.status.at.serial;
-  const bool may_fail = installs_servers(changes);
   for (auto& [node, pending] : removals_) {
     std::erase_if(pending, [&](const auto& removal) { return is_deployed(removal.content, state); });
   }
@@ -56,7 +49,7 @@ void assignments::note_removals(const by_name<std::vector<server_change>>& chang
       } else if (unsent.contains(before->id)) {
         if (after == nullptr) unsent.erase(before->id);
       } else if (has_room && pending.size() < shared_.settings.servers_max) {
-        for (auto& removal : removals_of(*before, state)) pending.push_back({std::move(removal), serial, may_fail});
+        for (auto& removal : removals_of(*before, state)) pending.push_back({std::move(removal), serial});
       }
     }
     if (pending.empty()) removals_.erase(node);
@@ -99,6 +92,10 @@ bool assignments::has_removals(const std::string& node, std::uint64_t serial) co
   const auto pending = removals_.find(node);
   return pending != removals_.end() &&
          std::ranges::any_of(pending->second, [&](const pending_removal& removal) { return removal.serial == serial; });
+}
+
+bool assignments::has_removals(std::uint64_t serial) const {
+  return std::ranges::any_of(removals_, [&](const auto& of_node) { return has_removals(of_node.first, serial); });
 }
 
 bool assignments::handle_changes(const std::string& node, const std::vector<server_change>& changes) {

@@ -23,9 +23,9 @@ struct confirmation {
 ///
 /// A server that moves is withheld from its new node while it is among `picture::leaving_servers`.
 ///
-/// A removal makes a node delete data. If its change also installs servers, the removal is held until
-/// `release_removals` or `cancel_removals`, so a failed update deletes nothing. Removals stay in memory until their
-/// node confirms them, so a node that was away gets them unless the master has restarted.
+/// A removal makes a node delete data. It is held until `release_removals` or `cancel_removals`, so that a failed
+/// update deletes nothing. Removals stay in memory until their node confirms them, so a node that was away gets them
+/// unless the master has restarted.
 class assignments {
  public:
   assignments(shared_state& shared, node_sessions& sessions, const picture_builder& pictures)
@@ -55,6 +55,8 @@ class assignments {
   [[nodiscard]] bool is_subscribed(const std::string& node) const { return subscribers_.contains(node); }
   /// True until the node has confirmed the removals of the change with this serial.
   [[nodiscard]] bool has_removals(const std::string& node, std::uint64_t serial) const;
+  /// The same for all nodes together.
+  [[nodiscard]] bool has_removals(std::uint64_t serial) const;
 
  private:
   struct draft {
@@ -70,7 +72,7 @@ class assignments {
   struct pending_removal {
     node_protocol::removal content;
     std::uint64_t serial{0};  ///< of its change
-    bool is_held{false};
+    bool is_held{true};
     std::uint64_t sent_in{0};  ///< the number of its assignment; 0 before it is sent
   };
 

@@ -76,16 +76,31 @@ TEST_F(assignment, has_only_the_plans_that_changed) {
 }
 
 TEST_F(assignment, deletes_the_data_of_a_removed_server_or_service) {
-  deploy(application_with_box({"one", "two"}));
+  await(deploy(application_with_box({"one", "two"})));
   EXPECT_EQ(received(node), "+box -a");
   confirm(node);
   EXPECT_EQ(received(node), "!a/");
-  deploy(application_with_box({"two"}));
+  await(deploy(application_with_box({"two"})));
   EXPECT_EQ(received(node), "+box");
   confirm(node);
   EXPECT_EQ(received(node), "!box/one");
+}
+
+TEST_F(assignment, deletes_data_only_after_the_slaves_have_stored_the_removal) {
+  const auto serial = deploy(application_with({}));
+  confirm(node);
+  pass(10s);
+  EXPECT_EQ(received(node), "");
+  await(serial);
+  EXPECT_EQ(received(node), "!a/");
+}
+
+TEST_F(assignment, deletes_nothing_if_the_removal_fails_to_replicate) {
   deploy(application_with({}));
-  EXPECT_EQ(received(node), "-box !box/") << "nothing is installed, so nothing can fail";
+  confirm(node);
+  pass(33s);
+  EXPECT_EQ(received(node), "-a");
+  EXPECT_EQ(received(subscribe("n")), "all");
 }
 
 TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_the_same_update) {
@@ -104,7 +119,7 @@ TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_th
 TEST_F(assignment, holds_a_removal_for_a_returning_node_until_the_update_has_succeeded) {
   const auto other = subscribe("m");
   disconnect(node);
-  deploy(application_with({{.adapter = "b", .node = "m"}}));
+  await(deploy(application_with({{.adapter = "b", .node = "m"}})));
   node = subscribe("n");
   EXPECT_EQ(received(node), "all");
   confirm(other);
@@ -116,7 +131,7 @@ TEST_F(assignment, holds_a_removal_for_a_node_of_version_1_without_sending_it_a_
   say(node, wire::report{});
   say(node, wire::subscription{});
   EXPECT_EQ(take<wire::welcome>(node).at(0).version, 1U);
-  deploy(application_with({{"b"}}));
+  await(deploy(application_with({{"b"}})));
   EXPECT_EQ(received(node), "all +a +b -a");
   EXPECT_TRUE(take<wire::removal_notice>(node).empty());
   confirm(node);
@@ -126,24 +141,28 @@ TEST_F(assignment, holds_a_removal_for_a_node_of_version_1_without_sending_it_a_
 TEST_F(assignment, deletes_nothing_on_a_slave_or_across_a_change_of_role_or_term) {
   replica.takes_changes = false;
   publish();
-  deploy(application_with({{"b"}}));
+  await(deploy(application_with({{"b"}})));
   replica.takes_changes = true;
-  deploy(application_with({{"c"}}));
+  await(deploy(application_with({{"c"}})));
   ++replica.status.at.term;
-  deploy(application_with({}));
+  await(deploy(application_with({})));
   EXPECT_EQ(received(node), "+b -a +c -b -c");
+  confirm(node);
+  EXPECT_EQ(received(node), "");
 }
 
 TEST_F(assignment, deletes_nothing_of_an_application_that_fails_to_expand) {
   auto broken = application_with({{"a"}});
   broken.nodes["n"].servers[0]->id = "${undefined}";
-  deploy(broken);
+  await(deploy(broken));
   EXPECT_EQ(received(node), "-a");
+  confirm(node);
+  EXPECT_EQ(received(node), "");
 }
 
 TEST_F(assignment, repeats_a_removal_until_the_node_confirms_it) {
   disconnect(node);
-  deploy(application_with({}));
+  await(deploy(application_with({})));
   EXPECT_EQ(received(subscribe("n")), "all !a/");
   node = subscribe("n");
   EXPECT_EQ(received(node), "all !a/");
@@ -153,7 +172,7 @@ TEST_F(assignment, repeats_a_removal_until_the_node_confirms_it) {
 
 TEST_F(assignment, forgets_a_removal_when_the_server_is_deployed_again) {
   disconnect(node);
-  deploy(application_with({}));
+  await(deploy(application_with({})));
   deploy(application_with({{"a"}}));
   EXPECT_EQ(received(subscribe("n")), "all +a");
 }

@@ -28,6 +28,8 @@ struct options {
   duration request_timeout{std::chrono::seconds{10}};
   /// How long a responsive node may take for an assignment, in addition to the deactivation timeouts of its servers.
   duration assignment_timeout{std::chrono::seconds{30}};
+  /// How long the master waits for a slave to store a change (Muster.Registry.ReplicationTimeout).
+  duration replication_timeout{std::chrono::seconds{2}};
   /// While a replica group has no active member, the number of members being activated doubles at this interval.
   duration widening_interval{std::chrono::seconds{2}};
   /// Replica groups skip a server for this long after its activation has failed.

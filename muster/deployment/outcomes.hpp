@@ -29,7 +29,7 @@ using request_outcome = tl::expected<node_protocol::finding, request_failure>;
 struct rollout_outcome {
   std::vector<std::string> failures{};     ///< a sentence for each server that could not be installed
   std::vector<std::string> unconfirmed{};  ///< the names of nodes that left or did not answer in time
-  bool has_kept_data{false};  ///< because of the failures, the data of removed servers and services was not deleted
+  bool has_kept_data{false};               ///< the data of removed servers and services was not deleted
 };
 
 }  // namespace muster::deployment

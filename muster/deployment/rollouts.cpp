@@ -8,15 +8,15 @@ namespace muster::deployment {
 namespace {
 
 constexpr std::size_t remembered_rollouts_max = 256;
+/// Covers the slow disks and busy threads between the replication of a change and its caller's `await`.
+constexpr duration caller_margin = std::chrono::seconds{30};
 
 }  // namespace
 
 void rollouts::begin(std::uint64_t first_serial, name_set nodes) {
   std::erase_if(nodes, [this](const auto& node) { return !pictures_.presence_of(node); });
   const auto last_serial = shared_.replica.status.at.serial;
-  if (nodes.empty()) {
-    assignments_.release_removals(last_serial);
-  } else {
+  if (!nodes.empty() || assignments_.has_removals(last_serial)) {
     running_.push_back({first_serial, last_serial, shared_.now, std::move(nodes)});
   }
 }
@@ -27,7 +27,7 @@ void rollouts::await(ticket caller, std::uint64_t serial) {
   };
   if (const auto running = std::ranges::find_if(running_, covers); running != running_.end()) {
     running->callers.push_back(caller);
-    return;
+    return answer_finished();
   }
   const auto finished = std::ranges::find_if(finished_, covers);
   shared_.out.rollouts.emplace_back(caller, finished != finished_.end() ? finished->outcome : rollout_outcome{});
@@ -36,7 +36,7 @@ void rollouts::await(ticket caller, std::uint64_t serial) {
 void rollouts::handle_confirmation(const std::string& node, const confirmation& confirmed) {
   for (auto& change : running_) {
     if (change.last_serial > confirmed.serial || !change.pending_nodes.contains(node)) continue;
-    if (change.is_deleting) {
+    if (change.is_decided) {
       if (!assignments_.has_removals(node, change.last_serial)) change.pending_nodes.erase(node);
       continue;
     }
@@ -61,7 +61,7 @@ void rollouts::give_up_all() {
   for (auto& change : running_) {
     std::ranges::copy(change.pending_nodes, std::back_inserter(change.outcome.unconfirmed));
     change.pending_nodes.clear();
-    change.is_deleting = true;  // The sessions are about to end, so no removal can be sent.
+    change.is_decided = true;  // The sessions are about to end, so no removal can be sent.
   }
   answer_finished();
 }
@@ -74,21 +74,24 @@ duration rollouts::time_for(const std::string& node, const rollout& change) cons
   return shared_.settings.assignment_timeout + change.longest_deactivation;
 }
 
-void rollouts::finish_installing(rollout& change) {
-  change.is_deleting = true;
-  if (!change.outcome.failures.empty()) {
+void rollouts::decide_removals(rollout& change) {
+  const bool may_delete = change.outcome.failures.empty() && assignments_.has_removals(change.last_serial);
+  if (may_delete && !change.callers.empty()) {
+    change.since = shared_.now;
+    change.pending_nodes = assignments_.release_removals(change.last_serial);
+    for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
+  } else if (may_delete && shared_.now - change.since < shared_.settings.replication_timeout + caller_margin) {
+    return;  // The caller may still come. It never does if too few slaves store its change.
+  } else {
     change.outcome.has_kept_data = assignments_.cancel_removals(change.last_serial);
-    return;
   }
-  change.since = shared_.now;
-  change.pending_nodes = assignments_.release_removals(change.last_serial);
-  for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
+  change.is_decided = true;
 }
 
 void rollouts::answer_finished() {
-  const auto is_finished = [](const rollout& change) { return change.pending_nodes.empty(); };
+  const auto is_finished = [](const rollout& change) { return change.is_decided && change.pending_nodes.empty(); };
   for (auto& change : running_) {
-    if (is_finished(change) && !change.is_deleting) finish_installing(change);
+    if (change.pending_nodes.empty() && !change.is_decided) decide_removals(change);
     if (!is_finished(change)) continue;
     for (const auto caller : change.callers) shared_.out.rollouts.emplace_back(caller, change.outcome);
     if (finished_.size() >= remembered_rollouts_max) finished_.pop_front();

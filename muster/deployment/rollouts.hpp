@@ -10,10 +10,10 @@
 namespace muster::deployment {
 
 /// Tracks each change of applications until the affected nodes have carried it out. First the nodes stop and
-/// install servers. If no installation fails, they then delete the data of removed servers and services.
+/// install servers. If the change succeeds, they then delete the data of removed servers and services.
 ///
-/// The latest outcomes are kept, because a caller calls `await` only after the slaves have its change. By then the
-/// nodes may have finished.
+/// A caller calls `await` only after the slaves have stored its change. So a change has succeeded when `await` was
+/// called and no installation has failed. The latest outcomes are kept, because the nodes may finish before that call.
 class rollouts {
  public:
   rollouts(shared_state& shared, const picture_builder& pictures, assignments& assigned)
@@ -38,11 +38,12 @@ class rollouts {
     rollout_outcome outcome{};
     std::vector<ticket> callers{};
     duration longest_deactivation{};  ///< of the servers on its nodes
-    bool is_deleting{false};          ///< the installations are over, and `pending_nodes` are those that delete data
+    bool is_decided{false};           ///< `decide_removals` is done; any `pending_nodes` are deleting data
   };
 
   [[nodiscard]] duration time_for(const std::string& node, const rollout& change) const;
-  void finish_installing(rollout& change);
+  /// Releases or cancels the removals of a change whose installations are over, if its success is known by now.
+  void decide_removals(rollout& change);
   void answer_finished();
 
   shared_state& shared_;

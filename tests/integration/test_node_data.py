@@ -75,6 +75,20 @@ class DataTest(NodeTest):
         self.sync(SERVER, BOX)
         self.check_nothing_is_deleted()
 
+    def test_a_removal_that_too_few_slaves_store_deletes_nothing(self) -> None:
+        slave = self.grid.add("slave1").start()
+        self.master.stop()
+        self.master.start(Muster__Registry__MinActiveSlaves=1, Muster__Registry__ReplicationTimeout=1000)
+        wait_until(lambda: "slave1" in self.admin.getAllRegistryNames(), "the slave is active")
+        wait_until(lambda: self.admin.pingNode("node1"), "the node is back")
+        slave.suspend()
+        with self.assertRaises(IceGrid.DeploymentException) as raised:
+            self.admin.removeApplication("app")
+        self.assertIn("stored here", raised.exception.reason)
+        slave.resume()
+        wait_until(lambda: "slave1" in self.admin.getAllRegistryNames(), "the slave is active again")
+        self.check_nothing_is_deleted()
+
     def test_a_removal_follows_no_symbolic_link(self) -> None:
         (self.grid.scratch / "outside").touch()
         (self.node.server_directory("a") / "data/link").symlink_to(self.grid.scratch)

@@ -110,7 +110,7 @@ class running_replica {
     host_options.settings = settings_;
     host_options.host_name = "test-host";
     host_options.seed = 42;
-    host_ = value(ice::registry_host::make(communicator_, host_options, {shell_, log, metrics},
+    host_ = value(ice::registry_host::make(communicator_, host_options, {background_, log, metrics},
                                            {.add_servants = std::move(add),
                                             .on_ready = [this] { ready_.set_value(); },
                                             .on_end = [this](const std::string& why) { log_end(why); }}));
@@ -159,7 +159,7 @@ class running_replica {
     std::promise<void> stopped;
     service_->stop([&] { stopped.set_value(); });
     stopped.get_future().wait_for(wait_timeout);
-    shell_.stop();
+    background_.stop();
     communicator_->destroy();
     strand_.stop();
     service_.reset();
@@ -238,7 +238,7 @@ class running_replica {
   isolated_transport peers_;
   no_tail_files tails_;
   os::strand strand_{os::strand::options{.name = "replica"}};
-  os::strand shell_{os::strand::options{.name = "shell"}};
+  os::strand background_{os::strand::options{.name = "background"}};
   std::promise<void> ready_;
   std::future<void> ready_seen_{ready_.get_future()};
   Ice::CommunicatorPtr communicator_;

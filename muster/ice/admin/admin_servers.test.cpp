@@ -130,7 +130,9 @@ TEST_F(admin_servers, and_their_node_are_described_as_the_node_reported_them) {
   EXPECT_EQ(admin_->getNodeLoad("node1"), (IceGrid::LoadInfo{1.0F, 5.0F, 15.0F}));
   EXPECT_EQ(admin_->getNodeHostname("node1"), "box");
   EXPECT_EQ(admin_->getNodeProcessorSocketCount("node1"), 2);
-  apply(admin_->removeApplicationAsync("app"));
+  auto removal = admin_->removeApplicationAsync("app");
+  node_.say(protocol::applied{node_.next<protocol::assignment>().number});  // The servers have stopped.
+  apply(std::move(removal));
   EXPECT_THAT(admin_->getAllNodeNames(), ElementsAre("node1")) << "a connected node needs no application";
 }
 
@@ -184,7 +186,9 @@ TEST_F(admin_servers, that_cannot_be_installed_are_named_and_can_be_changed_agai
   EXPECT_THAT(reason_of<DeploymentException>([&] { (void)admin_->getServerState("new"); }),
               HasSubstr("node `node1' does not have server `new'"));
   servers().pop_back();
-  EXPECT_NO_THROW(apply(admin_->syncApplicationWithoutRestartAsync(app_)));
+  auto removal = admin_->syncApplicationWithoutRestartAsync(app_);
+  node_.say(protocol::applied{node_.next<protocol::assignment>().number});  // The server has stopped.
+  EXPECT_NO_THROW(apply(std::move(removal)));
 }
 
 TEST_F(admin_servers, take_properties_without_a_restart_but_no_other_change) {

@@ -40,7 +40,7 @@ registry_host::registry_host(Ice::CommunicatorPtr communicator, registry_host_op
                              callbacks handlers)
     : communicator_{std::move(communicator)},
       options_{std::move(options)},
-      background_{environment.shell},
+      background_{environment.background},
       log_{environment.log},
       metrics_{environment.metrics},
       callbacks_{std::move(handlers)} {}

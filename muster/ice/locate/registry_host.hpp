@@ -58,8 +58,8 @@ struct open_adapters {
 class registry_host final : public registry::listener {
  public:
   struct ports {
-    /// The background thread. It makes the adapters, which is too slow for the service's strand.
-    executor& shell;
+    /// Makes the adapters, which is too slow for the service's strand.
+    executor& background;
     event_log& log;
     metrics::registry_metrics& metrics;
   };
