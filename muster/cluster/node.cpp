@@ -102,10 +102,11 @@ result<void> node::set_gossip_interval(duration wanted) const {
   const auto ms = [](duration time) { return std::chrono::duration_cast<std::chrono::milliseconds>(time).count(); };
   const duration given = state()->bounds.gossip_interval;
   if (given != wanted && given != gossip::options{}.gossip_interval) {
-    return fail(errc::conflict,
-                "the gossip interval is to be {} ms, but the node '{}' was given {} ms when it joined: give it one of "
-                "the two only",
-                ms(wanted), self().name, ms(given));
+    return fail(
+        errc::conflict,
+        "the gossip interval is to be {} ms, but the node '{}' was given {} ms when it joined: set the interval "
+        "in only one place",
+        ms(wanted), self().name, ms(given));
   }
   // With a longer interval, gossip would still refuse an incarnation that membership accepts again.
   if (wanted > state()->gossip_interval_max) {

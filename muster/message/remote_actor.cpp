@@ -5,7 +5,7 @@
 namespace muster::message {
 namespace {
 
-// The same limits as in cluster frames (docs/protocols/cluster.md).
+// The limits of an actor address on the wire (docs/protocols/messages.md).
 constexpr std::size_t node_name_bytes_max = 255;
 constexpr std::size_t path_bytes_max = 4096;
 

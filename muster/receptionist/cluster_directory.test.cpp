@@ -438,10 +438,9 @@ TEST(the_gossip_interval, that_contradicts_the_node_is_refused) {
   const auto refused = try_start(c.system("A"), c.at("A").handle, options{}.gossip_interval(seconds{2}));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::conflict);
-  EXPECT_EQ(
-      refused.error().message,
-      "the gossip interval is to be 2000 ms, but the node 'A' was given 250 ms when it joined: give it one of the "
-      "two only");
+  EXPECT_EQ(refused.error().message,
+            "the gossip interval is to be 2000 ms, but the node 'A' was given 250 ms when it joined: set the interval "
+            "in only one place");
   const auto silent = try_start(c.system("A"), c.at("A").handle);
   ASSERT_TRUE(silent);
   EXPECT_EQ(silent->settings().gossip_interval, milliseconds{250}) << "the default is the node's interval";
