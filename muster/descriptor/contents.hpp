@@ -34,8 +34,8 @@ struct replica_group_entry {
 struct server_entry {
   std::string id;
   std::string node;
-  /// The descriptor with templates, property sets and variables expanded. Escapes and the variables of the node's
-  /// machine remain; plan.hpp expands them. Never null, and must not be changed.
+  /// The descriptor with templates, property sets and variables expanded. `${node.*}` variables and the escape `$$` are
+  /// still in it; plan.hpp replaces them. Never null, and must not be changed.
   std::shared_ptr<IceGrid::ServerDescriptor> server;
   std::string application{};
   std::string load_factor{};               ///< its node's load factor: a number, or empty for the default
@@ -43,7 +43,8 @@ struct server_entry {
   std::shared_ptr<const bytes> encoded{};  ///< `server` as bytes, for comparisons
   bool is_from_template{false};
 
-  /// Equal entries give equal plans. Compares the encoded descriptors, and ignores the load factor.
+  /// If two entries are equal, a node runs the server in the same way. Compares the encoded descriptors, and ignores
+  /// the load factor.
   friend bool operator==(const server_entry& left, const server_entry& right);
 };
 

@@ -47,7 +47,7 @@ class key_endpoint final : public actor_kernel::endpoint {
   [[nodiscard]] actor_kernel::tell_outcome send(letter_ptr& item, actor_kernel::on_refusal otherwise);
 
   const std::shared_ptr<dispatcher> dispatcher_;
-  const std::string_view key_;  // points to the last part of the path
+  const std::string_view key_;  // a view into `endpoint::path()`, which ends with the key
   const std::size_t slot_;
 };
 

@@ -10,8 +10,9 @@
 namespace muster::registry {
 
 /// Starts changes of applications in the order of their arrival. A change that is computed from the published state, or
-/// checked against it, waits until all earlier changes are published or refused. So it applies to exactly the
-/// applications that it saw. Other changes overlap, and may share a commit. Owned by the strand.
+/// checked against it, waits until all earlier changes are published or refused. So no other change alters the
+/// applications between the time this change reads them and the time it is applied. Other changes overlap, and may
+/// share a commit. Owned by the strand.
 class change_queue {
  public:
   enum class kind : std::uint8_t { independent, reads_state };

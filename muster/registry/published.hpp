@@ -31,8 +31,8 @@ struct published {
   deployment::picture nodes;
   std::shared_ptr<const replica_list> replicas;  ///< never null
   replication::role role{replication::role::slave};
-  /// This replica has a copy of the data, and its start is complete. Until then it must not answer locate requests,
-  /// because the start may still refuse or replace the copy.
+  /// This replica has a copy of the data, and its start is complete. Until then it must not answer locate requests: its
+  /// checks at start-up may still end the process, and `--initdb-from-replica` may still replace the data.
   bool serves{false};
   /// This replica is a master and accepts changes.
   bool takes_changes{false};

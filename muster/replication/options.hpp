@@ -44,7 +44,8 @@ struct options {
   duration discovery_grace{std::chrono::milliseconds{200}};
   /// How long a slave waits for the answer to `open`.
   duration open_timeout{std::chrono::seconds{2}};
-  /// How long callers wait for an active slave before the master drops it.
+  /// The master answers a change when every active slave has acknowledged it. It drops a slave that takes longer than
+  /// this.
   duration acknowledge_timeout{std::chrono::seconds{2}};
   /// How long callers wait for a slave that is about to become active.
   duration join_timeout{std::chrono::milliseconds{500}};
@@ -62,7 +63,8 @@ struct options {
   duration retry_delay_max{std::chrono::seconds{5}};
   /// How often a master announces itself to other replicas and looks for other masters.
   duration watch_interval{std::chrono::seconds{10}};
-  /// Position updates are usually stored with the next commit. Without one they are stored after this delay.
+  /// The serials `history::acknowledged` and `history::replicated` are usually stored with the next commit. Without one
+  /// they are stored after this delay.
   duration idle_flush_delay{std::chrono::seconds{1}};
 
   /// How long a new batch waits while the slaves still work on the previous one.

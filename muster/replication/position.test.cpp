@@ -31,7 +31,7 @@ TEST(lineage, names_the_term_that_wrote_each_change) {
   EXPECT_TRUE(lineage{}.term_of(serial{1}).is_none());
 }
 
-TEST(lineage, forgets_terms_that_have_no_remaining_changes) {
+TEST(lineage, a_new_term_removes_the_terms_that_begin_at_or_after_its_first_change) {
   lineage terms = of({{number(1), 1}, {number(2), 15}}, 10).terms;
   terms.begin(number(3), serial{11});
   ASSERT_EQ(terms.steps().size(), 2U);
@@ -65,7 +65,7 @@ TEST(fork_point, of_two_terms_with_the_same_number_is_before_the_earlier_one) {
   EXPECT_EQ(fork_point(left, right), serial{10});
 }
 
-TEST(fork_point, is_the_end_of_a_slave_that_knows_a_term_before_it_has_its_changes) {
+TEST(fork_point, is_the_slaves_last_change_even_if_the_slave_already_knows_a_later_term) {
   const auto slave = of({{number(1), 1}, {number(2), 15}}, 10);
   const auto master = of({{number(1), 1}, {number(2), 15}}, 20);
   EXPECT_EQ(fork_point(slave, master), serial{10});

@@ -193,7 +193,7 @@ TEST_F(admin_applications, have_no_default_templates_unless_a_file_is_configured
               HasSubstr("no default templates configured"));
 }
 
-TEST_F(admin_applications, get_each_instance_of_a_template_once) {
+TEST_F(admin_applications, refuse_an_unknown_template_and_a_second_instance_with_the_same_id) {
   admin_->addApplication(descriptor::sample::rich_application("rich"));
   const IceGrid::ServerInstanceDescriptor instance{"Template", {{"index", "8"}}, {}, {}};
   auto first = admin_->instantiateServerAsync("rich", "node1", instance);

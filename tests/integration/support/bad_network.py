@@ -45,7 +45,7 @@ def sender(message):
         frame = message[at:]
         if frame[0] != 1:
             return None
-        size = frame[10]  # The name's size follows 10 bytes of header. It is below 128, so it takes one byte.
+        size = frame[10]  # The name's size follows 10 bytes of header. In LEB128, a size below 128 takes one byte.
         return frame[11:11 + size].decode()
     return None
 
