@@ -28,8 +28,8 @@ void work(muster::actor_system& system, const receptionist::handle& services, co
   wait_for_end_of_input();
 }
 
-// Subscribes and waits for a listing with enough workers. Only a listing shows that the registration of another node
-// has reached this node.
+// Subscribes and waits for a listing with enough workers. A registration on another node takes a moment to reach this
+// node, and only a listing shows that it has arrived.
 void wait_for_workers(muster::actor_system& system, const receptionist::handle& services, std::size_t wanted) {
   std::promise<void> enough;
   const auto waiting =

@@ -12,7 +12,7 @@ namespace muster::sim {
 
 /// The options for running one seed in any world.
 struct run_style {
-  std::size_t defect{0};      ///< an index into the world's `sabotages`
+  std::size_t defect{0};      ///< the deliberate defect to inject, as an index into `world::sabotages`
   bool is_long{false};        ///< the fault phase lasts six times as long
   std::FILE* trace{nullptr};  ///< where the trace goes; nowhere if null
 };
@@ -21,7 +21,7 @@ struct run_style {
 struct world {
   std::string_view name;
   std::string_view achieves;                ///< the unit of `run_outcome::achieved`, in the plural
-  std::vector<std::string_view> sabotages;  ///< the first is "none"
+  std::vector<std::string_view> sabotages;  ///< the names of its deliberate defects; the first is "none"
   run_outcome (*run)(std::uint64_t seed, const run_style& style){nullptr};
 };
 

@@ -209,7 +209,7 @@ std::vector<std::string> typed_refs_of(const json::object& event) {
   return out;
 }
 
-TEST_F(at_a_console, started_and_joined_are_shown) {
+TEST_F(at_a_console, the_events_started_and_joined_are_shown) {
   ASSERT_GE(out_->events.size(), 2U);
   EXPECT_EQ(text_of(out_->events[0], "event"), "started");
   EXPECT_EQ(text_of(out_->events[0], "address"), "at-A");
@@ -295,7 +295,7 @@ TEST_F(at_a_console, a_subscription_above_the_limit_is_rejected) {
   EXPECT_EQ(rejected.at("limit").as_int64(), 1);
 }
 
-TEST_F(at_a_console, a_named_actor_stays_subscribed_until_it_stops) {
+TEST_F(at_a_console, an_actor_named_in_subscribe_stays_subscribed_until_it_stops) {
   reopen(receptionist::options{}.max_subscribers_per_key(1));
   type("register k one");
   type("subscribe k one");

@@ -1,5 +1,5 @@
-// Measures the longest turn while a node with many registrations joins or leaves. It calls the sans-IO objects
-// directly, in the same way as their actors do.
+// Measures the longest turn (one uninterrupted piece of an actor's work) while a node with many registrations joins or
+// leaves. It calls `listing_table` and `gossip::replicator` directly, in the same way as their actors do.
 #include <algorithm>
 #include <chrono>
 #include <iterator>

@@ -6,7 +6,7 @@ namespace muster::bench {
 /// standard input:
 ///
 ///     address        returns its address
-///     shoot ADDRESS  sends a frame as large as one change; returns the send time
+///     shoot ADDRESS  sends a frame as large as one registration; returns the send time
 ///     hit N          waits for N frames in total; returns the last arrival time
 int serve_as_raw_peer();
 

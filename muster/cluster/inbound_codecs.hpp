@@ -25,7 +25,7 @@ concept message_reader = requires(const actor_system& system, byte_reader& from)
 /// The decoders for messages from other nodes, by message name. Add all decoders before the node joins.
 class inbound_codecs {
  public:
-  /// Decodes and delivers a message. Returns nothing on success.
+  /// Decodes and delivers a message. Returns nothing on success, and otherwise why the message was not delivered.
   using hand_over = std::function<std::optional<fate>(const actor_system&, const actor_address&, byte_view)>;
 
   /// Registers type A under its `message_name`.
@@ -40,8 +40,8 @@ class inbound_codecs {
     by_name_.insert_or_assign(std::string{name}, std::move(handler));
   }
 
-  /// Sets a fallback for names that were not added. It runs on the node's turn, and returns an empty function for an
-  /// unknown name.
+  /// Sets a fallback for names that were not added. The callback runs in the cluster node's actor, and returns an empty
+  /// function for an unknown name.
   void look_up_others(std::function<hand_over(std::string_view name)> callback) { others_ = std::move(callback); }
 
   [[nodiscard]] std::optional<fate> deliver(const actor_system& system, const actor_address& to, std::string_view name,

@@ -270,8 +270,8 @@ class hocon_reader {
 
   // --- storing values ---
 
-  /// A value replaces an earlier object with the same name, and an object replaces an earlier value. Only two objects
-  /// are merged.
+  /// A value replaces an earlier object with the same name, and an object replaces an earlier value. If both are
+  /// objects, they are merged.
   void make_room_for(const std::string& name, bool is_object) {
     for (std::size_t dot = name.find('.'); dot != std::string::npos; dot = name.find('.', dot + 1)) {
       values_.erase(name.substr(0, dot));

@@ -16,8 +16,9 @@ namespace muster::descriptor {
 
 namespace {
 
-/// The second pass of expansion (see variables.hpp). It visits every string of a server. It copies class instances
-/// first, because the catalog shares them.
+/// The second pass of expansion (see variables.hpp): it substitutes the `${node.*}` variables and `${session.id}` in
+/// every string of a server's descriptor. It works on copies of the descriptors, because the catalog shares the
+/// originals.
 class second_pass {
  public:
   second_pass(const node_facts& facts, const std::string& session)
@@ -74,7 +75,7 @@ class second_pass {
   return out + "'";
 }
 
-/// Adds the configuration of a server and its services to a plan, in the order in which icegridnode writes it.
+/// Adds the configuration of a server and its services to a `server_plan`, in the order in which icegridnode writes it.
 class configuration_writer {
  public:
   configuration_writer(const IceGrid::ServerDescriptor& server, const node_facts& facts, server_plan& plan)
@@ -95,9 +96,9 @@ class configuration_writer {
       plan_.communicators.push_back({.service = instance.descriptor->name});
       write_communicator(*instance.descriptor, "Service");
     }
-    // The adapters of services do not decide whether the server is active. An administrator can stop a single service
-    // while the server stays active. The registration of the process is enough, because IceBox registers it only after
-    // all services have started.
+    // If IceBox registers its process, the node does not use the adapters of the services to decide whether the server
+    // is active, because an administrator can stop a single service. The node need not wait for them at the start
+    // either: IceBox registers its process only after all services have started.
     if (!has_admin_object() || !plan_.registers_process) return;
     for (auto i = own_adapters; i != plan_.adapters.size(); ++i) plan_.adapters[i].has_server_lifetime = false;
   }

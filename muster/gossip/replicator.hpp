@@ -17,17 +17,17 @@
 
 namespace muster::gossip {
 
-/// Totals since the start.
+/// Totals since the start. An *origin* is one incarnation of a node. An *operation* adds or removes one registration.
 struct counters {
   std::uint64_t messages_received{0};
   std::uint64_t messages_dropped{0};        ///< from non-members, or malformed
-  std::uint64_t origins_refused{0};         ///< parts about an unknown or forgotten origin
+  std::uint64_t origins_refused{0};         ///< parts of messages about an unknown or forgotten origin
   std::uint64_t operations_applied{0};      ///< single operations of other origins
-  std::uint64_t wholes_installed{0};        ///< complete copies of other origins
+  std::uint64_t wholes_installed{0};        ///< complete copies of another origin's registrations
   std::uint64_t gaps_seen{0};               ///< operations that arrived before their predecessors
-  std::uint64_t comparisons_begun{0};       ///< roots sent
-  std::uint64_t comparisons_different{0};   ///< roots received that differ
-  std::uint64_t registrations_left_out{0};  ///< because of a bound
+  std::uint64_t comparisons_begun{0};       ///< how often this node sent its `root_hash` to a peer
+  std::uint64_t comparisons_different{0};   ///< how often a peer's root hash differed from this node's
+  std::uint64_t registrations_left_out{0};  ///< not stored, because a limit in `options` was reached
 };
 
 /// The local state of one origin's registrations.
@@ -79,8 +79,9 @@ class replicator {
   /// Removes up to `most` of the oldest registrations. Returns how many are left.
   std::size_t remove_oldest(std::size_t most);
   /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Also
-  /// stops refusing the forgotten members: the cluster has removed this node, so its own removals may be wrong. Fails
-  /// with `invalid_argument` unless `next` exceeds the current incarnation and `forgotten_self::above`.
+  /// stops refusing the members that were passed to `forget`: the cluster has removed this node, so this node may have
+  /// been wrong to remove them. Fails with `invalid_argument` unless `next` exceeds the current incarnation and
+  /// `forgotten_self::above`.
   [[nodiscard]] result<void> reincarnate(incarnation next);
 
   // --- members, as reported by the driver ---
@@ -88,8 +89,8 @@ class replicator {
   /// Starts sending changes to the member. A higher incarnation replaces the known one immediately, and a lower one is
   /// ignored. A forgotten incarnation is refused with a `forgotten` message.
   void handle_member_up(const origin_id& origin, instant now);
-  /// Sends the member a greeting, after all pending local changes. The member requests the changes that it lacks, and
-  /// sends a greeting back.
+  /// Sends the member a greeting, which states the version of this node's registrations. It follows all pending local
+  /// changes. The member requests the changes that it lacks, and sends a greeting back.
   void greet(const origin_id& origin);
   /// Stops sending to the member until it is up again. Its registrations stay.
   void handle_member_unreachable(const origin_id& origin);
@@ -102,7 +103,7 @@ class replicator {
 
   void handle_message(const origin_id& from, const message& content, instant now);
   void handle_tick(instant now);
-  /// Sets the time between comparisons. The value must pass `options::check`.
+  /// Sets how often this node compares its `root_hash` with a peer's. The value must pass `options::check`.
   void set_gossip_interval(duration wanted, instant now);
   /// When to call `handle_tick` next; `instant_never` if no timer is pending.
   [[nodiscard]] instant next_deadline() const;
@@ -121,7 +122,7 @@ class replicator {
   void for_each_registration(const node_id& node,
                              const std::function<void(const shared_text&, const entry&)>& visit) const;
   [[nodiscard]] std::optional<origin_status> status_of(const node_id& node) const;
-  /// Visits all origins that have made an operation.
+  /// Visits all origins that have ever added or removed a registration.
   void for_each_origin(const std::function<void(const origin_status&)>& visit) const;
   /// Equal on two nodes exactly when they know the same versions of the same origins (barring hash collisions).
   [[nodiscard]] std::uint64_t root_hash() const noexcept;

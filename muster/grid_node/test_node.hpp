@@ -29,7 +29,8 @@ inline descriptor::server_plan test_plan(descriptor::activation_mode mode = desc
           .communicators = {{"", {{"Color", "red"}}}}};
 }
 
-/// A node in virtual time, with a host that answers immediately. The test plays the replicas and the server "s".
+/// A grid node in virtual time. Its actions on the machine, such as spawning a process, are simulated and finish
+/// immediately. The test plays the replicas and the server "s".
 class test_node {
  public:
   explicit test_node(options settings = {}, const std::vector<found_server>& found = {})

@@ -7,8 +7,8 @@
 namespace muster::locator {
 
 /// The endpoints of an active replica, from which its well-known objects are built. Each proxy is direct and has the
-/// published endpoints of one object adapter; its identity does not matter. A null proxy means that the adapter is not
-/// configured.
+/// published endpoints of one object adapter; the proxy's identity does not matter. A null proxy means that the adapter
+/// is not configured.
 struct active_replica {
   std::string name{};
   bool is_master{false};

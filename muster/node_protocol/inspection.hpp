@@ -13,7 +13,8 @@
 #include "muster/descriptor/server_plan.hpp"
 
 /// An *inspection* is an administrator's request to one process: a server, a node or a replica. It calls a facet of the
-/// process's `Ice.Admin` object, or reads one of its files. The order of members and alternatives is the wire format.
+/// process's `Ice.Admin` object, or reads one of its files. The order of the struct members and variant alternatives in
+/// this file defines the wire format.
 namespace muster::node_protocol {
 
 /// This timeout is long, because a call may start an IceBox service.
@@ -44,9 +45,10 @@ struct file_position {
   bytes preceding{};  ///< the last bytes before `offset`; if they change, the file was truncated
 };
 
-/// Ice takes up to this many bytes for the length of a line.
+/// Ice needs up to this many bytes to encode the length of a line.
 inline constexpr std::uint32_t line_overhead_bytes = 5;
-/// The bounds of `file_read::bytes_max`. The smallest chunk has room for a line break or for any character.
+/// The bounds of `file_read::bytes_max`. Even the smallest chunk has room for one line break or one UTF-8 character, so
+/// every read makes progress.
 inline constexpr std::uint32_t chunk_bytes_min = 2 * line_overhead_bytes;
 inline constexpr std::uint32_t chunk_bytes_max = 1U << 20U;
 

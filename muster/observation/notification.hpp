@@ -35,7 +35,8 @@ struct snapshot {
   catalog::object_map own_objects{};
   catalog::state contents{};
   deployment::picture nodes{};
-  /// Counts the changes of applications that this process has seen. Ice's graphical tool expects steps of one.
+  /// Counts the changes of applications that this process has seen. IceGridGUI expects this number to grow by exactly
+  /// one with each change.
   std::int32_t application_serial{0};
 };
 
@@ -80,7 +81,8 @@ struct server_summary {
   return {status.state, status.pid, status.is_enabled};
 }
 
-/// For observers, a removed server is destroyed once it has no process, even if its node is still deleting its files.
+/// Observers are told that a removed server is destroyed as soon as it has no process, even if its node is still
+/// deleting its files.
 [[nodiscard]] inline bool is_gone(const node_protocol::server_status& status) noexcept {
   return status.state == node_protocol::server_state::destroying && status.pid == 0;
 }
@@ -112,8 +114,8 @@ struct application_changed {
   std::shared_ptr<const IceGrid::ApplicationInfo> after;
 };
 
-/// One call to an observer. Large parts are references to immutable state, so the strand creates a notification
-/// cheaply, and another thread can convert it to Ice's types.
+/// One call to an observer. Large parts are references to immutable state, so the replica's strand creates a
+/// notification cheaply, and another thread can convert it to Ice's types.
 using notification = std::variant<first_picture, replica_up, replica_down, node_up, node_down, server_changed,
                                   server_adapter_changed, application_changed, adapter_changed, object_changed>;
 

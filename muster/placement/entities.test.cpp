@@ -155,7 +155,7 @@ TEST_F(an_entity, is_not_started_beyond_entities_max_and_the_sender_logs_a_dead_
   EXPECT_EQ(nodes_.at("A").log.values("dead_letter", "to"), std::vector<std::string>{"B/system/entities/cart/2#0"});
 }
 
-TEST_F(an_entity, does_not_deadlock_when_a_message_calls_its_handle) {
+TEST_F(an_entity, does_not_deadlock_when_moving_encoding_or_destroying_a_message_calls_local_count) {
   struct sink final : actor<meddler> {
     explicit sink(const std::string&) {}
     void receive(context&, meddler) override {}
@@ -166,7 +166,7 @@ TEST_F(an_entity, does_not_deadlock_when_a_message_calls_its_handle) {
   const entities<meddler> there{nodes_.system("B"), nodes_.at("B").handle, "sink", tight};
   meddler::meddle = [&] { EXPECT_LE(here.local_count() + there.local_count(), 1U); };
   here.host<sink>();
-  // In the first round the messages are queued until the slot opens. In both rounds, some are refused.
+  // In the first round the messages are queued until node A has taken over the key. In both rounds, some are refused.
   for (int round = 0; round < 2; ++round) {
     for (const auto* from : {&here, &here, &here, &there}) from->tell("1", {});
     nodes_.run(seconds{1});

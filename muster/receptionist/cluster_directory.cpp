@@ -21,7 +21,8 @@ reachability::state state_of(cluster::registration_news::reach now) noexcept {
 
 }  // namespace
 
-/// Forwards the node's news to the receptionist. The node calls it during the node's own turns.
+/// Forwards changes of registrations and of reachability from the cluster node to the receptionist. It runs in the
+/// turns of the node's actor, not in those of the receptionist.
 class cluster_directory::listener final : public cluster::registration_observer {
  public:
   explicit listener(gossip::node_id self) noexcept : self_{std::move(self)} {}
@@ -39,7 +40,8 @@ class cluster_directory::listener final : public cluster::registration_observer 
       if (changed.origin.node != self_) out.changes.push_back(changed);
     }
     for (const auto& update : news.nodes) out.reach.push_back({cluster::to_origin(update.node), state_of(update.now)});
-    // The receptionist always lists its own node under incarnation 0, so a new incarnation changes nothing here.
+    // The receptionist always lists its own node under incarnation 0, so 0 is right even after the node has rejoined
+    // with a new incarnation.
     if (news.serves) {
       out.reach.push_back({{self_, gossip::incarnation{0}},
                            *news.serves ? reachability::state::reachable : reachability::state::unreachable});

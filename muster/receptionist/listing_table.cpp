@@ -124,7 +124,7 @@ bool listing_table::handle_some(pending_news& batch, std::size_t changes_max) {
   if (!batch.hidden) batch.hidden = hide_removed_origins(batch.news);
   const std::size_t end = batch.next + std::min(changes_max, batch.news.changes.size() - batch.next);
   while (batch.next < end) {
-    // Free each change now. Freeing them all at the end would make that turn long.
+    // Free each change now. Freeing them all together would make the last call for this batch slow.
     const gossip::change incoming = std::exchange(batch.news.changes[batch.next++], {});
     if (incoming.origin.node == own_name_ || std::ranges::find(*batch.hidden, incoming.origin) != batch.hidden->end()) {
       continue;
@@ -143,7 +143,7 @@ bool listing_table::handle_some(pending_news& batch, std::size_t changes_max) {
 }
 
 std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directory_news& news) {
-  std::map<gossip::origin_id, std::size_t> rows_lost;  // the number of deleted rows of each removed origin
+  std::map<gossip::origin_id, std::size_t> rows_lost;  // for each removed node: how many rows the news deletes
   for (const reachability& update : news.reach) {
     if (update.now == reachability::state::gone && origins_.contains(update.origin)) rows_lost[update.origin] = 0;
   }
@@ -252,7 +252,7 @@ void listing_table::publish_reach() {
     unreachable_ = unreachable_published_;  // the changes of this turn cancel out
     return;
   }
-  // Publish the set before any roster that refers to it.
+  // Publish the set of unreachable nodes before any roster that refers to this set.
   published_->set_unreachable(unreachable_);
   unreachable_published_ = unreachable_;
   for (const auto& [key, subscribers] : subscriptions_) {
@@ -265,7 +265,7 @@ void listing_table::publish_reach() {
 void listing_table::renew_some() {
   constexpr std::size_t buckets_at_once = 2048;
   if (!renewal_ || !published_->is_settled_after(buckets_at_once)) return;
-  // A resize moves keys between buckets, so start again.
+  // A resize of the hash table moves keys between buckets, so the scan starts again.
   if (renewal_->of_buckets != published_->bucket_count()) renewal_ = renewal{0, published_->bucket_count()};
   const auto outdated = published_->find_outdated(renewal_->next_bucket, buckets_at_once);
   for (const any_key& key : outdated.keys) {
@@ -308,11 +308,12 @@ void listing_table::collect(const any_key& key, const roster_ptr& before, const 
   const auto found = subscriptions_.find(key);
   if (found == subscriptions_.end()) return;
   notice of_key{key, now, {}};
-  // A node can be removed and rejoin with the same registrations within one turn.
+  // A node can be removed and rejoin with the same registrations between two calls of `poll_notices`. The new roster
+  // then equals the old one. So while the rows of a removed node are hidden, the contents are always compared.
   const bool hides = unreachable_ && !unreachable_->gone.empty();
   for (auto& [id, told] : found->second) {
-    // For a subscriber that last saw the published roster, comparing pointers is enough. For a subscriber that was
-    // added during this turn, the contents must be compared.
+    // If no rows are hidden and the subscriber last saw the published roster, comparing pointers is enough. For a
+    // subscriber that was added since the last `poll_notices`, the contents must be compared.
     const bool differs = told != now && (told == before && !hides ? now != before : !same_content(told, now));
     roster_ptr last = std::exchange(told, now);
     if (differs) of_key.to.push_back({id, std::move(last)});

@@ -40,7 +40,7 @@ class a_roster : public ::testing::Test {
   const origin_ptr origin_{new origin_record{gossip::make_origin("n", 1), false, nullptr}};
 };
 
-TEST_F(a_roster, of_100000_rows_shares_all_but_one_chunk_with_its_successor) {
+TEST_F(a_roster, of_100000_rows_shares_all_but_one_chunk_with_a_copy_that_has_one_more_row) {
   const auto before = of(100'000);
   const auto after = with(before, {{row_of(77'777), false}});
   EXPECT_EQ(after->size(), 100'001U);
@@ -117,7 +117,7 @@ TEST_F(a_roster, knows_whether_its_rows_are_of_one_type) {
   EXPECT_TRUE(with(nullptr, {{row_of(1, ""), false}})->is_mixed()) << "a remote unnamed type matches no type";
 }
 
-TEST_F(a_roster, keeps_the_first_view_of_each_kind) {
+TEST_F(a_roster, caches_one_view_of_each_kind) {
   struct marked final : roster_view {
     explicit marked(const void* kind) : roster_view{kind} {}
   };

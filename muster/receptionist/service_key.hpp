@@ -15,8 +15,8 @@
 
 namespace muster {
 
-/// The id of a service, without its message type. Listings, limits and `unsubscribe` all use only this id. A copy costs
-/// one atomic increment.
+/// The id of a service, without its message type. The receptionist groups registrations and subscriptions by this id
+/// alone, so its limits and `unsubscribe` ignore the type. A copy costs one atomic increment.
 class any_key {
  public:
   any_key() noexcept = default;

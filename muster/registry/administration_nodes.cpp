@@ -15,8 +15,8 @@ admin_result<const catalog::deployed_server*> find_server(const published& at, c
                 id);
 }
 
-/// The name of the server's node. Fails for a server of an invalid application, which an earlier version may have
-/// stored.
+/// The name of the server's node. Fails for a server of an invalid application, which an earlier version of Muster may
+/// have stored.
 admin_result<std::string> node_of(const published& at, const std::string& id) {
   const auto server = find_server(at, id);
   if (!server) return tl::unexpected{server.error()};
@@ -89,7 +89,8 @@ void administration::server_status(const std::string& id, admin_answer<node_prot
   const auto node = node_of(*at, id);
   if (!node) return answer(tl::unexpected{node.error()});
   if (const auto* server = at->nodes.servers.find(id)) return answer(server->status);
-  // The node's report may be on its way. It arrives before the answer to a ping.
+  // The node's report about this server may be on its way. Ping the node and look again: such a report arrives before
+  // the answer to the ping.
   ping_node(*node, [&replica, id, name = *node, answer = std::move(answer)](const admin_result<void>& outcome) {
     if (!outcome) return answer(tl::unexpected{outcome.error()});
     const auto later = replica.current();

@@ -57,7 +57,7 @@ void replica_figures::measure_replica(const replication::replica& replica, activ
   metrics_.serial.set_count(history.last.value());
   metrics_.acknowledged_serial.set_count(history.acknowledged.value());
 
-  // `status` copies the names of all slaves, so it is called at intervals only.
+  // `replica.status()` copies the names of all slaves, so it is called at intervals only.
   if (now - measured_ < measure_interval && measured_ != instant{}) return;
   measured_ = now;
   const auto status = replica.status();

@@ -9,7 +9,7 @@ namespace muster::replication {
 
 namespace {
 
-// Version 2 adds `terms_before` and `given_up` at the end. It is written only if one of them is set.
+// Version 2 adds `terms_before` and `given_up` at the end. If neither is set, `encode` writes version 1.
 constexpr std::uint8_t meta_version = 2;
 
 enum class role_byte : std::uint8_t { none = 0, master = 1, slave = 2 };

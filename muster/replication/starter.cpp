@@ -19,12 +19,12 @@ void starter::start(instant now) {
     return;
   }
   shared_.phase = phase::beginning;
-  // From now on this is a slave's database, so a later start as master must begin a new term. Without a copy there is
-  // no database to mark.
+  // From now on this is a slave's database, so a later start as master must begin a new term. A slave that has no data
+  // yet stores no role.
   if (after_.history.has_copy()) {
     if (after_.last_role == role::master && after_.terms_before) {
-      // No other replica knows the present term yet. If it stayed, the master of the earlier term would see a higher
-      // one and step down.
+      // This replica began a term as master, but no other replica knows that term yet, so take it back. Otherwise the
+      // master of the earlier term would see a higher term and step down.
       after_.history.terms = *std::move(after_.terms_before);
     }
     after_.terms_before.reset();
@@ -82,7 +82,8 @@ void starter::decide() {
                                *verdict.overridden + shared_.place_of(*verdict.objector)));
   }
   if (shared_.options.read_only && verdict.kind != start_kind::fresh) {
-    // A read-only start does not change the role of the database. The next start without this option begins the term.
+    // A read-only start does not change the role of the database. If a new term is needed, the next start without
+    // --readonly begins it.
     shared_.phase = phase::beginning;
     step_ = step::done;
     return;
@@ -116,8 +117,8 @@ void starter::begin_steps() {
 
 void starter::handle_committed(const result<void>& outcome) {
   if (!outcome && shared_.options.role == role::slave && outcome.error().code != errc::io_error) {
-    // The slave can still serve its data. Before it follows a master, `follower` stores the role with that master's
-    // term.
+    // The slave can still serve its data. The role is stored later: `follower` writes it, together with the master's
+    // term, before it follows a master.
     shared_.report(
         event_kind::storage_refused, shared_.options.name,
         fmt::format("the slave role cannot be stored, but the start continues: {}", outcome.error().message));

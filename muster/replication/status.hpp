@@ -23,11 +23,11 @@ struct status {
   replication::role role{role::master};
   replication::phase phase{phase::asking};
   replication::history history;
-  serial log_first;  ///< the oldest change in the log; next(last) when it is empty
+  serial log_first;  ///< the oldest change in the log; `next(history.last)` if the log is empty
   std::size_t log_entries{0};
   std::size_t log_bytes{0};
   std::size_t waiting_proposals{0};
-  std::vector<slave_status> slaves;  ///< on a master, by name
+  std::vector<slave_status> slaves;  ///< only on a master; sorted by name
   std::string master_name;           ///< a slave's current master, or a master's own name; may be empty
   /// The reason for the phases `refused`, `stepped_down`, `start_refused` and `failed`, or why the store refuses
   /// changes. Empty while all is well.

@@ -83,7 +83,7 @@ TEST_F(named_seeds_test, warn_once_about_an_unknown_name) {
   EXPECT_EQ(log_->lines().size(), 2U);
 }
 
-TEST_F(named_seeds_test, pass_through_numeric_addresses_and_members) {
+TEST_F(named_seeds_test, do_not_resolve_numeric_addresses_or_the_addresses_of_known_members) {
   start();
   send("tcp -h 10.0.0.9 -p 4070", "x");
   seeds_->expect(name_, "a");
@@ -95,7 +95,7 @@ TEST_F(named_seeds_test, pass_through_numeric_addresses_and_members) {
   EXPECT_EQ(asked_.size(), 1U);
 }
 
-TEST_F(named_seeds_test, leave_out_this_node_also_when_it_is_published_by_a_name) {
+TEST_F(named_seeds_test, skip_this_node_even_if_its_own_address_has_a_host_name) {
   transport_->address = "tcp -h me.example -p 4070";
   start();
   find(std::vector<std::string>{"10.0.0.5"});

@@ -13,14 +13,15 @@
 
 namespace muster::sim::peers {
 
-/// A deliberate defect outside the cores, to prove that the checker detects it. See docs/simulation.md.
+/// A deliberate defect, to prove that the checker detects it. The simulation injects it without changing the code under
+/// test. See docs/simulation.md.
 enum class sabotage : std::uint8_t {
   none,
   loses_changes,           ///< now and then a change never reaches the receptionist
   raises_the_dead,         ///< a registration of a member that was removed is shown again
   invents_registrations,   ///< a registration is shown that was never made
   forgets_withdrawals,     ///< a deregistration never reaches the cluster
-  skips_versions,          ///< an operation of an origin is left out of its state
+  skips_versions,          ///< now and then a deregistration never reaches the receptionist
   repeats_listings,        ///< a subscriber gets the same listing twice
   withholds_listings,      ///< a subscriber is not notified of a change
   reverses_news,           ///< the receptionist gets two updates in the wrong order
@@ -32,9 +33,9 @@ enum class sabotage : std::uint8_t {
   repeats_ends,            ///< the end of a watched actor is reported twice
   ends_the_unreachable,    ///< actors are reported as terminated because their node is unreachable
   forgets_unwatches,       ///< a cancelled watch stays active
-  swallows_confirmations,  ///< the network drops every `ended_heard`
+  swallows_confirmations,  ///< the network drops every `ended_heard`, which confirms a watched actor's end
   confuses_addresses,      ///< a member is reported with another member's address
-  ignores_newcomers,       ///< messages from new or future members are lost
+  ignores_newcomers,       ///< actor messages from an unknown or newly joined node are lost
   leaves_at_once,          ///< a leaving node does not wait for messages in flight
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
@@ -96,7 +97,7 @@ struct scenario {
   std::uint32_t ends_noticed_percent{100};
 
   duration turn_time_max{};  ///< the longest delay from an input until its effects are polled
-  duration hop_time_max{};   ///< the longest delay between a process's node and its receptionist
+  duration hop_time_max{};   ///< the longest delay of a message between cluster node and receptionist in a process
   std::int32_t clock_drift_ppm_max{0};
 
   duration call_interval{std::chrono::milliseconds{100}};  ///< the average time between bursts of calls
@@ -115,7 +116,7 @@ struct scenario {
 
   [[nodiscard]] static scenario of_seed(prng& random, bool is_long);
   [[nodiscard]] std::string describe() const;
-  /// Whether the cluster-wide bounds are so tight that nodes may show different registrations.
+  /// Whether the limits on registrations or keys are so low that nodes may show different registrations.
   [[nodiscard]] bool has_tight_bounds() const noexcept {
     return node_options.gossip.registrations_max < 10'000 || node_options.gossip.keys_max < keys;
   }

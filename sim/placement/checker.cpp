@@ -12,7 +12,8 @@ std::size_t checker::handle_start(const std::string& key, const programs::proces
   site_.log.line(now, on.name, "starts actor {} for {}", number, key);
   const auto [latest, is_first] = latest_actor_.try_emplace(key, number);
   const instance& former = actors_[std::exchange(latest->second, number)];
-  // After a fault, the former actor may still exist in a paused process. `handle_turn` detects it if it runs again.
+  // After a fault, the former actor may still exist in a paused process. If that actor runs again although it must not,
+  // `handle_turn` reports it.
   if (!is_first && former.is_alive() && site_.is_fault_free(now, now)) {
     site_.violate("{} has two actors, on {} and {}", key, former.host->name, on.name);
   }
@@ -55,7 +56,8 @@ void checker::handle_receipt(std::size_t actor_number, std::size_t message_numbe
 }
 
 void checker::check_at_end() {
-  // No bound is reached in these runs, so not even a dead letter excuses a loss.
+  // These runs never reach a limit, such as a full queue. So a message that is lost without a fault is a violation,
+  // even if it was reported as a dead letter.
   for (std::size_t number = 0; number < messages_.size(); ++number) {
     const sent_message& sent = messages_[number];
     if (!sent.is_handled && site_.is_fault_free(sent.sent_at, sent.sent_at + std::chrono::seconds{1})) {

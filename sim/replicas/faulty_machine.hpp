@@ -10,8 +10,8 @@
 
 namespace muster::sim::replicas {
 
-/// The catalog's state machine with two faults that can be switched on. It can refuse the next change. As a sabotage,
-/// it can also accept changes without applying them.
+/// The catalog's state machine with two faults that can be switched on. It can refuse the next change. It can also
+/// accept changes without applying them, which is a deliberate defect that the simulation must detect.
 class faulty_machine final : public replication::state_machine {
  public:
   [[nodiscard]] registry::catalog_machine& catalog() noexcept { return catalog_; }
@@ -34,7 +34,7 @@ class faulty_machine final : public replication::state_machine {
   void install(std::unique_ptr<replication::snapshot_sink> sink) override { catalog_.install(std::move(sink)); }
 
  private:
-  /// The outcome that a fault gives this change, if there is one.
+  /// The result to return for this change if a fault hits it; nothing if the change is to be applied normally.
   [[nodiscard]] std::optional<result<void>> fault_at(replication::serial number);
 
   registry::catalog_machine catalog_;

@@ -42,7 +42,7 @@ class ReplicaFailureTest(NodeTest):
         self.wait_new_process("always", self.pid)
         self.assertEqual(self.ask("demand.Hello"), "demand")
 
-    def test_a_slave_that_restarts_without_the_master_activates_at_its_first_request(self) -> None:
+    def test_a_slave_that_restarts_without_the_master_activates_a_server_at_the_first_request(self) -> None:
         self.master.kill()
         self.slave.kill()
         self.slave.start(wait=False)
@@ -144,7 +144,7 @@ class NodeFailureTest(NodeTest):
             self.wait_state("a", State.Active, replica)
         self.wait_registered("a")
 
-    def test_the_other_member_answers_while_a_node_is_dead(self) -> None:
+    def test_a_replica_group_resolves_to_its_other_member_while_a_node_is_dead(self) -> None:
         self.assertEqual(self.ask("group"), "a")
         self.node.kill_with_servers()
         with self.takes():

@@ -98,7 +98,7 @@ class ServiceTest(unittest.TestCase):
         slave.stop()
         self.assertIn("STOPPING=1", self.notification(PATIENCE_S))
 
-    def test_a_refused_start_is_never_ready_and_accepts_no_connections(self):
+    def test_a_replaced_master_that_restarts_never_reports_ready_and_accepts_no_connections(self):
         master, slave = self.grid.add("Master").start(), self.grid.add("slave1").start()
         wait_active_slaves(master, 1)
         add(master, "both have it")
@@ -107,7 +107,7 @@ class ServiceTest(unittest.TestCase):
         slave.replica_name = "Master"
         slave.start(**{"Ice.Default.Locator": self.grid.locator})
         os.remove(master.log_file)
-        # The test repeats the start, because a race would decide whether a faulty replica accepts a client.
+        # If the replica wrongly opened its port for a moment, one attempt could miss that, so the test makes several.
         for attempt in range(6):
             master.start(wait=False, env={"NOTIFY_SOCKET": self.path})
             let_in = False

@@ -26,8 +26,8 @@ struct receptionist_command_line {
   std::vector<std::pair<std::string, std::string>> properties;
 };
 
-/// Parses the arguments after the verb. `program` is the name for messages. `invalid_argument` describes the first
-/// invalid argument in one sentence.
+/// Parses the arguments after the verb. `program` is the program's name in error messages. Fails with
+/// `invalid_argument` and one sentence about the first invalid argument.
 [[nodiscard]] result<receptionist_command_line> parse_receptionist_command_line(std::string_view program,
                                                                                 std::span<const std::string> arguments);
 

@@ -216,7 +216,7 @@ TEST(registry_settings, treat_an_empty_value_as_unset) {
 
 // Values.
 
-TEST(registry_settings, name_property_value_and_what_is_allowed_in_one_line) {
+TEST(registry_settings, refuse_a_bad_value_in_one_line_that_names_the_property_and_the_allowed_values) {
   EXPECT_EQ(refusal_of(master_with("IceGrid.Registry.ReplicaSessionTimeout=soon")),
             "IceGrid.Registry.ReplicaSessionTimeout=soon: allowed is a whole number of seconds from 1 to 86400");
   EXPECT_EQ(refusal_of(master_with("IceGrid.Registry.DynamicRegistration=yes")),

@@ -9,7 +9,8 @@
 namespace muster::ice {
 namespace {
 
-/// Starts each call on the background thread, so that neither the strand nor a dispatch thread converts a large state.
+/// Starts each call to the observer on the background thread. Converting a large notification to Ice's types is slow,
+/// and must not hold up the replica's strand or a dispatch thread.
 class proxy_observer_link final : public registry::observer_link,
                                   public std::enable_shared_from_this<proxy_observer_link> {
  public:

@@ -9,7 +9,8 @@
 namespace muster::ice {
 
 /// Opens the adapter `Ice.Admin` if the operator has set `Ice.Admin.Endpoints`. Its facet `Process` calls `on_shutdown`
-/// for `shutdown`. The run time's own facet would destroy the communicator and leave a process that serves nothing.
+/// for `shutdown`. Ice's built-in `Process` facet would destroy the communicator and leave a process that serves
+/// nothing.
 ///
 /// The communicator must have been made with `Ice.Admin.DelayCreation`. `on_shutdown` is called on the adapter's
 /// thread, perhaps more than once, and must not block. If the adapter cannot be opened, the error is `unavailable`, and
@@ -17,8 +18,9 @@ namespace muster::ice {
 [[nodiscard]] result<void> open_process_administration(const Ice::CommunicatorPtr& communicator,
                                                        std::function<void()> on_shutdown);
 
-/// Serves the communicator's administrative facets only within this process, and returns their object. Its
-/// `Process::shutdown` does nothing: the caller ends the process after it has forwarded the answer.
+/// Serves the communicator's administrative facets only within this process, and returns a proxy for the object that
+/// has them. Its `Process::shutdown` does nothing: the caller first forwards the reply to the administrator, and then
+/// ends the process.
 [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> serve_facets_locally(const Ice::CommunicatorPtr& communicator);
 
 }  // namespace muster::ice

@@ -52,9 +52,9 @@ struct open_adapters {
 ///     make -> attach(service) -> start -> on_serving (from the service) -> open -> … -> close
 ///
 /// The internal adapter binds its port in `make` and takes requests after `start`. The adapters for clients, servers
-/// and session managers are made once the service has something to serve. Until then a client's connection is refused,
-/// and the client tries the next replica. Making adapters resolves names and binds ports, so it happens on the
-/// background thread.
+/// and session managers are made once the replica has data to answer from, which `registry::service` reports with
+/// `on_serving`. Until then a client's connection is refused, and the client tries the next replica. Making adapters
+/// resolves names and binds ports, so it happens on the background thread.
 class registry_host final : public registry::listener {
  public:
   struct ports {
@@ -82,7 +82,7 @@ class registry_host final : public registry::listener {
                                                                    callbacks handlers);
   ~registry_host() override;
 
-  /// The transport adds its servant to this adapter before `start`.
+  /// The servants for other replicas and for nodes are added to this adapter before `start`.
   [[nodiscard]] const Ice::ObjectAdapterPtr& internal_adapter() const noexcept { return internal_; }
   /// Where this replica can be reached now, for `service_options::own`. Until the other adapters are made, only the
   /// internal endpoints are set.
@@ -92,8 +92,8 @@ class registry_host final : public registry::listener {
   void attach(registry::service& service) noexcept { service_ = &service; }
   /// Starts to accept requests from other replicas.
   void start();
-  /// Closes the adapters for clients and servers, which then try other replicas. Does not wait for requests in
-  /// progress: the service answers them when it stops. Other replicas stay connected until the communicator is
+  /// Closes the adapters for clients and servers, so that these programs try other replicas. Does not wait for requests
+  /// in progress: the service answers them when it stops. Other replicas stay connected until the communicator is
   /// destroyed, so that the service can end its sessions with them cleanly. Any thread may call it, also more than
   /// once.
   void close();

@@ -1,5 +1,5 @@
-// A replica as its clients see it, over real connections: the answers of the locator, the query and the locator
-// registry to the run time's own proxies.
+// A replica as its clients see it, over real connections: the tests call the locator, the query and the locator
+// registry through ordinary Ice proxies.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -59,7 +59,8 @@ class registry_host : public ::testing::Test {
     ASSERT_TRUE(replica_.propose(catalog::add_object{type, encoded(proxy_text)}));
   }
 
-  /// Sends both registrations while the strand is busy, so that it handles them in one turn and commits them after it.
+  /// Sends both registrations while the replica's strand is blocked, so that the replica handles both before it commits
+  /// either.
   void register_in_one_turn(registry::adapter_registration first, registry::adapter_registration second) {
     std::promise<void> both_queued;
     std::array<std::promise<bool>, 2> done;
@@ -90,7 +91,7 @@ TEST_F(registry_host, returns_an_object_exactly_as_it_was_registered) {
   EXPECT_EQ(replica_.metrics.locates[metrics::locate_kind::object][metrics::locate_outcome::found].value(), 3U);
 }
 
-TEST_F(registry_host, throws_for_unknown_names_where_the_query_returns_null) {
+TEST_F(registry_host, throws_for_unknown_names_in_the_locator_but_returns_null_in_the_query) {
   EXPECT_THROW((void)locator()->findObjectById({"nobody", ""}), Ice::ObjectNotFoundException);
   EXPECT_THROW((void)locator()->findObjectById({"", ""}), Ice::ObjectNotFoundException);
   EXPECT_THROW((void)locator()->findAdapterById("nobody"), Ice::AdapterNotFoundException);
@@ -162,7 +163,7 @@ TEST_F(registry_host, answers_in_encoding_1_0_if_the_request_uses_it) {
   EXPECT_TRUE(asks_in_1_0->ice_isA("::Ice::Locator"));
 }
 
-TEST_F(registry_host, answers_the_operations_of_every_object) {
+TEST_F(registry_host, answers_ice_ping_and_the_other_built_in_operations_on_its_objects) {
   struct expected {
     std::string proxy;
     Ice::StringSeq ids;
@@ -210,7 +211,7 @@ TEST_F(registry_host, survives_malformed_parameters) {
   }
 }
 
-TEST_F(registry_host, names_its_own_objects) {
+TEST_F(registry_host, returns_proxies_for_its_own_objects) {
   EXPECT_EQ(text(locator()->getRegistry()), text(proxy(replica_.at_server("T/LocatorRegistry"))));
   EXPECT_EQ(text(locator()->getLocalRegistry()), text(proxy(replica_.at_client("T/Registry"))));
   EXPECT_EQ(text(locator()->getLocalQuery()), text(proxy(replica_.at_client("T/Query"))));
@@ -219,7 +220,7 @@ TEST_F(registry_host, names_its_own_objects) {
   EXPECT_EQ(text(locator()->findObjectById({"Query", "T"})), text(proxy(replica_.at_client("T/Query"))));
 }
 
-TEST_F(registry_host, gives_its_internal_endpoints_to_replicas_and_lists_them_nowhere) {
+TEST_F(registry_host, returns_its_internal_endpoints_through_the_locator_but_not_through_the_query) {
   EXPECT_EQ(text(locator()->findObjectById({"MusterReplica", "T"})),
             text(proxy(replica_.at_internal("T/MusterReplica"))));
   EXPECT_THROW((void)locator()->findObjectById({"MusterReplica", "Other"}), Ice::ObjectNotFoundException);

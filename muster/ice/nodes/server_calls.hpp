@@ -12,12 +12,12 @@
 namespace muster::ice {
 
 /// Makes a node's calls to the process objects of its servers, and finds the accounts of their users. No function waits
-/// for an answer. It must outlive the communicator.
+/// for an answer. This object must outlive the communicator.
 class server_calls {
  public:
   struct accounts {
     std::shared_ptr<Ice::ObjectPrx> mapper{};                   ///< an `IceGrid::UserAccountMapper`, or null
-    std::map<std::string, std::string, std::less<>> by_user{};  ///< used without a mapper
+    std::map<std::string, std::string, std::less<>> by_user{};  ///< each user's account; used if `mapper` is null
     /// The user that is looked up for a server that names no user. It is no error if this user has no account. May be
     /// empty.
     std::string default_user{};

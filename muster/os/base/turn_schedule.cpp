@@ -36,7 +36,7 @@ runnable* turn_schedule::begin(slot& at) noexcept {
   }
   system_in_a_row_ = 0;
   if (!users_may) return nullptr;
-  // Blocking turns go first, because they use no shared slot.
+  // Turns of blocking actors go first. They have a limit of their own, so they take no slot from other user turns.
   const bool is_blocking = blocking_.with_a_slot() != 0;
   lane& from = is_blocking ? blocking_ : shared_;
   ++from.running;

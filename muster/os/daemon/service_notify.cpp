@@ -11,7 +11,7 @@ namespace {
 
 void notify(const std::string& state) {
 #ifdef MUSTER_HAVE_SYSTEMD
-  // The replica works without the notification, so a failure is ignored.
+  // The daemon works without the notification, so a failure is ignored.
   (void)::sd_notify(0, state.c_str());
 #else
   (void)state;

@@ -27,11 +27,12 @@ class process {
   [[nodiscard]] int fd() const { return fd_.get(); }
   [[nodiscard]] bool has_ended() const;
 
-  /// SIGKILL goes to the whole group, because a wrapper script cannot pass it on. It is not an error if the process has
-  /// ended.
+  /// SIGKILL goes to the whole group, because a wrapper script cannot pass it on to its children. Other signals go only
+  /// to the process. It is not an error if the process has ended.
   [[nodiscard]] result<void> signal(int number) const;
 
-  /// Call it once, after the process has ended. The exit status is known only if the process is a child of this one.
+  /// Call it once, after the process has ended. The exit status is known only if the process is a child of the calling
+  /// process.
   [[nodiscard]] process_end reap() const;
   /// Sends SIGTERM to one process that is left in the group, and returns that process. Call it after `reap`.
   [[nodiscard]] std::optional<process> terminate_next_in_group() const;

@@ -11,7 +11,8 @@ namespace muster::os {
 /// The directory that holds one replica's database, owned by at most one process.
 ///
 /// It contains `data.mdb` and `lock.mdb` (LMDB's), `muster.lock` with the owner's process id, and saved files such as
-/// `diverged-*`. The kernel holds the lock itself (flock(2)), so a killed owner leaves nothing to clean up.
+/// `diverged-*`. The kernel releases the lock (flock(2)) when its process ends, so a killed owner leaves nothing to
+/// clean up.
 class data_directory {
  public:
   /// Locks the directory, and creates it first if only its parent exists. After an error nothing in it is changed:

@@ -20,8 +20,8 @@ static_assert(sizeof(std::size_t) == sizeof(std::uint64_t), "MDB_INTEGERKEY comp
 /// LMDB's node header, the 8-byte key, and two bytes of the page's index.
 constexpr std::uint64_t row_overhead_bytes = 18;
 
-/// The pages that LMDB copies on average for a row in the middle of a table. The upper pages of the tree are shared
-/// with other rows.
+/// The average number of pages that LMDB copies to write a row in the middle of a table. The upper pages of the tree
+/// are copied only once for all rows of a commit.
 constexpr std::uint64_t pages_of_a_row = 3;
 
 MDB_val key_of(std::uint64_t& number) noexcept { return {sizeof number, &number}; }
@@ -32,7 +32,7 @@ std::uint64_t number_of(const MDB_val& key) noexcept {
   return out;
 }
 
-/// A table with numeric keys, open for one step.
+/// A table with numeric keys, open for one transaction.
 class table_writer {
  public:
   [[nodiscard]] int open(MDB_txn* txn, const std::string& name) {
@@ -188,7 +188,8 @@ std::uint64_t pages_wanted_by(const replication::commit& step, std::uint64_t pag
       pages += row.value ? row.value->size() / page_bytes : 0;
     }
   }
-  // A step copies each existing page at most once, however many rows it writes. A replacement creates all its pages.
+  // A commit of changes copies each existing page at most once, however many rows it writes. A commit that stores a
+  // snapshot creates new pages, so this cap does not apply to it.
   pages += step.operation == replication::commit::kind::changes ? std::min(pages_copied, pages_reached) : pages_copied;
   pages += 2 * new_bytes / page_bytes;
   std::uint64_t log_bytes = 0;
