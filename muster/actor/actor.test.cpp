@@ -146,7 +146,7 @@ struct ball {
   actor_ref<ball> back{};
 };
 
-TEST(actor, takes_messages_with_refs_for_their_own_type) {
+TEST(actor, takes_a_message_that_holds_a_ref_for_the_same_message_type) {
   test_system t;
   int last = -1;
   const auto player = [&last](actor_context<ball>& self, const ball& got) {
@@ -237,7 +237,7 @@ struct note {
   static constexpr bool dies_with_actor = true;
 };
 
-// Otherwise every shutdown would log warnings about internal messages.
+// Without this mark, internal messages would become dead letters, and every shutdown would log warnings about them.
 TEST(actor, makes_no_dead_letters_of_messages_marked_dies_with_actor) {
   test_system t;
   probe<std::variant<int, note>> p{t.system};

@@ -40,9 +40,9 @@ template <typename Envelope, typename... Args>
 /// The run-time state of one actor: its mailbox, timers, watches, children and instance. The *instance* is the object
 /// of the user's actor class; a restart replaces it. `typed_cell` adds the parts that depend on the message type.
 ///
-/// Any thread may use the atomic and locked members. Only the actor's turn uses the other members, and `mailbox`
-/// ensures that one turn runs at a time. The system's directory keeps the cell alive until the actor has stopped, so a
-/// scheduled turn needs no reference of its own.
+/// Any thread may use the atomic and locked members. The other members are used only during a *turn*: one call of
+/// `run`, which handles a batch of messages. `mailbox` ensures that one turn runs at a time. The system's directory
+/// keeps the cell alive until the actor has stopped, so a scheduled turn needs no reference of its own.
 ///
 /// Stopping has this order: destroy the instance, turn queued messages into dead letters, free the name, notify the
 /// watchers, notify the parent.
@@ -79,7 +79,8 @@ class cell : public endpoint, public runnable {
 
   /// Schedules the first turn, which creates the instance. Call it once.
   void begin() { executor_.execute(*this); }
-  /// Queues a kernel signal, ignoring the mailbox's capacity. A closed mailbox drops it. Any thread may call it.
+  /// Queues an internal notice, such as a stop request or a timer's alarm, ignoring the mailbox's capacity. A closed
+  /// mailbox drops it. Any thread may call it.
   void signal(std::unique_ptr<envelope> item);
   /// Queues a message that is already in an envelope. The cell takes ownership only if the outcome is `accepted`. Any
   /// thread may call it.

@@ -56,9 +56,9 @@ class fetch {
 }  // namespace actor_kernel
 
 /// A ref that delivers only the newest message. A message sent through this object or its copies replaces the previous
-/// message if that is still queued, and keeps its position in the queue. So at most one such message waits for a slow
-/// receiver. Use it for state updates such as listings, with one ref for each subscriber and key. A remote actor gets
-/// every message.
+/// message if that is still queued, and takes that message's place in the queue. So at most one such message waits for
+/// a slow receiver. Use it for state updates such as listings, with one ref for each subscriber and key. A remote actor
+/// gets every message.
 template <typename M>
 class conflated_ref {
  public:

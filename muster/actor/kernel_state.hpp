@@ -47,7 +47,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] actor_executor& executor() noexcept { return executor_; }
   [[nodiscard]] dead_letters& letters() noexcept { return letters_; }
   [[nodiscard]] timer_queue& timers() noexcept { return *timers_; }
-  /// Returns a unique number for an actor, a timer or a question.
+  /// Returns a unique number for an actor, a timer or a `question` (a pending `ask`).
   [[nodiscard]] std::uint64_t next_number() noexcept { return numbers_.fetch_add(1, std::memory_order_relaxed) + 1; }
   void write(const event& entry) { log_->write(entry); }
 
@@ -80,8 +80,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void begin_shutdown();
   [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire); }
   /// Begins the shutdown if necessary and waits for it. After 90% of `bound`, queued messages are dropped. After 95%,
-  /// the system actors stop even if user actors are busy, so that the node still leaves its cluster. At the end it
-  /// gives up on the busy actors and names them in a `timed_out` error.
+  /// the system actors stop even if user actors are busy, so that the node still leaves its cluster. When `bound` has
+  /// passed, it gives up on the busy actors and names them in a `timed_out` error.
   [[nodiscard]] result<void> shutdown(duration bound);
   /// After a shutdown, waits until the log is unused and may be destroyed.
   void wait_for_log();

@@ -57,7 +57,7 @@ TEST(a_log, that_throws_still_gets_later_events) {
   EXPECT_EQ(written, 2);
 }
 
-TEST(a_log, that_is_slow_loses_events_and_gets_their_count) {
+TEST(a_log, that_is_slow_loses_events_and_is_told_how_many) {
   const auto executor = std::make_shared<manual_executor>();
   kept_log log;
   actor_system system{"shop", {.runs_on = executor, .log = &log}};

@@ -115,7 +115,7 @@ RC_GTEST_PROP(catalog, has_the_same_state_and_rows_wherever_its_history_is_appli
   RC_CLASSIFY(taken > 20, "long histories");
 }
 
-RC_GTEST_PROP(catalog, is_the_same_after_a_restart_as_after_a_log_with_clashes, ()) {
+RC_GTEST_PROP(catalog, loads_the_same_state_from_its_rows_even_if_replayed_names_clash, ()) {
   state current;
   stored store;
   for (std::uint64_t serial = 1; serial <= 30; ++serial) {

@@ -10,7 +10,7 @@ enum class fate : std::uint8_t {
   stopped,      ///< no actor has that path and incarnation
   full,         ///< the mailbox is full
   unhandled,    ///< the actor does not accept this type, or the node has no codec for it
-  undecodable,  ///< the content does not match the message's name
+  undecodable,  ///< the content cannot be decoded as the type that the message names
 };
 
 [[nodiscard]] std::string_view to_string(fate value) noexcept;

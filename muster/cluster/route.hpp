@@ -9,7 +9,8 @@
 namespace muster::cluster {
 
 /// Routes messages from local actors to other members. It checks as much as possible on the caller's thread, and leaves
-/// the rest to the node's turn. The node's mailbox keeps each sender's messages in order. Internal to this folder.
+/// the rest to the actor that runs this cluster node. That actor's mailbox keeps each sender's messages in order.
+/// Internal to this folder.
 class route final : public remote_route {
  public:
   explicit route(std::shared_ptr<node_state> state) noexcept : state_{std::move(state)} {}

@@ -47,8 +47,9 @@ bool tenancy::update_lease() {
   const auto before = lease_;
   const instant now = clock_.now();
   const bool is_member = !has_ended_ && core_.phase() == phase::joined;
-  // The lease also needs a quorum. A cluster can shrink to one node and still serve, and the other nodes could then
-  // restart as a second cluster.
+  // With `keep_majority`, a majority of the current members is not enough for the lease. A cluster can shrink to one
+  // node, and the other nodes could then restart as a second cluster with its own majority. So the lease also needs a
+  // quorum: more votes than half the number of seeds.
   if (is_member) quorum_until_ = std::max(quorum_until_, core_.has_quorum_until());
   const instant expiry = is_member ? std::min(core_.serves_until(now), quorum_until_) : now;
   if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_holder_ != core_.self().incarnation)) {
@@ -63,7 +64,8 @@ bool tenancy::update_lease() {
 }
 
 void tenancy::send_news() const {
-  // A node that is not serving hides all members. They may still be serving, so do not report them as silenced.
+  // A node that has stopped serving, for example without a majority, reports all members as unreachable (`hidden`).
+  // They may still run their work, so do not list them as `silenced`: tenants would take that work over.
   const tenant_news news{.members = core_.members(),
                          .silenced = core_.serves() ? core_.hidden() : std::set<actor_node>{},
                          .lease = lease_,

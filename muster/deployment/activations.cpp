@@ -8,7 +8,7 @@ namespace muster::deployment {
 void activations::activate(const std::string& adapter) {
   const auto& activity = pictures_.current().activity;
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
-  // The caller may have seen an older `picture`, so check again.
+  // The caller may have used older reports of the nodes, so check again that the adapter can be started.
   if (deployed != nullptr && activity.prospect_of(deployed->entry) == locator::prospect::startable) {
     begin(deployed->entry);
   }
@@ -64,7 +64,7 @@ bool activations::advance(search& wanted) {
   const auto& active = pictures_.current().activity.adapters;
   if (std::ranges::any_of(demand.adapters, [&](const auto& id) { return active.find(id) != nullptr; })) return false;
 
-  // Try more members over time, so that a member that hangs while starting does not block clients.
+  // Start more members of the replica group over time, so that a member that hangs does not block clients.
   if (shared_.now - wanted.widened >= shared_.settings.widening_interval) {
     wanted.widened = shared_.now;
     demand.wanted = std::min(demand.wanted * 2, demand.adapters.size());
@@ -83,7 +83,7 @@ bool activations::pursue(search& wanted, const std::string& adapter) {
   if (outlook == locator::prospect::none) return false;
   if (outlook == locator::prospect::awaited) {
     if (shared_.now - wanted.since >= shared_.settings.arrival_timeout) return false;
-    wanted.tried.erase(adapter);  // an earlier attempt has ended with the node's last session
+    wanted.tried.erase(adapter);  // try again: an earlier attempt ended when the node lost its session
     return true;
   }
   if (wanted.tried.insert(adapter).second) begin(deployed->entry);

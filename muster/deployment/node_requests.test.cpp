@@ -34,7 +34,7 @@ TEST_F(node_request, distinguishes_a_refusal_by_the_node_from_an_unreachable_nod
   EXPECT_TRUE(has_failed(lost, failure_origin::unreachable));
 }
 
-TEST_F(node_request, gets_the_timeouts_of_the_server_while_the_node_answers_pings) {
+TEST_F(node_request, to_start_a_server_waits_for_its_timeouts_while_the_node_answers_pings) {
   connect("n", {inactive("a")});
   const auto start = ask();
   const auto signal = ask(wire::signal_server{"a", "HUP"});
@@ -91,7 +91,7 @@ TEST_F(node_request, does_not_refuse_a_server_that_registers_just_before_its_nod
   EXPECT_TRUE(has_failed(to_absent_node, failure_origin::unreachable));
 }
 
-TEST_F(node_request, fails_with_origin_replica_when_the_replica_is_full_or_stops) {
+TEST_F(node_request, fails_with_origin_replica_when_the_replica_has_too_many_requests_or_stops) {
   restart({.requests_max = 1});
   connect("n");
   const auto waiting = ask();

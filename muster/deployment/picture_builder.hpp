@@ -10,13 +10,15 @@
 
 namespace muster::deployment {
 
-/// Keeps the reports of the nodes, and builds the picture from the parts of them that agree with the catalog. A report
-/// may arrive before or after the change of the catalog that it belongs to.
+/// Builds the `picture`: this replica's view of the grid's nodes and their servers. It keeps each node's reports, and
+/// uses the parts that agree with the catalog (the replicated database). A report may arrive before or after the change
+/// of the catalog that it belongs to.
 class picture_builder {
  public:
   explicit picture_builder(shared_state& shared) : shared_{shared} {}
 
-  /// Awaits the first report of a node that is not active.
+  /// Marks a node as *awaited* until its first report arrives, or for at most `arrival_timeout`. A node is *active*
+  /// once it has a session and has reported.
   void expect(const std::string& node);
   void handle_opened(const applicant& node);
   /// `limit_exceeded` if the node reports too many servers.
@@ -26,7 +28,7 @@ class picture_builder {
   void handle_ended(const std::string& node);
   void handle_applications_changed();
   void handle_owner(const std::string& server, const descriptor::server_owner& owner);
-  /// Makes replica groups skip the server for a while.
+  /// For `failure_pause`, replica groups start this server only as a last resort.
   void handle_failed_activation(const std::string& server);
   void tick();
 
@@ -60,7 +62,7 @@ class picture_builder {
   shared_state& shared_;
   by_name<connected_node> nodes_;
   by_name<instant> awaited_;  ///< nodes, with the end of the wait
-  by_name<instant> failing_;  ///< servers, with the end of their pause
+  by_name<instant> failing_;  ///< servers that failed to start, with the end of their `failure_pause`
   picture picture_;
   bool has_changed_{false};
 };

@@ -92,7 +92,7 @@ RC_GTEST_PROP(marshal, damaged_descriptors_do_not_crash_the_decoder, ()) {
 
 TEST(marshal, refuses_a_class_of_the_wrong_type) {
   auto encoded = encode(sample::application("app"));
-  // The byte for the class of the group's policy follows its id.
+  // The replica group's id is followed by one byte that names the class of its load balancing policy.
   const std::string id = "app-group";
   const auto at =
       std::search(encoded.begin(), encoded.end(), id.begin(), id.end()) + static_cast<std::ptrdiff_t>(id.size());

@@ -11,7 +11,8 @@ bool change_set::number_equal::operator()(const probe& left, std::uint32_t right
 }
 
 void change_set::note(change change, std::uint64_t hash) {
-  // Only opposite changes cancel, so an addition needs a lookup only after a removal.
+  // An addition and a removal of the same registration cancel each other. So an addition needs a lookup only if the set
+  // holds a removal.
   const bool may_cancel = !noted_.empty() && (change.vanished || vanished_ > 0);
   if (may_cancel && !is_indexed_) {
     index_.reserve(noted_.size());
@@ -41,7 +42,7 @@ std::vector<change> change_set::take() {
   for (noted& entry : noted_) {
     if (!entry.cancelled) out.push_back(std::move(entry.change));
   }
-  // Replace the containers instead of clearing them, to free the memory of a large turn.
+  // Replace the containers instead of clearing them, so that a large set of changes does not keep its memory.
   index_ = decltype(index_){0, number_hash{&noted_}, number_equal{&noted_}};
   noted_ = std::vector<noted>{};
   vanished_ = 0;

@@ -1,4 +1,5 @@
-// Applying and relaying updates, and transferring whole origins in chunks.
+// Applies and relays updates, and transfers all registrations of an origin in chunks. An *origin* is one incarnation of
+// a node; only the origin changes its registrations.
 
 #include <algorithm>
 #include <limits>
@@ -106,7 +107,7 @@ void replicator::state::handle(const origin_id& from, const chunk& chunk, instan
     return;
   }
   install_whole(from, whole.origin, whole.at, whole.content, now);
-  // The origin has probably changed since the snapshot.
+  // The origin's registrations have probably changed since the snapshot, so ask for the later operations.
   asked_.erase(whole.origin.node);
   ask(from, whole.origin, whole.at.at, now);
 }

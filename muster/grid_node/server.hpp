@@ -25,9 +25,10 @@ class server {
   /// Stops the server's process if an earlier node process has left it running.
   server(const found_server& found, context& shared);
 
-  /// Sets the desired plan. With a null plan the server stops, and its data stays.
+  /// Sets the desired `server_plan`, which describes how to run the server. With a null plan the server stops, and its
+  /// data stays.
   void assign(shared_plan plan);
-  /// Erases the data of a service. An empty name erases all data of the server.
+  /// Erases the data of an IceBox service. An empty name erases all data of the server.
   void remove_data(std::string service);
 
   // Call these only for an assigned server. Each caller gets one answer.
@@ -56,7 +57,7 @@ class server {
   /// The last `assign` and `remove_data` have taken effect, or `install_failure` says why not.
   [[nodiscard]] bool is_settled() const noexcept;
   [[nodiscard]] const std::string& install_failure() const noexcept { return install_failure_; }
-  /// The server has no process, and no action of the host is pending for it.
+  /// The server has no process, and no `host_action` (an operation on files or processes) is pending for it.
   [[nodiscard]] bool is_at_rest() const noexcept;
 
  private:
@@ -133,15 +134,17 @@ class server {
   state state_{state::inactive};  ///< never `destroying` or `destroyed`
   shared_plan running_;           ///< the plan whose properties the process has; null for a left-over process
   bool is_outdated_{false};       ///< the process must stop, because of `wanted_` or `removed_data_`
-  /// The process has deactivated an adapter with server lifetime, but might keep running.
+  /// The process has deactivated an adapter with server lifetime, so it seems to be shutting itself down. It might keep
+  /// running, so the node still asks it to end if the server must stop.
   bool ends_unasked_{false};
   std::int32_t pid_{0};
   catalog::encoded_proxy process_;
   std::map<std::string, catalog::encoded_proxy> adapters_;
   std::set<std::string> seen_adapters_;  ///< all adapters that the last process has registered
-  instant expects_late_until_{};         ///< until then, more registrations of that process may arrive
-  instant has_rival_until_{};            ///< until then, deregistrations may come from a refused second process
-  std::set<std::uint64_t> deliveries_;   ///< the tickets of unanswered `set_properties`
+  instant expects_late_until_{};         ///< until then, late registrations of an ended process may arrive
+  /// Until then, deregistrations are ignored. They may come from a second process whose registration was refused.
+  instant has_rival_until_{};
+  std::set<std::uint64_t> deliveries_;  ///< the tickets of unanswered `set_properties`
   std::uint64_t shutdown_ticket_{0};
   duration deactivation_timeout_{};
   instant started_{};

@@ -46,7 +46,7 @@ void news_queue::insert(std::size_t times, std::span<const slot> group) {
   std::deque<slot>& level = by_transmissions_[times];
   const auto age = [&](slot index) { return items_[index].age; };
   while (!group.empty()) {
-    // Usually the whole group is newer or older than the queued items.
+    // Usually the whole group is newer or older than the queued items, so this loop runs only once.
     const auto place = std::ranges::lower_bound(level, age(group.front()), {}, age);
     std::size_t count = group.size();
     if (place != level.end()) {

@@ -47,7 +47,7 @@ struct unsendable {
   int x{0};
 };
 
-/// A different layout under the same message name.
+/// Has the message name of `credit`, but different members.
 struct forged {
   static constexpr std::string_view message_name = "across.credit";
   std::string text;
@@ -236,7 +236,7 @@ TEST_F(two_nodes, read_class_instances_with_the_configured_streams) {
 
 TEST_F(two_nodes, reject_a_ref_with_the_wrong_message_type) {
   const auto account = start_account();
-  // A ref to an actor of the receiver, with a message type that the actor does not accept.
+  // `reply_to` claims that the account on node B accepts strings, which it does not.
   remote_to<forged_query>(account).tell({remote_to<std::string>(account)});
   EXPECT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 1; }));
 }

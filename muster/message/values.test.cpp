@@ -128,7 +128,7 @@ TEST(message_content, matches_the_golden_bytes) {
   EXPECT_EQ(hex(content_of(*read)), hex(golden));
 }
 
-TEST(message_content, of_a_single_value_has_no_block) {
+TEST(message_content, of_a_single_value_is_not_wrapped_in_a_sized_block) {
   EXPECT_EQ(hex(content_of(std::int32_t{7})), "01 07 00 00 00");
   EXPECT_EQ(hex(content_of(true)), "01 01");
   EXPECT_EQ(hex(content_of(std::string{"hi"})), "01 02 68 69");
@@ -141,7 +141,7 @@ struct text_message {
   std::string text;
 };
 
-TEST(message_content, that_is_long_has_a_size_of_five_bytes) {
+TEST(message_content, encodes_a_size_of_255_or_more_in_five_bytes) {
   for (const std::size_t size : {0U, 1U, 253U, 254U, 255U, 256U, 65'536U}) {
     const bytes content = content_of(text_message{std::string(size, 'x')});
     const std::size_t text = size + (size < 255 ? 1 : 5);

@@ -10,8 +10,8 @@
 
 namespace muster::receptionist {
 
-/// The directory of a node without a cluster. It stores nothing, and only enforces the limits that the node would have
-/// in a cluster.
+/// The receptionist's `directory` on a node without a cluster. It stores no registrations, because there is no other
+/// node to share them with. It only enforces the limits on registrations that would apply in a cluster.
 class local_directory final : public directory {
  public:
   /// Fails with `invalid_argument` for invalid bounds or an invalid node name.

@@ -39,7 +39,7 @@ class election : public ::testing::Test {
   std::unique_ptr<receptionists> r_;
 };
 
-TEST_F(election, has_no_two_leaders_when_the_first_is_on_the_smaller_side_of_a_split) {
+TEST_F(election, never_has_two_leaders_when_a_split_puts_the_leader_on_the_smaller_side) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     begin(seed, 5);
     ASSERT_EQ(leaders(), std::set<std::string>{"A"});

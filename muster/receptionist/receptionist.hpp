@@ -29,8 +29,9 @@ class handle {
   /// The receptionist's ref, for `ask` and `watch`.
   [[nodiscard]] actor_ref<request> ref() const { return ref_; }
 
-  /// Returns the listing as of the receptionist's last turn, without sending a message. Any thread may call it, and it
-  /// never blocks. Once `registered` has arrived, the listing includes that actor.
+  /// Returns the listing as it was after the receptionist's last batch of messages. The call sends no message. Any
+  /// thread may call it, and it never blocks. Once the reply `registered` to a `register_` has arrived, the listing
+  /// includes the registered actor.
   template <typename T>
   [[nodiscard]] listing<T> lookup(const service_key<T>& key) const {
     return listing<T>{key, rows_of(key)};

@@ -7,7 +7,8 @@
 
 namespace muster::registry {
 
-/// Port: calls one observer. The strand uses it, so it must not block.
+/// The interface through which the registry calls one observer of an administrative session. It is used on the
+/// registry's strand, so an implementation must not block.
 class observer_link {
  public:
   using done = std::function<void(const result<void>&)>;

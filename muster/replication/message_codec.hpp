@@ -8,7 +8,7 @@
 
 namespace muster::replication {
 
-/// The versions of session messages that this build supports.
+/// The protocol versions that this build supports for a session between a master and a slave.
 inline constexpr version_range supported_versions{.min = 1, .max = 1};
 
 /// The first byte of a handshake message. The layout of these messages has no version; new fields go at the end.

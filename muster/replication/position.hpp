@@ -16,9 +16,9 @@ using serial = strong<struct serial_tag, std::uint64_t>;
 
 [[nodiscard]] constexpr serial next(serial from) noexcept { return serial{from.value() + 1}; }
 
-/// The period in which one master orders the changes. The number rises by one when a slave's database starts as master.
-/// If two slaves are promoted at the same time, their terms have the same number and different random ids. Number 0 is
-/// "no term".
+/// The period in which one master orders the changes. The number rises by one when a slave is promoted: it is restarted
+/// as master with its database. If two slaves are promoted at the same time, their terms have the same number and
+/// different random ids. Number 0 is "no term".
 struct term {
   std::uint64_t number{0};
   uuid id;
@@ -62,15 +62,16 @@ class lineage {
   std::vector<lineage_step> steps_;
 };
 
-/// The position of a replica. Two replicas compare their histories to find out whether one can continue the other.
+/// Says which changes a replica holds. Two replicas compare their histories to find out whether one can catch up by
+/// appending the other's later changes.
 struct history {
   uuid database;        ///< created with the database; none if this replica has never had a copy
   lineage terms;        ///< may reach beyond `last`, because a replica learns of a term before its first change
   serial last;          ///< the last durable change
   serial acknowledged;  ///< callers may have been told that changes up to this one succeeded; never beyond `last`
-  /// Another replica, too, has held all changes up to this one durably. Later changes exist only here: a master commits
-  /// and answers them while it has no active slave. If the operator then promotes another replica, these changes are
-  /// not part of its history, and this replica saves them to a file as a diverged tail.
+  /// At least one other replica has stored all changes up to this one durably. Later changes may exist only here: a
+  /// master commits and answers them while it has no active slave. If the operator then promotes another replica, the
+  /// new master lacks these changes. This replica then saves them to a file, as a *diverged tail*.
   serial replicated;
 
   [[nodiscard]] bool has_copy() const noexcept { return !database.is_none(); }

@@ -13,7 +13,8 @@
 
 namespace muster::replication {
 
-/// Puts the chunks of one snapshot in order, and builds the new state from them beside the present one.
+/// Puts the chunks of one snapshot in order, and builds a new state from them. The replica's current state stays
+/// untouched meanwhile.
 class snapshot_receiver {
  public:
   explicit snapshot_receiver(std::unique_ptr<snapshot_sink> sink) : sink_{std::move(sink)} {}
@@ -28,7 +29,7 @@ class snapshot_receiver {
   void stored() { early_.erase(next_index_++); }
 
   [[nodiscard]] result<std::vector<row_write>> rows_of(const snapshot_chunk& chunk);
-  /// Checks the whole snapshot against its last chunk. `corrupt` if they do not match.
+  /// Checks the history in the last chunk, and then the new state as a whole. `corrupt` if either is inconsistent.
   [[nodiscard]] result<void> finish(const snapshot_chunk& last);
   [[nodiscard]] std::unique_ptr<snapshot_sink> take_sink() && { return std::move(sink_); }
 

@@ -97,7 +97,7 @@ TEST(join, three_programs_that_start_together_with_the_same_seeds_become_one_clu
   EXPECT_TRUE(are_one_cluster(*a, *b, *c));
 }
 
-TEST(join, a_seed_may_be_a_host_name_with_this_node_at_one_of_its_addresses) {
+TEST(join, a_seed_may_be_a_host_name_that_resolves_to_the_node_itself) {
   const std::string seed = fmt::format("tcp -h localhost -p {}", free_port());
   const std::string listen = "tcp -h 127.0.0.1" + seed.substr(seed.find(" -p"));
   const program a{"a", {.listen = listen, .seeds = {seed}}};

@@ -31,7 +31,7 @@ class stream {
   }
   [[nodiscard]] bool is_closed() const noexcept { return is_closed_; }
 
-  /// Gets each message, and an empty value at the end.
+  /// Called with each message, and with an empty value when the stream has closed.
   std::function<void(std::optional<Message>)> receiver;
 
  private:

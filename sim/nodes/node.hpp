@@ -10,7 +10,8 @@
 
 namespace muster::sim::nodes {
 
-/// A node's process: the real core, driven on a simulated machine. It checks that the core answers no request twice.
+/// Simulates the process of a grid node. It runs the real `grid_node::node`, called the core, on a simulated machine.
+/// It checks that the core answers no request twice.
 class node {
  public:
   node(site& place, const history& committed, replica_list& replicas, network& wires, std::size_t number);
@@ -43,7 +44,8 @@ class node {
   void handle_ended(const grid_node::process_ended& ended);
   /// Runs an input of the core at that time, unless this process has ended by then.
   void input_at(instant when, task input);
-  /// Like `input_at`, but runs the input after a random host delay, and after the earlier inputs of this queue.
+  /// Like `input_at`, but runs the input after a random delay, and not before the previous input of the same queue.
+  /// `queue` holds the time of that previous input, and is updated.
   void input_in_order(instant& queue, task input);
 
   site& site_;

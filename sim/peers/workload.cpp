@@ -27,7 +27,7 @@ any_key workload::some_key() { return any_key{key_of(site_.random().below(site_.
 gossip::entry workload::entry_of(std::uint64_t actor) {
   std::string path = fmt::format("/user/{}", actor);
   path.resize(std::max(path.size(), site_.settings().path_bytes), '-');
-  // Vary the incarnation and the type, so that entries share a path.
+  // Vary the incarnation and the type, so that different entries can have the same path.
   return {gossip::shared_text{path}, 1 + site_.random().below(2),
           gossip::shared_text{site_.random().chance(1, 8) ? "sim.other" : "sim.message"}};
 }

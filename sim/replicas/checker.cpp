@@ -213,7 +213,8 @@ bool checker::covers(const history& holder, const history& held, std::uint64_t n
 
 void checker::on_effects(node_index at, const replication::ready& effects) {
   if (effects.replicas) views_[at].replicas = *effects.replicas;
-  // An answer may have been correct when it was given, even if a slave left later in the same turn.
+  // The master may answer a change and then lose a slave within one batch of effects. `check_success` then counts too
+  // few active slaves, although the answer was correct.
   views_[at].slaves_just_left =
       std::ranges::any_of(effects.events,
                           [](const auto& event) { return event.kind == replication::event_kind::slave_dropped; }) ||
@@ -271,8 +272,8 @@ void checker::check_success(node_index at, const call& asked, serial number) {
   require(number.value() > views_[at].last_success, at, "answers change {} after change {}", number,
           views_[at].last_success);
   views_[at].last_success = number.value();
-  // A slave delays a change at most for its time limit. Meanwhile another slave may become active, with a limit of its
-  // own.
+  // The master waits for a slave at most `acknowledge_timeout`. Meanwhile another slave may become active, and the
+  // master then waits for that one as well.
   const duration bound = 2 * settings_.options.acknowledge_timeout + settings_.options.join_timeout +
                          std::chrono::milliseconds{500} + 3 * nodes_[at]->commit_time_max();
   const instant since = std::max(known->since, views_[at].held_up_until);
@@ -294,7 +295,8 @@ std::size_t checker::check_active_slaves_hold(node_index at, const history& held
     ++holders;
     const auto found = std::ranges::find_if(nodes_, [&](const auto& node) { return node->name() == slave.name; });
     const node_index index = (*found)->index();
-    if (views_[index].overwritten) continue;  // The master has not noticed yet that this slave is gone.
+    // The operator has replaced this slave's database, and the master still lists the old process as active.
+    if (views_[index].overwritten) continue;
     require(covers(views_[index].history, held, number), at,
             "says that change {} is done, but the disk of the active slave {} does not hold it", number, slave.name);
     // The master may not know yet that a slave died or restarted. Such a slave publishes nothing, or is not active yet.
@@ -325,8 +327,8 @@ void checker::on_turn(node_index at) {
 
 void checker::check_log_bound(node_index at, const durable_step& step) {
   // The bound exempts two kinds of changes. Changes not known to be acknowledged are always kept, because they may have
-  // to be saved as a tail; the queue of proposals limits their number. The changes of the current step fill at most one
-  // message, and the next step trims them.
+  // to be saved to a file as a diverged tail; the queue of proposals limits their number. The changes that the current
+  // commit appends fill at most one message, and the next commit trims them.
   const std::uint64_t end = std::min(views_[at].history.acknowledged.value() + 1, step.appended.front().number.value());
   std::size_t kept_bytes = 0;
   for (const auto& [number, change] : nodes_[at]->storage().durable().log) {

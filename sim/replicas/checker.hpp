@@ -21,14 +21,17 @@ namespace muster::sim::replicas {
 ///
 /// 1. A change that was confirmed to a caller is on the disks of the master and of every slave that was active then.
 ///    Those replicas also publish it. The change leaves a disk only as rule 3 allows.
-/// 2. Equal positions have equal changes and equal rows. A disk holds a prefix of one history of changes. Only one
-///    machine ever writes in a term.
-/// 3. A history is only extended, with two exceptions: the operator ordered a copy; or the machine dropped a diverged
-///    tail, which it did not know to be acknowledged, after it saved exactly these changes to a file.
+/// 2. If two disks hold a change with the same term and serial, it is the same change, and it leads to the same rows. A
+///    disk holds a prefix of one history of changes. Only one machine is ever master in a term.
+/// 3. A disk's history only grows, with two exceptions. The operator may order a copy of another replica's database.
+///    And a machine may drop a diverged tail: its last changes, which the master does not have. It must first save
+///    exactly these changes to a file, and it must not drop a change that it knows another replica has held.
 /// 4. The published state equals the state that the disk would load, and the result of all changes of the history.
-/// 5. A change that was refused as "nothing changed" exists nowhere. A refused replica's data does not change.
+/// 5. If a caller gets an error which says that nothing changed, its change is on no disk. A replica does not change
+///    its data in the phases `refused`, `start_refused` and `stepped_down`.
 /// 6. Each call is answered once and within a time limit. Successes come in order, each with the serial of its own
-///    change. A call without an effect makes no change. Like a barrier, it waits until earlier changes are safe.
+///    change. A call that would leave the state as it is writes no change. Like a barrier, it is answered only when all
+///    active slaves hold the earlier changes.
 /// 7. The log and the queues stay within their limits.
 class checker {
  public:

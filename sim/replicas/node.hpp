@@ -47,7 +47,7 @@ class node_observer {
   virtual void on_completion(node_index at, ticket id, const result<replication::serial>& outcome) = 0;
   virtual void on_event(node_index at, const replication::event& event) = 0;
   virtual void on_resumed(node_index at) = 0;
-  /// Called after each turn of the process, when all its effects are performed.
+  /// Called after each *turn*, in which the process handles its waiting inputs and performs all their effects.
   virtual void on_turn(node_index at) = 0;
   /// The process has ended. `refused_to_start`: it ended itself in phase `start_refused`.
   virtual void on_ended(node_index at, bool refused_to_start) = 0;
@@ -66,9 +66,9 @@ struct world {
   node_observer& watch;
 };
 
-/// One machine: a disk, the files beside the database, and at most one replica process. The replica is driven in the
-/// same way as on the real strand. The process has its own clock, which starts at a random time and runs slightly too
-/// fast or too slow.
+/// One machine: a disk, the files beside the database, and at most one replica process. The simulation calls the
+/// `replica` in the same way as the real registry does. The process has its own clock, which starts at a random time
+/// and runs slightly too fast or too slow.
 class node {
  public:
   node(node_index index, world& around);

@@ -12,8 +12,8 @@ import unittest
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.environ["MUSTER_BUILD"]
 CPACK = ["cpack", "--config", os.path.join(BUILD, "CPackConfig.cmake")]
-# This program compiles quickly. It still needs one of the library's archives, its headers, and the headers that those
-# include.
+# This program is small, so that it compiles quickly. But it uses the package: one of its static libraries, its headers,
+# and the headers that those include.
 CONSUMER = """#include <muster/base/error.hpp>
 #include <muster/base/utf8.hpp>
 int main() { return muster::utf8_length("m") == 1 ? 0 : 1; }

@@ -10,8 +10,8 @@
 namespace muster::tests {
 
 /// Returns the commits of one step in a fixed sequence that uses every operation of a store. Most steps are one commit.
-/// Every ninth step has three commits, which build a replacement and swap it in. Step n writes `state <n>` to meta, so
-/// a store's content shows how many steps were applied.
+/// Every ninth step has three commits, which build a replacement for the store's whole content and swap it in. Step n
+/// writes `state <n>` to the meta record, so a store's content shows how many steps were applied.
 inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
   using replication::commit;
   const auto content = [number](std::uint64_t key) {

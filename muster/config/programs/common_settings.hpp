@@ -37,7 +37,8 @@ enum class daemon_kind { registry, node };
 /// locator, `IceGrid`.
 [[nodiscard]] std::string instance_name_of(const std::string& configured, const locator_settings& locator);
 
-/// Refuses a name that differs from the category of the default locator. `role` is "slave" or "node".
+/// Refuses an instance name that differs from the identity category of the default locator. `role` is "slave" or
+/// "node".
 [[nodiscard]] result<void> check_instance_name(std::string_view name, const locator_settings& locator,
                                                std::string_view role);
 

@@ -1,4 +1,5 @@
-// tests/integration/test_app.py compares every element and attribute with the reader of icegridadmin.
+// tests/integration/test_app.py checks that this reader and icegridadmin read every element and attribute in the same
+// way.
 
 #include "muster/descriptor/xml/reader.hpp"
 
@@ -56,7 +57,7 @@ TEST(xml_reader, includes_relative_to_the_including_file_and_passes_targets_down
   EXPECT_THAT(server->options, ElementsAre("c", "e", "e"));
 }
 
-TEST(xml_reader, lets_a_given_variable_replace_those_of_application_and_nodes) {
+TEST(xml_reader, lets_a_command_line_variable_override_application_and_node_variables) {
   const std::vector<std::string> words{"v=a=b"};
   const auto loaded = read_from({{"a.xml", in_app("<variable name='v'/><node name='n'><variable name='v'/></node>")}},
                                 options_from(words));

@@ -29,7 +29,7 @@ class admin_router final : public Ice::BlobjectArrayAsync {
   [[nodiscard]] static std::shared_ptr<admin_router> serve(const open_adapters& open,
                                                            std::shared_ptr<registry::administration> administration);
 
-  /// The owner may use the router until all its sessions are removed.
+  /// The owner may send requests through this `admin_router` until all its sessions are removed.
   void add_session(const session_owner& owner, const registry::requester& session);
   void remove_session(const session_owner& owner, session::session_id id);
 
@@ -51,7 +51,7 @@ class admin_router final : public Ice::BlobjectArrayAsync {
     std::size_t total_{0};
   };
   struct caller {
-    std::map<session::session_id, registry::requester> sessions;  ///< guarded by the router's mutex
+    std::map<session::session_id, registry::requester> sessions;  ///< guarded by `admin_router::mutex_`
     waiting_calls waiting;
   };
   /// Identifies a caller: a client by its connection, a Glacier2 router by its certificate.

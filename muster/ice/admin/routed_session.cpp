@@ -9,7 +9,8 @@
 namespace muster::ice {
 namespace {
 
-/// A router of Ice 3.8 closes a connection that it has not used for some minutes, although its clients are still there.
+/// How long a session survives after its Glacier2 router has closed the connection gracefully. It is long because a
+/// router of Ice 3.8 closes a connection that has been idle for some minutes, even if it still has clients.
 constexpr duration timeout_after_graceful_close = std::chrono::hours{24};
 
 bool was_closed_gracefully(const Ice::ConnectionPtr& connection) {
@@ -26,7 +27,7 @@ void dismiss_client(const std::shared_ptr<Glacier2::SessionControlPrx>& control)
   try {
     if (control) control->destroyAsync([] {}, [](const std::exception_ptr&) {});
   } catch (const Ice::CommunicatorDestroyedException&) {
-    // The router notices the end of this replica at its next request.
+    // This replica is shutting down. The router notices that when it sends its next request.
   }
 }
 
@@ -58,7 +59,7 @@ void routed_session::follow(const Ice::ConnectionPtr& connection) {
       self->strand().post([self, connection] { self->handle_closed(connection); });
     });
   } catch (const Ice::CommunicatorDestroyedException&) {
-    // The session ends with the replica.
+    // This replica is shutting down, which ends the session anyway.
   }
 }
 

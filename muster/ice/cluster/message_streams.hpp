@@ -9,13 +9,13 @@
 namespace muster::ice {
 
 /// Makes Ice streams for decoding messages. It owns a communicator, created on first use (which takes a few
-/// milliseconds), and decoded proxies belong to that communicator. It is separate from the transport's,
-/// so calls through the proxies share no connection, thread or limit with the cluster.
+/// milliseconds), and decoded proxies belong to that communicator. It is not the communicator of the cluster's
+/// transport, so calls through the proxies share no connection, thread or limit with the cluster.
 class message_streams final : public message::ice_streams {
  public:
   /// Uses the Ice and IceSSL properties for proxies and calls, plus Ice.AcceptClassCycles and Ice.ClassGraphDepthMax.
   /// Ice.Override.ConnectTimeout defaults to 3 s and Ice.Override.CloseTimeout to 1 s. If Ice rejects the properties on
-  /// first use, that is logged once, and messages with proxies or instances are undecodable.
+  /// first use, that is logged once, and messages that contain proxies or Slice class instances cannot be decoded.
   message_streams(const config::property_map& properties, std::shared_ptr<event_log> log);
   /// Waits for the communicator's threads, so it must not run on one of them.
   ~message_streams() override;

@@ -11,8 +11,9 @@
 namespace muster::os {
 namespace {
 
-/// No password has this hash. An unknown user is checked against a hash too, so that the response time does not reveal
-/// whether the user exists. If the file is empty, this hash is used. It costs as much as crypt's SHA-512.
+/// An unknown user's password is checked against another user's hash, so that the response time does not reveal whether
+/// the user exists. If the file has no users, this hash is used instead. It selects crypt's SHA-512 and matches no
+/// password.
 constexpr const char* placeholder_hash = "$6$muster$";
 
 std::vector<std::string_view> split_at_blanks(std::string_view line) {

@@ -105,7 +105,7 @@ TEST_F(log_file, keeps_lines_of_several_threads_intact) {
   EXPECT_EQ(count, 400);
 }
 
-TEST_F(log_file, is_named_when_it_cannot_be_opened) {
+TEST_F(log_file, that_cannot_be_opened_is_named_in_the_error) {
   const auto log = log::open({severity::info, config::log_target::file, directory_.string(), "muster"});
   ASSERT_FALSE(log);
   EXPECT_EQ(log.error().code, errc::unavailable);

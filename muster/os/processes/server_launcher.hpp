@@ -13,7 +13,8 @@
 
 namespace muster::os {
 
-/// Turns plans into processes: arguments, environment, groups and output files. Any thread may call it.
+/// Starts a server's process from its `server_plan`, and sets up its arguments, environment, Unix groups and output
+/// files. Any thread may call it.
 class server_launcher {
  public:
   /// Prepares this process for having many children: raises its limit of open files, and stops ignoring SIGCHLD.

@@ -26,12 +26,13 @@ namespace muster::os {
 ///   for steps that add no more than they erase, so deletions work when the map is full. A step that uses the reserve
 ///   also drops old log entries; a slave that needs them gets a snapshot instead.
 /// - **Disk**: a commit first reserves its disk space (fallocate), so a full disk is noticed before anything is
-///   written. The file is always a little longer than needed, so deletions work on a full disk. The next pages already
-///   contain zeros, so a commit waits only for its own pages and not for the file system's journal.
-/// - **Replacement**: a new copy of all rows is built in one transaction that stays open from step to step. The rows
-///   arrive in the order of the snapshot, not of their keys, so a separate transaction for each step would rewrite the
-///   whole tree every time. The transaction is committed early when it has become large, or when a change arrives
-///   between its steps. Its rows stay invisible to `load` until the replacement is complete.
+///   written. The file is always a little longer than needed, so deletions work on a full disk. The store fills the
+///   next unused pages with zeros in advance. Writing to them later changes no file metadata, so a commit does not wait
+///   for the file system's journal.
+/// - **Replacement**: a snapshot from another replica replaces all rows. The new rows are written in one transaction
+///   that stays open from step to step. They do not arrive in the order of their keys, so a separate transaction for
+///   each step would rewrite the whole tree every time. The transaction is committed early when it has become large, or
+///   when a change arrives between its steps. Its rows stay invisible to `load` until the replacement is complete.
 ///
 /// Only the strand may call it, except for `measure`. A process may have only one open store of a file.
 class lmdb_store final : public replication::store {
@@ -73,8 +74,8 @@ class lmdb_store final : public replication::store {
     std::uint64_t generation = 0;  ///< 0 if there is none
     lmdb::transaction txn;
     std::uint64_t bytes_in_txn = 0;
-    /// The pages of each table. The transaction has taken at most their sum from the map, however often it rewrote a
-    /// page.
+    /// The number of pages of each table. The transaction uses at most the sum of these numbers in the map, however
+    /// often it has rewritten a page.
     std::map<std::uint8_t, std::uint64_t> tree_pages;
     [[nodiscard]] std::uint64_t pages() const noexcept;
   };
@@ -95,8 +96,8 @@ class lmdb_store final : public replication::store {
   void warn_of_surroundings();
   void warn(event warning, std::string_view message) const;
 
-  // These functions manage space. `pages_end` and `pages_reached` count from the start of the file. `pages_wanted` is
-  // the number of pages that one step needs.
+  // These functions manage space. `pages_end` counts from the start of the file. So does `env_.pages_reached()`, which
+  // is the end of the pages ever used. `pages_wanted` is the number of pages that one step needs.
   [[nodiscard]] int admit(const replication::commit& step, std::uint64_t pages_wanted, bool& on_reserve);
   [[nodiscard]] int make_room_on_disk(const replication::commit& step, std::uint64_t pages_wanted);
   [[nodiscard]] int check_if_shrinking(const replication::commit& step, bool& out);
