@@ -1,4 +1,5 @@
-# The simulator runs the cores on a simulated network and disk with seeded faults. main.cpp builds bin/muster-sim.
+# The simulator runs the protocol cores (state machines without I/O) on a simulated network and disk with seeded faults.
+# main.cpp builds bin/muster-sim.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 file(GLOB_RECURSE tests CONFIGURE_DEPENDS *.test.cpp)
 set(main ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
@@ -16,14 +17,16 @@ add_executable(muster-sim ${main})
 target_link_libraries(muster-sim PRIVATE muster_warnings muster_sim)
 
 if(MUSTER_SANITIZE)
-  # These tests check replay, coverage and sabotages, so a sanitizer adds nothing to them. The seeds below still run the
-  # cores under the sanitizers.
+  # The files run.test.cpp test the simulator: that a seed repeats its run, that the runs cover all situations, and that
+  # planted bugs are detected. A sanitizer adds nothing to that. The tests at the end of this file do run the cores
+  # under the sanitizers.
   list(FILTER tests EXCLUDE REGEX "/run\\.test\\.cpp$")
 endif()
 muster_test(sim_test LABEL sim SOURCES ${tests} LIBRARIES muster_sim)
 muster_compile_together(sim_test)
 
-# `./dev sim` runs 10,000 seeds of each world; the tests run fewer. A sanitizer makes a seed at least four times slower.
+# `./dev sim` runs 10,000 seeds of each world (simulated subsystem); the tests run fewer. A sanitizer makes a seed at
+# least four times slower.
 set(seeds_of_replicas 500)
 set(seeds_of_peers 200)
 set(seeds_of_nodes 500)

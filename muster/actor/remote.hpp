@@ -26,7 +26,7 @@ class outbound_message {
   ~outbound_message() = default;
 };
 
-/// A watch on a remote actor. The route keeps it until it fires or `unwatch` is called.
+/// A watch on a remote actor. The `remote_route` keeps it until it fires or `unwatch` is called.
 class death_watch {
  public:
   death_watch(actor_kernel::endpoint_ptr target, actor_kernel::endpoint_ptr watcher) noexcept
@@ -74,7 +74,7 @@ class remote_route {
 
 namespace actor_kernel {
 
-/// The path prefix of pending questions.
+/// The path prefix of the `reply_to` refs that `ask` creates for its questions.
 inline constexpr std::string_view questions_path = "/system/ask/";
 /// The name of the empty message that reports a dropped `reply_to`: see `remote_target::expect_answer`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";

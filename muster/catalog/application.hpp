@@ -33,8 +33,8 @@ struct application final : counted<application> {
   ref<interned> name;
   std::shared_ptr<const IceGrid::ApplicationInfo> info;
   std::shared_ptr<const descriptor::contents> described;  ///< the expansion of the descriptor
-  /// `described` without the entries whose names belong to another owner (ownership.hpp). Its `problems` also list the
-  /// entries that were left out.
+  /// `described` without the entries whose names are already taken, for example by another application or a dynamic
+  /// registration (ownership.hpp). Its `problems` also list the entries that were left out.
   std::shared_ptr<const descriptor::contents> contents;
   std::uint64_t row_key;
 };

@@ -18,7 +18,8 @@ namespace muster::catalog {
 ///     adapter       1, id, replica group, proxy
 ///     application   1, IceGrid::ApplicationInfo
 ///
-/// Strings and byte sequences are preceded by their length in LEB128. A deployed object has no row of its own.
+/// Strings and byte sequences are preceded by their length in LEB128. An object that an application's descriptor
+/// defines has no row of its own.
 [[nodiscard]] row row_of(const object& record);
 [[nodiscard]] row row_of(const adapter& record);
 [[nodiscard]] row row_of(const application& record);

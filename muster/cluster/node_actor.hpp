@@ -27,7 +27,7 @@ namespace muster::cluster {
 struct node_parts {
   std::unique_ptr<prng> random;
   std::unique_ptr<node_core> core;
-  node_followers followers{};  ///< taken over from this system's previous node
+  node_followers followers{};  ///< from the previous node, if this actor system joins a cluster again
 };
 
 /// The actor /system/cluster/node, which owns and drives a `node_core`. It polls the effects only after it has drained
@@ -66,7 +66,8 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::core_ended& input);
   void handle(context& self, node_input::tick& input);
 
-  /// Membership frames and timers bypass the mailbox, so probes and timeouts stay on time under a flood of messages.
+  /// Membership frames and timers bypass the mailbox, so a flood of messages does not delay the failure detector's
+  /// pings and timeouts.
   void handle_urgent(context& self);
   void handle(context& self, const node_input::membership_received& input);
   void handle(context& self, const node_input::connection_broke& input);
@@ -84,11 +85,11 @@ class node_actor final : public actor<node_message>, private registrations {
   void set_watched(context& self, const local_watch& request);
   void publish(context& self, ready& effects);
   void stop_transport(context& self);
-  /// Runs the callbacks that wait for the end of the drain period.
+  /// Runs the callbacks that wait for the end of the drain period, in which a leaving node serves its last messages.
   void finish_drain(context& self);
   void add_new_observers(context& self);
-  /// Sends all visible registrations to a new observer. `has_followed` is true if it observed the system's previous
-  /// node.
+  /// Sends all visible registrations to a new observer. `has_followed` is true if the observer comes from the node that
+  /// this actor system had before it joined again.
   void add_observer(context& self, const std::shared_ptr<registration_observer>& observer, bool has_followed);
   void subscribe(context& self, const actor_ref<member_news>& subscriber);
   void update_routes(const member_snapshot& now);

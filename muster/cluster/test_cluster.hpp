@@ -56,7 +56,7 @@ struct word_codec {
   }
 };
 
-/// An observer that checks and accumulates the news.
+/// Keeps a copy of the registrations that a node reports, and checks that each reported change fits that copy.
 class mirror final : public registration_observer {
  public:
   using seen = std::tuple<std::string, actor_node, std::string, std::uint64_t>;  // key, origin, path, actor
@@ -186,7 +186,8 @@ class test_cluster {
     const auto found = nodes_.find(name);
     const std::unique_ptr<process> dying = std::move(found->second);
     nodes_.erase(found);
-    // Without its node the system does not drain, so no virtual time passes.
+    // Stop the node actor first. Otherwise the system's destructor would leave the cluster gracefully, which takes
+    // virtual time.
     dying->system->stop(dying->system->find(node_path), stop_when::now);
     (void)executor->run_until([&] { return !dying->system->find(node_path); }, executor->now());
     dying->handle = nullptr;
@@ -219,7 +220,7 @@ class test_cluster {
     return came_true;
   }
 
-  /// Evaluates a function of the node's core on the node's turn.
+  /// Calls `see` with the node's `node_core`, inside the node's actor, and returns the result.
   template <typename Look>
   auto look(const std::string& name, Look&& see) {
     std::optional<decltype(see(std::declval<const node_core&>()))> out;
@@ -252,7 +253,7 @@ class test_cluster {
         nodes_, [&](const auto& entry) { return entry.second->sees->reachable_keys().count(key) == count; });
   }
 
-  /// `by` sends `forgotten` for the current incarnation of `observer`.
+  /// Makes node `by` tell node `observer` that it refuses the current incarnation of `observer` (`gossip::forgotten`).
   void refuse(const std::string& observer, const std::string& by) {
     const actor_node speaker = at(by).handle->self();
     network.inject(address_of(observer),

@@ -46,12 +46,13 @@ using reported_server_map = catalog::persistent_map<catalog::by_id<reported_serv
 /// The nodes and their servers, as one replica knows them at one moment. Copies are cheap, and any thread may read one.
 struct picture {
   catalog::persistent_map<catalog::by_id<active_node>> nodes;
-  /// Only servers that the catalog places on the active node that reported them.
+  /// The servers that active nodes have reported. A server is listed only if the catalog places it on the reporting
+  /// node.
   reported_server_map servers;
   /// Servers that still run on a responsive node, although the catalog has moved or removed them.
   reported_server_map leaving_servers;
   locator::activity activity;
-  /// The servers that client sessions have allocated. Only the master knows any.
+  /// The servers that client sessions have allocated. Empty on a slave.
   catalog::persistent_map<catalog::by_id<owned_server>> owned;
 
   [[nodiscard]] descriptor::server_owner owner_of(std::string_view server) const {
@@ -59,7 +60,8 @@ struct picture {
     return found != nullptr ? found->owner : descriptor::server_owner{};
   }
 
-  /// The node is not active, but is expected within seconds. A request for it waits that long.
+  /// Whether the node has not reported yet, but is expected to within seconds. A request for such a node waits for the
+  /// report, at most for `options::arrival_timeout`.
   [[nodiscard]] bool is_awaited(std::string_view node) const noexcept {
     const auto* condition = activity.nodes.find(node);
     return condition != nullptr && condition->presence == locator::node_presence::awaited;

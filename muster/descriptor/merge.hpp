@@ -11,7 +11,8 @@
 /// groups.
 namespace muster::descriptor {
 
-/// Updates the servers of `node`. Its other members, and the variables and templates of `after`, are already updated.
+/// Updates the servers of `node`. The node's other fields, and the variables and templates of `after`, are already
+/// updated.
 using server_merge = std::function<void(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
                                         const IceGrid::NodeUpdateDescriptor& update)>;
 

@@ -11,8 +11,8 @@ namespace muster::descriptor {
 /// - The entries in the removal lists are removed. It is no error if they do not exist.
 /// - New entries come first, and replace entries with the same name. The other old entries follow.
 /// - A node that is both removed and updated remains.
-/// - A server or an instance of a template is identified by its expanded id. For a stored server, that is the id that
-///   it has in `before`.
+/// - A server or an instance of a template is identified by its id, with the variables expanded. The ids in `before`
+///   are expanded with the old variables, and the ids in `update` with the new ones.
 ///
 /// The result is not validated, and shares class instances with both arguments. `invalid_argument` if entries are to be
 /// removed from a node that the application does not have, if a node is updated twice, or if a server that
@@ -20,8 +20,9 @@ namespace muster::descriptor {
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> apply_update(const IceGrid::ApplicationDescriptor& before,
                                                                   const IceGrid::ApplicationUpdateDescriptor& update);
 
-/// Applies an update that the master of an earlier version has written to the log, by exactly the rules of that
-/// version. This version's master logs the resulting descriptor instead (docs/adr/0010-only-the-master-judges.md).
+/// Applies an update that a master of an earlier Muster version has written to the replication log, by exactly the
+/// rules of that version. This version's master logs the resulting descriptor instead
+/// (docs/adr/0010-only-the-master-judges.md).
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> replay_update(const IceGrid::ApplicationDescriptor& before,
                                                                    const IceGrid::ApplicationUpdateDescriptor& update);
 

@@ -6,7 +6,7 @@
 namespace muster::descriptor {
 namespace {
 
-/// The text after both passes, or the error.
+/// The text after both passes of the expansion (`substitute`, then `finish_text`), or the error.
 [[nodiscard]] std::string both_passes(const variables& scope, std::string_view text,
                                       variables::use as = variables::use::text) {
   work_budget budget{application_bytes_max};

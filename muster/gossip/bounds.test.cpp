@@ -1,4 +1,5 @@
-// Everything is bounded, and an origin that exceeds a bound does not affect the others.
+// Tests the limits of the gossip. An *origin* is one incarnation of a node, with the registrations that it has made. An
+// origin that exceeds a limit does not affect the other origins.
 
 #include <gtest/gtest.h>
 
@@ -27,7 +28,7 @@ class bounds : public ::testing::Test {
     net_.on_send = nullptr;
     return out;
   }
-  /// Only root hashes are sent, so the nodes consider their states equal.
+  /// Expects that the nodes send only the hashes of their whole states, as they do when they find no difference.
   void expect_idle() {
     const auto kinds = kinds_sent_in(seconds{20});
     EXPECT_EQ(kinds.size(), 1U);
@@ -130,7 +131,7 @@ TEST_F(bounds, omitted_registrations_are_fetched_when_there_is_room_again) {
   EXPECT_EQ(net_.event_count("B", event_kind::within_bounds_again), 1U);
 }
 
-TEST_F(bounds, a_large_origin_in_chunks_is_taken_up_to_the_bound) {
+TEST_F(bounds, registrations_that_arrive_in_chunks_are_stored_only_up_to_the_bound) {
   net_.settings.message_bytes_max = 8192;
   net_.settings.log_operations_max = 10;
   start("A");
@@ -146,7 +147,7 @@ TEST_F(bounds, a_large_origin_in_chunks_is_taken_up_to_the_bound) {
   expect_idle();
 }
 
-TEST_F(bounds, a_key_that_is_too_long_here_is_left_out_and_not_requested_repeatedly) {
+TEST_F(bounds, a_key_that_is_too_long_for_the_receiver_is_left_out_and_not_requested_repeatedly) {
   start("A");
   start("B", [](options& settings) { settings.key_bytes_max = 8; });
   net_.join_all();
@@ -167,11 +168,11 @@ TEST_F(bounds, a_key_that_is_too_long_here_is_left_out_and_not_requested_repeate
   EXPECT_EQ(net_.event_count("B", event_kind::within_bounds_again), 1U);
 }
 
-TEST_F(bounds, an_origin_that_does_not_match_its_mark_is_reported_and_fetched_again) {
+TEST_F(bounds, a_copy_of_an_origin_with_a_wrong_checksum_is_reported_and_fetched_again) {
   net_.start_all(2);
   net_.add("A", "right");
   net_.settle();
-  // Inject an operation that the origin never made, with a wrong mark.
+  // Inject an operation that the origin never made, with a wrong `mark` (the count and checksum of its registrations).
   net_.inject("B", net_.at("A").id,
               update{0,
                      {{net_.at("A").id,
@@ -188,7 +189,7 @@ TEST_F(bounds, an_origin_that_does_not_match_its_mark_is_reported_and_fetched_ag
   EXPECT_TRUE(net_.shows("B", "second"));
 }
 
-TEST_F(bounds, an_origin_whose_marks_never_match_is_requested_again_only_rarely) {
+TEST_F(bounds, an_origin_whose_checksums_never_match_is_requested_again_only_rarely) {
   start("B");
   // The test plays A, and keeps sending the same inconsistent update.
   const origin_id faulty = make_origin("A", 1);

@@ -46,7 +46,8 @@ void node::handle_message(link_id link, node_protocol::to_node message, instant 
 
 void node::receive(link_id link, const node_protocol::refusal& message) {
   sessions_.handle(link, message);
-  // A node that already runs servers keeps running, because the other node may be the one with the wrong name.
+  // `already_exists` means that another node has the same name. If this node has already been assigned its servers, it
+  // keeps running, because the other node may be the misconfigured one.
   if (message.reason.code != errc::already_exists || sessions_.has_assignment()) return;
   failure_ = message.reason.message;
   handle_stop(shared_.now);
@@ -236,7 +237,7 @@ void node::report() {
     // The entry of a disabled server is kept, so that it is still disabled if it is assigned again.
     if (status.is_enabled && known.life.is_settled()) servers_.erase(id);
   }
-  // The first report makes the node active at a replica, so it waits until the node knows its servers.
+  // A replica treats the node as active from its first report on. So send no report until the node knows its servers.
   if (!sessions_.has_assignment()) return;
   auto links = sessions_.open_links();
   for (const auto link : links) {

@@ -11,8 +11,8 @@
 
 namespace muster::grid_node {
 
-/// A node's sessions: it finds the replicas, keeps one link to each, and chooses the *source*, the replica that assigns
-/// it its servers. docs/protocols/nodes.md has the rules.
+/// A grid node's sessions with the replicas. This class finds the replicas, keeps one link to each, and chooses the
+/// *source*: the replica that tells the node which servers to run. docs/protocols/nodes.md has the rules.
 class replica_sessions {
  public:
   explicit replica_sessions(context& shared);
@@ -29,7 +29,8 @@ class replica_sessions {
   void handle(link_id link, const node_protocol::welcome& message);
   void handle(link_id link, const node_protocol::replica_status& message);
   void handle(link_id link, const node_protocol::ping& message);
-  /// Returns whether the node must carry out this assignment. If so, the assignment's position is recorded as applied.
+  /// Returns whether the node must carry out this assignment. If so, it records in `applied_` which database, term and
+  /// serial the assignment comes from.
   [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
   /// Whether this source may make the node delete data. A master whose term is older than the latest term that the node
   /// has followed may assign servers, because it may have been restored from a backup. It may not delete data, because
@@ -38,7 +39,8 @@ class replica_sessions {
   /// The replica has sent `welcome`.
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
 
-  /// Opens and closes links, searches, and subscribes. Call it at the end of each turn.
+  /// Opens and closes links, searches for replicas, and subscribes to the source's assignments. Call it after each
+  /// batch of inputs.
   void advance();
   [[nodiscard]] instant next_deadline() const noexcept;
   void close_all();
@@ -85,7 +87,7 @@ class replica_sessions {
   /// Until a complete assignment arrives, partial ones belong to an earlier subscription.
   bool awaits_complete_{false};
   std::optional<node_protocol::position> applied_;
-  std::uint64_t latest_term_{0};  ///< of all assignments from the database of `applied_`
+  std::uint64_t latest_term_{0};  ///< the highest term of all accepted assignments from the database of `applied_`
   std::optional<instant> awaits_master_until_;
 };
 

@@ -19,7 +19,8 @@ namespace muster::membership {
 using incarnation = strong<struct incarnation_tag, std::uint64_t>;
 
 /// Makes an incarnation for a starting process: milliseconds in the upper 44 bits, random bits in the lower 20. If the
-/// clock was set back, the process learns of the later incarnation and retries with `at_least` above it.
+/// clock was set back, an earlier run may have had a higher incarnation. The process then learns that incarnation from
+/// its peers, and calls this function again with `at_least` above it.
 [[nodiscard]] incarnation make_incarnation(std::uint64_t wall_clock_ms, prng& random,
                                            incarnation at_least = incarnation{0}) noexcept;
 
@@ -27,7 +28,7 @@ using incarnation = strong<struct incarnation_tag, std::uint64_t>;
 struct member {
   std::string name;
   membership::incarnation incarnation;
-  std::string address;   ///< opaque to this protocol; empty only if just the name of a departed member is known
+  std::string address;   ///< opaque to this protocol; empty only for a departed member whose address is unknown
   bytes meta;            ///< small and opaque to this protocol: roles, versions, ports
   std::uint64_t key{0};  ///< `identity_key(name, incarnation)`, cached
 
@@ -47,7 +48,7 @@ using member_ptr = std::shared_ptr<const member>;
 /// The hash of a name or an address, for local indexes.
 [[nodiscard]] std::uint64_t text_key(std::string_view text) noexcept;
 
-/// Lets the participants of a large simulation share their member objects. Not thread-safe.
+/// Lets the many `participant` objects of a large simulation share their `member` objects. Not thread-safe.
 class member_pool {
  public:
   /// Returns the member with exactly these values, creating it if necessary.
@@ -84,7 +85,7 @@ struct member_status {
 
 /// A snapshot of all members including this one, sorted by name. Immutable and shared.
 struct member_list {
-  std::uint64_t version{0};  ///< rises with each change, within one participant
+  std::uint64_t version{0};  ///< rises with each change; comparable only between lists of one `participant`
   std::vector<member_status> members;
 };
 

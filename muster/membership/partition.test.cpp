@@ -30,7 +30,7 @@ class cluster_of : public network {
   std::vector<std::string> all;
 };
 
-TEST(partition, shorter_than_removal_heals_and_every_member_keeps_its_incarnation) {
+TEST(partition, shorter_than_the_removal_timeout_heals_and_every_member_keeps_its_incarnation) {
   cluster_of net{6};
   net.split({"n00", "n01", "n02"});
   net.run(seconds{40});
@@ -60,7 +60,7 @@ TEST(partition, that_heals_makes_no_member_unreachable_on_its_own_side) {
   }
 }
 
-TEST(partition, longer_than_removal_makes_only_the_smaller_side_rejoin) {
+TEST(partition, longer_than_the_removal_timeout_makes_only_the_smaller_side_rejoin) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     cluster_of net{5, seed};
     net.split({"n03", "n04"});
@@ -85,7 +85,7 @@ TEST(partition, into_equal_sides_makes_the_side_without_the_lowest_address_rejoi
   EXPECT_EQ(net.rejoins(), 3U);
 }
 
-TEST(partition, longer_than_the_horizon_heals) {
+TEST(partition, heals_even_after_the_removed_incarnations_are_forgotten) {
   cluster_of net{5};
   net.split({"n03", "n04"});
   net.run(std::chrono::hours{tests::sanitized ? 2 : 5});
@@ -111,9 +111,9 @@ TEST(partition, into_many_pieces_heals) {
   EXPECT_TRUE(net.run_until([&] { return net.agree(net.all); }, minutes{1}));
 }
 
-TEST(removed, incarnations_do_not_come_back_through_an_old_table) {
+TEST(removed, incarnations_do_not_come_back_through_the_outdated_table_of_a_paused_member) {
   cluster_of net{4};
-  net.pause("n03");  // its table keeps n01 alive
+  net.pause("n03");  // its member table will still list n01 as alive
   net.run(seconds{1});
   const incarnation old = net.at("n01").last_incarnation;
   net.crash("n01");

@@ -14,7 +14,7 @@ namespace muster::placement {
 inline constexpr std::size_t key_bytes_max = 255;
 inline constexpr std::string_view singleton_key = "instance";
 
-/// The parts of a region that never change.
+/// The parts of a `region` that never change. A region is one node's share of a singleton or of one kind of entities.
 struct region_setup {
   std::shared_ptr<actor_kernel::kernel_state> kernel;
   layout kind{};

@@ -28,8 +28,8 @@ class grace {
   grace& operator=(const grace&) = delete;
   ~grace() = default;
 
-  /// A short read section: objects found during its lifetime stay valid. Load shared pointers with sequential
-  /// consistency, so that a new reader cannot find an object that is already retired.
+  /// A short read section: objects found during its lifetime stay valid. Load the atomic pointers to these objects with
+  /// sequential consistency, so that a new reader cannot find an object that is already retired.
   class reading {
    public:
     explicit reading(grace& in) noexcept

@@ -158,7 +158,7 @@ TEST_F(a_listing_table, marks_new_rows_of_an_unreachable_node_as_unreachable) {
   EXPECT_EQ(shown(shown_->find(api_)), paths{"n2/a?"});
 }
 
-TEST_F(a_listing_table, marks_30000_keys_unreachable_in_one_turn_and_rebuilds_them_later) {
+TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_rebuilds_their_rosters_later) {
   constexpr int keys = 30'000;
   std::vector<any_key> all;
   for (int i = 0; i < keys; ++i) {
@@ -199,7 +199,7 @@ TEST_F(a_listing_table, is_correct_if_a_node_becomes_reachable_while_its_rosters
   }
 }
 
-TEST_F(a_listing_table, makes_one_smaller_listing_of_a_node_that_is_removed) {
+TEST_F(a_listing_table, drops_all_rows_of_a_removed_node_in_one_notice) {
   remote("api", "n2", "/a");
   remote("api", "n2", "/b");
   (void)table_->add_own(api_, entry_of("/c"));
@@ -401,8 +401,8 @@ TEST_F(a_listing_table, forgets_nodes_without_registrations) {
   EXPECT_LE(shown_->kept(), 4U) << "retired objects are freed continuously";
 }
 
-/// For any inputs and turns, the published state and each subscriber's last listing match a simple model. Listings are
-/// sent only on a change.
+/// For any sequence of inputs and calls of `poll_notices`, the published rows and each subscriber's last listing match
+/// a simple model. Listings are sent only on a change.
 RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t seed)) {
   prng random{seed};
   const auto shown_rows = std::make_shared<published>();

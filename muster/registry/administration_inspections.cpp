@@ -4,7 +4,7 @@
 
 #include "muster/registry/administration.hpp"
 
-// The facets and files of servers, nodes and replicas.
+// Calls the admin facets of servers, nodes and replicas, and reads their log files.
 namespace muster::registry {
 namespace {
 

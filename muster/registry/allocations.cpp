@@ -90,7 +90,8 @@ void allocations::refresh() {
   if (!former || !have_same_offer(former->view, offered_->view)) table_.handle_offer(offer_of(offered_->view));
   perform_effects();
   if (!former || former->view.state.applications().is_same_as(offered_->view.state.applications())) return;
-  // An owned server may have other adapters now, which the offer does not show.
+  // The applications have changed, so an allocated server may have other adapters. The table does not track adapters
+  // and cannot report that, so notify every session.
   for (const auto& [id, known] : clients_) {
     if (known.on_change) known.on_change();
   }
@@ -126,8 +127,8 @@ bytes allocations::proxy_of(const Ice::Identity& id) const {
 
 // --- Servers with session activation ---
 
-// The command follows the server's new plan on the same link. So after the node's answer, no locate request finds the
-// process of the previous owner.
+// The node gets the `server_plan` with the new owner first, and then this command, on the same link. So after the
+// node's answer, no locate request finds the process of the previous owner.
 void allocations::start_server(session::session_id asker, const Ice::Identity& id, allocated done) {
   const auto* server = find_session_server(offered_->view.state, table_.server_of(id));
   if (server == nullptr) return done(proxy_of(id));
@@ -137,7 +138,7 @@ void allocations::start_server(session::session_id asker, const Ice::Identity& i
                     });
 }
 
-// A failed start does not fail the allocation, because each locate request tries again.
+// A failed start does not fail the allocation, because each locate request tries to start the server again.
 result<bytes> allocations::finish_start(session::session_id asker, const Ice::Identity& id,
                                         const deployment::request_outcome& outcome) {
   if (!table_.objects_of(asker).contains(id)) {
@@ -157,8 +158,9 @@ void allocations::release_now(session::session_id holder, const Ice::Identity& i
   const auto frees_server = table_.handle_release(holder, id);
   if (!frees_server) return done(fail(frees_server.error()));
   const auto* server = *frees_server ? find_session_server(offered_->view.state, table_.server_of(id)) : nullptr;
-  // The new plan alone would stop the server, but only the reply to `stop_server` shows when it has stopped. The
-  // command must be sent before the start for the next owner.
+  // The node would stop the server anyway when it learns that the owner has changed, but only the reply to
+  // `stop_server` shows when the server has stopped. Send it before `perform_effects`, which may start the server for
+  // the next owner.
   if (server != nullptr) {
     ports_.nodes.send(server->node, node_protocol::stop_server{server->id},
                       [done](const deployment::request_outcome&) { done({}); });

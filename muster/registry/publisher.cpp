@@ -87,8 +87,9 @@ void publisher::adopt(std::shared_ptr<const replication::roster> replicas) {
     active.push_back(endpoints->objects);
     list->replicas.push_back(std::move(*endpoints));
   }
-  // The roster may lack this replica or show old endpoints: before it meets a master, while new endpoints spread, and
-  // after it has stepped down as a master. So this replica's entry always comes from `own_`.
+  // The roster may lack this replica or show its old endpoints. That happens before this replica meets a master, while
+  // its new endpoints spread, and after it has stepped down as a master. So this replica's entry always comes from
+  // `own_`.
   const auto own = std::ranges::find(active, own_.objects.name, &locator::active_replica::name);
   auto self = own_;
   self.objects.is_master = driver_.replica().own_role() == replication::role::master;

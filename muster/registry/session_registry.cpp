@@ -39,7 +39,9 @@ void session_registry::keep_alive(session::session_id id, done answer) {
   auto shared = std::make_shared<done>(std::move(answer));
   auto posted = strand_.try_post([this, id, shared] {
     const auto now = strand_.now();
-    tick(now);  // Restarts the timers of overdue sessions that have a `silent` callback.
+    // The table refuses a keep-alive for an overdue session. A session with a `silent` callback must survive its
+    // timeout, so let `tick` restart that timeout first.
+    tick(now);
     (*shared)(table_.keep_alive(id, now));
   });
   if (!posted) (*shared)(std::move(posted));

@@ -11,7 +11,8 @@
 
 namespace muster::replication {
 
-/// The changes of other replicas that a forced start gave up: those in terms up to `term` with serials up to `last`.
+/// The changes of other replicas that a master gave up when it started with --force: those in terms up to `term` with
+/// serials up to `last`.
 struct given_up_history {
   std::uint64_t term{0};
   serial last;
@@ -28,8 +29,8 @@ struct durable_meta {
   /// The other replicas of this database that this one has met, the most recent at the end. A starting master asks
   /// them.
   std::vector<replica_info> known_replicas;
-  /// The lineage before the present term. It is kept until the term has a change or a slave. Until then no other
-  /// replica depends on the term, and the master can take it back.
+  /// `history.terms` as it was before this master began its term. It is kept until the term has a change or a slave.
+  /// Until then no other replica depends on the term, so this value is restored if the replica restarts as a slave.
   std::optional<lineage> terms_before{};
   /// The changes that the present term's master gave up with --force. After a restart it does not need --force again to
   /// ignore them.

@@ -11,7 +11,7 @@
 #include "muster/replication/position.hpp"
 
 /// The decisions of replication, as pure functions of the replicas' descriptions. Master and slave call the same
-/// functions, so they refuse each other with the same sentence.
+/// functions, so they refuse each other with the same error message.
 namespace muster::replication {
 
 [[nodiscard]] inline bool is_serving_master(const self_description& replica) noexcept {
@@ -24,22 +24,22 @@ struct follow_verdict {
   std::optional<refusal> refused;
   /// The reason for the operator, and what to do.
   std::string sentence;
-  /// The last change that both have in common; 0 for a slave without a copy.
+  /// The last change that both have in common; 0 for a slave that has no database yet.
   serial fork;
-  /// The slave holds changes after `fork`. It must save them as a diverged tail and drop them.
+  /// The slave holds changes after `fork`. It must save them to a file (a *diverged tail*) and drop them.
   bool has_tail{false};
 };
 
-/// A slave without a copy may follow any master. Otherwise the reasons for a refusal are `other_database`, `lower_term`
-/// (of the master), `split_brain`, and `lost_acknowledged` (the master lacks changes that the slave knows to be
-/// acknowledged).
+/// A slave that has no database yet may follow any master. Otherwise the reasons for a refusal are `other_database`,
+/// `lower_term` (of the master), `split_brain`, and `lost_acknowledged` (the master lacks changes that the slave knows
+/// to be acknowledged).
 [[nodiscard]] follow_verdict judge_following(const self_description& slave, const self_description& master);
 
 /// Names the versions of both replicas and says which one to upgrade.
 [[nodiscard]] std::string no_common_version_sentence(const self_description& left, const self_description& right);
 [[nodiscard]] std::string duplicate_name_sentence(std::string_view name);
 
-/// The effect of a start as master.
+/// The effect of a start as master. A *term* is the period in which one master orders the changes.
 enum class start_kind : std::uint8_t {
   fresh,      ///< there is no database: begins a new one, with term 1
   restart,    ///< the database was a master's: continues its term
@@ -68,15 +68,15 @@ struct start_verdict {
 /// - has changes that continue this history, or acknowledged changes that this one lacks;
 /// - has a database while `self` has none.
 ///
-/// Decisions made at the beginning of a term stay valid. So a restarted master ignores the changes that it gave up with
-/// --force. Once its term has a change or a slave, it also ignores the changes that only the master of a lower term has
-/// committed.
+/// Two kinds of changes on another replica do not prevent a restart, because the master gave them up when it began its
+/// term. The first kind are those that it gave up with --force. The second are those that only the master of a lower
+/// term has committed; they are ignored once the new term has a change or a slave.
 [[nodiscard]] start_verdict judge_start(const self_description& self, const durable_meta& known,
                                         const std::vector<self_description>& others, const options& options);
 
 /// Why a running master must step down after it has met `other`: the other has a higher term, or is a master in a term
-/// with the same number. Nothing if it may continue. A master that is still starting or is read-only is no reason to
-/// step down: if it begins to serve, it announces itself immediately.
+/// with the same number as its own. Nothing if it may continue. A master that is still starting or is read-only is no
+/// reason to step down: if it begins to serve, it announces itself immediately.
 [[nodiscard]] std::optional<std::string> judge_running(const self_description& self, const self_description& other);
 
 }  // namespace muster::replication

@@ -18,7 +18,8 @@
 /// reordered. message_codec.hpp has their encoding and versions; framing.hpp splits large ones for the transport.
 namespace muster::replication {
 
-/// A connection to another replica process, numbered by the driver. An id is never reused for another process.
+/// A connection to another replica process, numbered by the code that drives the core. An id is never reused for
+/// another process.
 using peer_id = strong<struct peer_id_tag, std::uint64_t>;
 /// The session of a slave with its master, or of a replica that copies another one's database. Random and never reused.
 using session_id = strong<struct session_id_tag, std::uint64_t>;
@@ -74,7 +75,7 @@ struct roster {
   friend bool operator==(const roster&, const roster&) = default;
 };
 
-/// A replica's identity, state and position, as it describes itself to others.
+/// A replica's identity, state and history of changes, as it describes itself to others.
 struct self_description {
   version_range versions;
   std::string name;
@@ -195,10 +196,10 @@ struct snapshot_chunk {
   std::uint64_t index{0};  ///< the first chunk has 0
   bool is_last{false};
   shared_bytes content;
-  /// The position of the snapshot; the same in all chunks.
+  /// The terms and serials that the snapshot's state has reached; the same in all chunks.
   replication::history history;
-  /// In the last chunk: the changes after `history.acknowledged`. The snapshot contains them, but they may yet be lost.
-  /// The copy's log begins with them, so that it can save them as a diverged tail if necessary.
+  /// In the last chunk: the changes after `history.acknowledged`. The snapshot contains them, but a later master may
+  /// lack them. The receiver starts its log with them, so that it can save them to a file if it has to drop them.
   std::vector<log_entry> recent;
   friend bool operator==(const snapshot_chunk&, const snapshot_chunk&) = default;
 };

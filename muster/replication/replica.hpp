@@ -41,14 +41,15 @@ struct loaded {
 /// All proposals between two calls of `poll_ready` become one commit (group commit). A lone proposal is not delayed.
 ///
 /// These rules always hold:
-/// - The master persists each change, then publishes it, then sends it to the slaves, then answers the caller. A slave
-///   acknowledges only durable changes.
+/// - The master persists each change, then publishes it (shows it to local readers), then sends it to the slaves, then
+///   answers the caller. A slave acknowledges only durable changes.
 /// - A change that a completion reports as done is durable here and published on every slave that is active at that
 ///   time. No slave delays an answer for longer than its time limit.
-/// - `history().terms` names the term of each change. No term writes a serial twice.
-/// - This replica replaces its history only in three cases: the new history continues it; the changes that the new one
-///   lacks were saved as a diverged tail, and no caller was told that they are done; or the operator asked for
-///   `initdb_from_replica`.
+/// - `history().terms` names the term of each change. A term is the period of one master, and a serial is the number of
+///   a change. Within a term, no serial is used twice.
+/// - This replica replaces its history only in three cases. First, the new history continues the old one. Second, the
+///   changes that the new history lacks were saved to a file (a *diverged tail*), and all of them come after
+///   `history::replicated`. Third, the operator asked for `initdb_from_replica`.
 class replica {
  public:
   /// `machine` must hold the rows of the store that `from` was loaded from. `machine` and `random` must outlive the
@@ -72,7 +73,7 @@ class replica {
   void handle_peer_gone(peer_id peer, instant now);
   /// The outcome of the last `ready::persist`.
   void handle_committed(const result<void>& outcome, instant now);
-  /// The outcome of the last `ready::tail`: the path of the file, for the operator.
+  /// The outcome of saving the last `ready::tail` to a file. On success it is the path of the file, for the operator.
   void handle_tail_saved(const result<std::string>& outcome, instant now);
   /// All replicas that were asked in `round` have answered or are unreachable.
   void handle_discovery_complete(std::uint64_t round, instant now);
@@ -90,7 +91,7 @@ class replica {
 
   [[nodiscard]] role own_role() const noexcept;
   [[nodiscard]] phase current_phase() const noexcept;
-  /// The position of the durable and published state.
+  /// The terms and the last serial of the durable and published state.
   [[nodiscard]] const replication::history& history() const noexcept;
   /// This replica has data to serve. A slave opens its client endpoints only then. A serving master always has data.
   [[nodiscard]] bool has_copy() const noexcept;
@@ -100,8 +101,8 @@ class replica {
   [[nodiscard]] bool has_changes_to_come() const noexcept;
   /// The master that this slave has a session with; nothing on a master, or without a session.
   [[nodiscard]] std::optional<replica_info> current_master() const;
-  /// The other replicas of this database that this one has met, also before a restart. May contain this replica under
-  /// an earlier name.
+  /// The other replicas of this database that this one has met, including those met before a restart. May contain this
+  /// replica under an earlier name.
   [[nodiscard]] const std::vector<replica_info>& known_replicas() const noexcept;
   /// The peer of this slave's session; nothing on a master, or without a session.
   [[nodiscard]] std::optional<peer_id> master_peer() const;

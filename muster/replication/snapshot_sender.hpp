@@ -18,11 +18,12 @@ namespace muster::replication {
 /// makes room for new ones. Chunks are kept only until they are acknowledged.
 class snapshot_sender {
  public:
-  /// `position`: the position of the snapshot. `recent`: the changes after `position.acknowledged`.
+  /// `position`: the terms and serials that the snapshot's state has reached. `recent`: the changes after
+  /// `position.acknowledged`.
   snapshot_sender(std::unique_ptr<snapshot_source> source, history position, std::vector<log_entry> recent,
                   const options& options);
 
-  /// The serial of the snapshot.
+  /// The serial of the last change that the snapshot contains.
   [[nodiscard]] serial at() const noexcept { return position_.last; }
   /// The receiver has acknowledged all chunks.
   [[nodiscard]] bool finished() const noexcept { return has_last_chunk_ && in_flight_.empty(); }

@@ -125,8 +125,8 @@ path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster
   }
   routee_table table{path_, role_, joined->members()};
   on_change(table.routees(), table.is_settled());
-  // `is_brief` gives this actor priority. Otherwise busy user actors could delay the removal of a leaving member from
-  // the routees.
+  // A system actor with `is_brief` runs before user actors. Otherwise busy user actors could delay the removal of a
+  // leaving member from the routees.
   actor_ = system.spawn_system<follower_actor>(
       spawn_options{.name = fmt::format("routers/{}", kernel_->next_number()), .is_brief = true}, joined,
       std::move(table), std::move(on_change));

@@ -1,4 +1,4 @@
-// Tests messages between programs that contain proxies and instances of Slice classes.
+// Tests that a message from one program to another can contain proxies and instances of Slice classes.
 
 #include <MusterTest/parts.h>
 

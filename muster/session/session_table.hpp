@@ -51,7 +51,7 @@ struct session_options {
 ///
 /// Owned by one strand; it has no clock and no timer. The owner calls `expire` when `next_deadline` has passed. When a
 /// session ends, the owner also removes its servants and releases its update lock. Memory is proportional to the number
-/// of open sessions, however many there were before.
+/// of open sessions, no matter how many sessions have ended.
 class session_table {
  public:
   explicit session_table(session_options options = {});

@@ -132,7 +132,7 @@ class large_cluster final : private frames::receiver {
       ++counted_.frames;
       net_.send(at, index_of_address(item.address), item.on, item.content);
     }
-    // A node that has left removes all its peers; do not count those events.
+    // A node that has left reports all its peers as removed; do not count those events.
     if (here.core->phase() != cluster::phase::ended) {
       for (const auto& item : effects.events) count(item);
     }

@@ -57,7 +57,7 @@ void cluster::start_later(node_index index, duration delay) {
 void cluster::on_ended(node_index index, bool refused_to_start) {
   checker_.on_ended(index);
   if (refused_to_start && refused_start_) {
-    // The callback must not run within the current turn of the ending process.
+    // Delay the callback, because the code of the ending process is still on the stack.
     clock_.after(milliseconds{1}, [this, index] { refused_start_(index); });
   }
   start_later(index, milliseconds{100 + static_cast<std::int64_t>(random_.below(3000))});

@@ -71,7 +71,7 @@ class FileTest(NodeTest):
         wait_until(lambda: [name.read_text() for name in threads.glob("*/comm")].count("server-jobs\n") == 1,
                    "only the thread that starts servers is left")
 
-    def test_only_the_regular_files_of_the_descriptor_are_offered(self) -> None:
+    def test_only_regular_files_that_the_descriptor_names_can_be_read(self) -> None:
         self.assertEqual(rest_of(self.session.openServerStdOut("a", 1)), "3\n")
         self.assertIn("Ice.StdErr", self.refusal(self.session.openServerStdErr, "a", 1))
         for path in self.node.configuration_file, f"{self.file}/../../node1/node.conf", f"{self.file}\0", "":

@@ -11,8 +11,9 @@
 
 namespace muster::ice {
 
-/// Serves `IceGrid::Admin` to one session. It answers reads from the published state: short ones within the dispatch,
-/// long lists on the background thread. It passes all other requests to `registry::administration`.
+/// Serves `IceGrid::Admin` to one session. It answers reads from the replica's latest snapshot (`registry::published`):
+/// short answers within the dispatch, long lists on the background thread. It passes all other requests to
+/// `registry::administration`.
 ///
 /// The sources are split by subject: admin_objects.cpp, admin_adapters.cpp, admin_applications.cpp, admin_servers.cpp
 /// (with nodes) and admin_replicas.cpp; admin_servant.cpp has their common parts.
@@ -131,7 +132,8 @@ class admin_servant final : public IceGrid::Admin, public std::enable_shared_fro
   [[nodiscard]] std::shared_ptr<const registry::published> now() const { return host_->service().current(); }
   [[nodiscard]] registry::administration& administration() const noexcept { return host_->administration(); }
 
-  /// Answers within the call, with the proxy of the `Ice.Admin` object if the process is known.
+  /// Calls `response` with the proxy of the `Ice.Admin` object of `process`, or `exception` if no such process is
+  /// known. It does so before it returns.
   void answer_admin(const registry::process_name& process, const proxy_reply& response, const failed& exception) const;
   /// Runs slow work on the background thread, so that other requests need not wait for it. Calls `exception`
   /// immediately if that thread refuses the work.

@@ -87,13 +87,14 @@ TEST_F(admin_session, ends_with_its_connection_and_releases_its_lock) {
   EXPECT_NO_THROW(ann_.session()->startUpdate());
 }
 
-TEST_F(admin_session, that_gets_the_lock_sees_the_changes_allowed_before) {
+TEST_F(admin_session, gets_the_lock_only_after_earlier_changes_of_other_sessions_are_applied) {
   const auto session = joe_.session();
   auto& service = at_.replica.service();
   std::promise<void> lock_asked;
   std::promise<void> lock_acquired;
   std::promise<void> change_proposed;
-  // Another session is allowed to make a change. Joe gets the lock before that change is decided.
+  // Another session passes the lock check. Joe then acquires the lock before that session's change is applied, so the
+  // answer to Joe must wait for the change.
   service.sessions().when_not_locked(
       session::session_id{12345},
       [&] {
@@ -198,13 +199,13 @@ TEST_F(admin_session, leaks_no_memory_over_thousands_of_sessions_on_one_connecti
   const auto before = bytes_after(500, cycle);
   const auto lines = at_.replica.log.lines().size();
   const auto after = bytes_after(2000, cycle);
-  // The recorder keeps two lines of each session, about 100 bytes each with their allocations.
+  // The test's log keeps two lines in memory for each session. A line takes about 100 bytes with its allocations.
   const auto recorded = (at_.replica.log.lines().size() - lines) * 160;
   EXPECT_LT(after, before + recorded + 64UL * 1024) << "bytes in use grew with the number of past sessions";
 }
 
 TEST(admin_session_without_trace, leaks_no_memory_on_hundreds_of_connections) {
-  // The run time forgets closed connections when it next looks for idle ones, here twice a second.
+  // The Ice run time frees closed connections when it next looks for idle ones, here twice a second.
   administered_replica at{
       accepts_all_users({{"IceGrid.Registry.Trace.Session", "0"}, {"IceGrid.Registry.Client.ACM.Timeout", "1"}})};
   const administrator joe{at};

@@ -12,7 +12,7 @@ void facet_log::show_in(std::shared_ptr<Ice::Logger> logger) {
 }
 
 void facet_log::write(const event& entry) {
-  // The communicator's logger passes each message to the facet, and also back to this log.
+  // The communicator's logger passes each message to the `Logger` admin facet, and also back to this log.
   thread_local bool is_echo = false;
   if (is_echo || !wants(entry.level)) return;
   log_.write(entry);
@@ -29,7 +29,7 @@ void facet_log::write(const event& entry) {
       default: logger_->trace(std::string{entry.name}, line);
     }
   } catch (const std::exception&) {
-    // Ice could not start its sending thread. The log itself has the event.
+    // Ice could not start the thread that sends to remote loggers. The event is already in `log_`.
   }
   is_echo = false;
 }

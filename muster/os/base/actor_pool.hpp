@@ -20,9 +20,11 @@ class turn_threads;
 
 /// The threads that run actor systems. One thread always stays free for system actors and timers, so user actors cannot
 /// delay them. An actor that blocks delays other user actors by about 10 ms. Then the pool adds a thread, up to 256
-/// extra threads. So a turn can safely wait for another actor's answer.
+/// extra threads. So an actor can safely block until another actor answers. A *turn* is one call of `runnable::run`, in
+/// which an actor handles queued messages.
 ///
-/// One more thread, the keeper, fires alarms, detects blocked threads and starts new ones.
+/// One more thread, the keeper, queues the turns of `wake_at` when they are due, detects blocked threads and starts new
+/// ones.
 ///
 /// All these threads block signals (signals.hpp). The destructor runs the queued turns and joins the threads. It must
 /// run after the systems have stopped, and not on one of the pool's threads.
@@ -32,8 +34,8 @@ class actor_pool final : public actor_executor {
     /// The number of user turns that run in parallel, not counting blocked turns. 0 means one per processor.
     std::size_t threads{0};
     std::string name{"actors"};
-    /// Lets a thread that sends only occasionally run short turns of system actors inside `tell`. A single message then
-    /// need not wait for a pool thread to wake.
+    /// If a thread sends only occasionally, its call of `tell` may run a short turn of the receiving system actor. A
+    /// single message then need not wait for a pool thread to wake.
     bool tellers_help{true};
     /// The number of `actor_threads::blocking` turns that run in parallel. Their threads start on demand.
     std::size_t blocking_threads{64};

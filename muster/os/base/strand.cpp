@@ -66,7 +66,7 @@ strand::timer strand::at(instant when, task function) {
     made = timer{when, ++last_timer_};
     if (stopping_) return made;
     const auto place = timers_.emplace(made, std::move(function)).first;
-    // A later timer does not shorten the sleep.
+    // Wake the strand only if the new timer is the earliest one.
     if (place == timers_.begin()) wake = std::exchange(sleeping_, false);
   }
   if (wake) wake_.notify_one();
@@ -94,7 +94,8 @@ void strand::wake_at(instant when) {
 
 void strand::run_due_timers(instant until) {
   // Take timers one by one, so that a timer can cancel the next. New timers that are due by `until` run too. A timer
-  // that reschedules itself for "now" reads a later time, and so waits for the next turn.
+  // that reschedules itself for the current time gets a deadline after `until`, so it waits for the next call of this
+  // function.
   while (true) {
     task due;
     {
@@ -152,7 +153,7 @@ void strand::run() noexcept {
     const std::lock_guard lock{mutex_};
     counters_.longest_turn = std::max(counters_.longest_turn, took);
   }
-  // The next thread of the process may get the same id.
+  // Clear the id, because a later thread may get the same one and would then pass `on_this_thread`.
   thread_id_ = std::thread::id{};
 }
 

@@ -20,12 +20,14 @@ class server_host {
     bool allows_root{false};                   ///< IceGrid.Node.AllowRunningServersAsRoot
   };
 
-  /// The host's threads call these: one at a time for one server, concurrently for different ones. They must not block.
+  /// The host's threads call these. Calls about one server never overlap, but calls about different servers may. A
+  /// callback must not block.
   struct callbacks {
     std::function<void(grid_node::action_done)> done;
     /// For a server in `found_servers`, this may be called before `open` returns.
     std::function<void(grid_node::process_ended)> ended;
-    /// Some data of removed servers could not be deleted. The next removal, and the next host, try again. Optional.
+    /// Some data of removed servers could not be deleted. The host tries again at the next removal, and so does the
+    /// next host that opens the directory. Optional.
     std::function<void(const error&)> trash_remains{};
   };
 

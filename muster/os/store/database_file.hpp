@@ -35,8 +35,8 @@ struct database_probe {
 /// durable, so a crash leaves either no database or a complete one.
 [[nodiscard]] result<void> create_database_if_missing(const std::filesystem::path& directory);
 
-/// The generation of the current rows. `incompatible` if this version cannot read the database, `corrupt` if the file
-/// is shorter than its header says.
+/// The generation of the current rows: the number in the names of the tables that hold them (database_format.hpp).
+/// `incompatible` if this version cannot read the database, `corrupt` if the file is shorter than its header says.
 [[nodiscard]] result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesystem::path& directory);
 
 /// A record of the table `meta` (database_format.hpp), or nothing if there is none yet.
