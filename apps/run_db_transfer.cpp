@@ -96,14 +96,16 @@ result<transfer::registry_data> read_source(const config::import_database& comma
   return data;
 }
 
-/// Builds the commit that replaces the content of the database. The import begins a new term, and its changes are not
-/// in the log. So slaves cannot catch up from the log, and fetch a snapshot.
+/// Builds the commit that replaces the content of the database. The import begins a new term of the replication
+/// history, as a new master does, but its changes are not in the log. So the slaves cannot catch up from the log, and
+/// fetch a snapshot instead.
 replication::commit replacement_of(replication::durable_meta position, const transfer::validated_data& imported) {
   auto& history = position.history;
   if (!history.has_copy()) history.database = os::random_uuid();
   const auto first = replication::next(history.last);
   history.terms.begin({history.terms.current().number + 1, os::random_uuid()}, first);
-  // The serials of later changes become row keys, so they must be above the row keys of the imported rows.
+  // A change that adds a row uses its serial number as the row's key. So later serial numbers must be above the keys of
+  // the imported rows.
   history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
   position.last_role = replication::role::master;
   position.terms_before.reset();
@@ -117,7 +119,7 @@ replication::commit replacement_of(replication::durable_meta position, const tra
   return step;
 }
 
-/// Returns whether the database has changed.
+/// Returns false if the database already has the same data, so that nothing is written.
 result<bool> store_import(const config::import_database& command, const os::data_directory& directory,
                           const transfer::validated_data& imported, const Ice::CommunicatorPtr& communicator) {
   os::lmdb_store::options options;

@@ -86,7 +86,7 @@ class resolver {
   std::thread thread_;  // declared last, because the thread uses all other members
 };
 
-// Sends several changes concurrently and measures how long they take, up to a bound.
+// Sends several changes concurrently and measures how long their answers take.
 class changes_underway {
  public:
   changes_underway(const std::shared_ptr<IceGrid::AdminPrx>& admin, std::uint64_t first, std::size_t count)
@@ -141,7 +141,7 @@ struct stall_rows {
     locate_master = named("longest wait for a locate at the master meanwhile");
     locate_slave = named("longest wait for a locate at another slave meanwhile");
     change.targets = all_twelve.targets = {at_most(change_max_ms, target::kind::absolute)};
-    // These should not be delayed at all; 50 ms allows for shared processors.
+    // These calls should not be delayed at all. The 50 ms allow for other programs that use the same processors.
     next.targets = locate_master.targets = locate_slave.targets = {at_most(50, target::kind::absolute)};
   }
 

@@ -7,8 +7,8 @@
 
 namespace muster::bench {
 
-// Measures only muster, and compares it with its own rate for few objects. Filling the stock registry would take
-// minutes.
+// Measures a registry with very many objects, and compares its rate of locate requests with the rate at 1,000 objects.
+// Only Muster is measured, because filling the stock registry would take minutes.
 void measure_very_many(context& env) {
   const auto many = env.settings.very_many;
   const auto named = [&](std::string_view text, std::string_view unit) {

@@ -41,7 +41,7 @@ struct memory_use {
 /// The child's standard input and output. The caller still owns the descriptors.
 struct standard_streams {
   int in = -1;   ///< -1: /dev/null
-  int out = -1;  ///< -1: its log
+  int out = -1;  ///< -1: the child's log file
 };
 
 /// A child process. It never outlives its owner: the destructor kills it, and the kernel kills it if this program dies.
@@ -59,7 +59,7 @@ class process {
   [[nodiscard]] std::string log_tail() const;
 
   void kill();  ///< Sends SIGKILL and waits for the exit.
-  /// Sends SIGTERM and waits for the exit. Sends SIGKILL after 20 s, because the stock registry can lose a SIGTERM.
+  /// Sends SIGTERM and waits for the exit. Sends SIGKILL after 20 s, because the stock registry may ignore SIGTERM.
   void stop();
   void suspend();  ///< Sends SIGSTOP, so that the process exists but does not answer.
 

@@ -34,7 +34,8 @@ class event_sink {
   [[nodiscard]] virtual bool is_drained() const = 0;
 };
 
-/// Incarnations are too large for JavaScript's numbers, so they are written as strings.
+/// Formats a number as a JSON string. The incarnation numbers of nodes and actors need this, because they are too large
+/// for JavaScript's numbers.
 [[nodiscard]] boost::json::string to_json_digits(std::uint64_t number);
 /// `{"node":…,"node_incarnation":…,"path":…,"incarnation":…}`
 [[nodiscard]] boost::json::object to_json(const actor_address& address);

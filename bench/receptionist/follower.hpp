@@ -17,7 +17,8 @@ namespace muster::bench {
       .count();
 }
 
-/// The size and arrival time of the latest listing of each key. Thread-safe.
+/// For each key, records the latest listing that a subscriber has received: its number of actors and its arrival time.
+/// Thread-safe.
 class followed_keys {
  public:
   void put(std::string_view key, std::size_t size, std::int64_t time) {

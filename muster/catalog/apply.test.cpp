@@ -11,7 +11,7 @@ namespace {
 
 using sample::direct;
 
-/// A state, the rows of its changes, and the number of the next change.
+/// Holds a catalog state, the database rows that the latest change wrote or deleted, and that change's serial number.
 class applying : public ::testing::Test {
  protected:
   [[nodiscard]] result<void> apply(const change& proposed) {
@@ -60,7 +60,7 @@ TEST_F(objects, may_have_no_type) {
   EXPECT_EQ(state_.find_objects_of_type("")->size(), 1U);
 }
 
-TEST_F(objects, are_registered_once) {
+TEST_F(objects, cannot_be_registered_twice) {
   ASSERT_TRUE(apply(add_object{"::T", direct({"o", ""}, 1)}));
   expect_refused(add_object{"::U", direct({"o", ""}, 2)}, errc::already_exists);
 }
@@ -82,7 +82,7 @@ TEST_F(objects, get_another_proxy_and_keep_their_type_and_row) {
   expect_refused(update_object{direct({"other", ""}, 2)}, errc::not_found);
 }
 
-TEST_F(objects, are_removed_with_their_row_and_their_type) {
+TEST_F(objects, are_removed_with_their_row_and_from_the_index_of_types) {
   ASSERT_TRUE(apply(add_object{"::T", direct({"o", ""}, 1)}));
   ASSERT_TRUE(apply(remove_object{{"o", ""}}));
   EXPECT_EQ(state_.find_object({"o", ""}), nullptr);
@@ -93,7 +93,7 @@ TEST_F(objects, are_removed_with_their_row_and_their_type) {
 
 using adapters = applying;
 
-TEST_F(adapters, are_registered_and_registered_again_in_the_same_row) {
+TEST_F(adapters, keep_their_row_when_they_are_registered_again) {
   ASSERT_TRUE(apply(set_adapter{"A", "", direct({"dummy", ""}, 1)}));
   ASSERT_TRUE(apply(set_adapter{"A", "", direct({"dummy", ""}, 2)}));
   const auto* found = state_.find_adapter("A");

@@ -70,8 +70,8 @@ struct sync_application {
 };
 
 /// Applies differences to the descriptor that the application has when the change is applied
-/// (`Admin::updateApplication`). The master logs it as a `sync_application`; only earlier versions log it as an
-/// `update_application`.
+/// (`Admin::updateApplication`). The master writes the result to the replication log as a `sync_application`. An
+/// `update_application` occurs only in a log that an earlier version of Muster wrote.
 struct update_application {
   edited by;
   std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update;

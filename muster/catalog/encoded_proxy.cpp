@@ -102,7 +102,7 @@ void append_string(bytes& out, std::string_view text) {
 
 /// The endpoints of all proxies, each once, in order.
 [[nodiscard]] std::vector<byte_view> distinct_endpoints(std::span<const proxy_view> several) {
-  constexpr std::size_t few = 16;  // for this many endpoints, a linear search is cheaper than hashing
+  constexpr std::size_t few = 16;  // up to this many endpoints, a linear search is cheaper than hashing
   std::vector<byte_view> distinct;
   std::unordered_set<std::string_view> seen;
   const auto text_of = [](byte_view endpoint) {
@@ -135,7 +135,7 @@ result<proxy_view> parse_front(byte_view& input) {
   view.identity.name = reader.string();
   view.identity.category = reader.string();
   if (!view.is_null()) {
-    // For historical reasons Ice writes the facet as a sequence of strings. Ice, too, refuses more than one string.
+    // For historical reasons Ice writes the facet as a sequence of strings. More than one string is invalid.
     const auto facets = reader.size();
     if (facets > 1) reader.set_failed();
     if (facets == 1) {

@@ -52,8 +52,8 @@ struct lost_letter {
   std::string name{};  ///< the message's name; empty if unknown
 };
 
-/// The effects for the driver, to be carried out in the order of the fields. A new name then precedes the frames that
-/// use it, and an actor's messages precede its `terminated`.
+/// What the caller of `node_core` must do next, in the order of the fields. In this order, the actor system learns this
+/// node's new incarnation before frames use it, and a watcher gets a remote actor's messages before its `terminated`.
 struct ready {
   std::optional<actor_node> renamed;  ///< for `actor_system::set_node`
   std::vector<outgoing> frames;
@@ -64,10 +64,10 @@ struct ready {
   std::vector<lost_letter> lost_letters;
   registration_news news;
   std::vector<member_event> events;
-  /// `node_core::members()` has changed. Building the snapshot takes time linear in the members.
+  /// The result of `node_core::members()` has changed. That call takes time linear in the number of members.
   bool members_changed{false};
   std::vector<event> log;
-  /// After `node_core::handle_drain`: the drain period is over.
+  /// The wait that `node_core::handle_drain` began is over, so this node can leave the cluster.
   bool is_quiet{false};
 
   [[nodiscard]] bool empty() const noexcept {

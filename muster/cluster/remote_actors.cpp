@@ -44,7 +44,8 @@ void remote_actors::handle_node_up(const actor_node& node, instant now) {
 }
 
 remote_actors::conversations::iterator remote_actors::conversation_with(const actor_node& node) {
-  // A dropped member keeps its conversation in case it returns, but cannot use it until then.
+  // A node that is not a member may still have a conversation, which `handle_node_dropped` has kept in case the node
+  // returns. That conversation must not be used until then.
   const std::optional<bool> is_reachable = reach_(node);
   if (!is_reachable) return conversations_.end();
   const auto [with, has_begun] = conversations_.try_emplace(node, options_);
@@ -119,7 +120,7 @@ void remote_actors::handle_renamed(actor_node self) {
     for (const auto& [target, state] : with.watches) {
       with.unconfirmed.insert(target);
     }
-    // The peer would drop our messages until it meets the new incarnation.
+    // Watch requests must wait: the peer would drop them until it has met this node's new incarnation.
     with.is_reachable = false;
     with.retry_at = instant_never;
   }
@@ -148,7 +149,7 @@ void remote_actors::watch(const death_watch& watcher, bool is_known_gone, instan
     add_watch(with, watcher, now);
     return;
   }
-  // A ref may arrive before the news of its node.
+  // An actor may get a ref before this node learns that the ref's node has joined. So the watch waits for a while.
   const auto waiting = awaited_.try_emplace(target.node, awaited{now + options_.unknown_node_timeout, {}}).first;
   wake_at(waiting->second.until);
   auto& watchers = waiting->second.watchers;

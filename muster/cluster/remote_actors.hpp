@@ -24,8 +24,8 @@ namespace muster::cluster {
 /// Handles ordered messages, watches and stop requests between local and remote actors. It is a part of `node_core`,
 /// which reports member changes to it. Internal to this folder.
 ///
-/// Actor messages are sent once. Watch requests and end notices are resent until confirmed, so both sides eventually
-/// agree despite losses.
+/// Actor messages are sent once. Watch requests, and notices that a watched actor has ended, are resent until the other
+/// node confirms them. So both nodes eventually agree on the watches, even if messages are lost.
 class remote_actors {
  public:
   struct outgoing_payload {
@@ -36,8 +36,8 @@ class remote_actors {
   struct counters {
     std::uint64_t told{0};
     std::uint64_t delivered{0};    ///< handed over to this node's actors
-    std::uint64_t undelivered{0};  ///< for stopped actors, or undecodable
-    std::uint64_t misdirected{0};  ///< meant for another incarnation of this node
+    std::uint64_t undelivered{0};  ///< addressed to a stopped actor or a full mailbox, unhandled, or undecodable
+    std::uint64_t misdirected{0};  ///< meant for another incarnation of this node, or sent by a non-member
     std::uint64_t doubled{0};
     std::uint64_t given_up{0};
     std::uint64_t watches_refused{0};
@@ -64,11 +64,13 @@ class remote_actors {
   void handle_node_up(const actor_node& node, instant now);
   void handle_node_unreachable(const actor_node& node);
   void handle_node_removed(const actor_node& node, instant now);
-  /// The node was not met again after a rejoin. It may still return, so its sequence numbers are kept.
+  /// This node has rejoined the cluster and has not found `node` again. `node` may still return, so the sequence
+  /// numbers of the messages to and from it are kept.
   void handle_node_dropped(const actor_node& node);
   /// This node has left the cluster. Ends the watches that wait for unknown nodes.
   void handle_alone();
-  /// Delivers all messages that wait behind gaps, because the peers are about to restart their numbering.
+  /// Delivers all received messages that are waiting for an earlier, missing message. It is called before this node
+  /// gets a new incarnation, for which the peers number their messages from the start.
   void end_waiting(instant now);
   /// This node has a new incarnation, so peers have forgotten its watches. Call `end_waiting` first.
   void handle_renamed(actor_node self);
@@ -104,7 +106,7 @@ class remote_actors {
  private:
   struct watched {
     bool is_wanted{true};
-    std::uint64_t round{0};  ///< the latest request's round; answers to earlier rounds are ignored
+    std::uint64_t round{0};  ///< numbers the latest request; answers to earlier requests are ignored
     std::vector<death_watch> watchers;
   };
   enum class watched_state : std::uint8_t { alive, ended };

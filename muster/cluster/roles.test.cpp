@@ -6,7 +6,7 @@
 namespace muster::cluster::testing {
 namespace {
 
-TEST(roles, are_shown_to_all_members_beside_the_unchanged_meta) {
+TEST(roles, are_visible_to_all_members_and_do_not_change_the_metadata_of_the_node) {
   test_cluster c;
   c.start("A");
   c.settings.meta = {1, 2};
@@ -29,7 +29,7 @@ TEST(roles, are_encoded_as_in_the_golden_file) {
                        [](byte_view packed) { return result<meta_and_roles>{unpack_roles(packed)}; });
 }
 
-TEST(roles, are_not_read_from_a_meta_that_looks_like_them) {
+TEST(roles, are_not_read_from_metadata_that_only_looks_like_encoded_roles) {
   const meta_and_roles lookalike{pack_roles({{}, {"admin"}}), {}};
   EXPECT_EQ(unpack_roles(pack_roles(lookalike)), lookalike);
   const meta_and_roles truncated{{lookalike.meta.begin() + 1, lookalike.meta.end()}, {}};

@@ -145,8 +145,8 @@ void node_sessions::tick() {
   if (shared_.now >= next_ping_) ping_all();
 }
 
-// Silence is counted in pings, not only in time. Otherwise a replica that was paused would consider all its nodes
-// silent.
+// A node counts as silent, and its session times out, only if it has missed pings. Elapsed time is not enough: after
+// this replica's own process was paused, all nodes would seem silent.
 void node_sessions::ping_all() {
   next_ping_ = shared_.now + ping_interval();
   const auto timeout = shared_.settings.session_timeout;
@@ -215,7 +215,7 @@ void node_sessions::forget(node_protocol::link_id link, std::string_view reason)
   if (named.empty()) return;
   const auto& name = named.mapped();
   const auto contested = challenges_.extract(name);
-  if (sessions_.at(name).node.link != link) return;  // the rival has left
+  if (sessions_.at(name).node.link != link) return;  // the link belonged to a second process that claimed the name
   end(name, reason);
   if (!contested.empty()) open(std::move(contested.mapped().rival));
 }

@@ -21,8 +21,8 @@ struct application_part {
   friend auto operator<=>(const application_part&, const application_part&) = default;
 };
 
-/// Returns, for each entry of `contents::problems`, the part in which that problem was found. This expands the
-/// application again.
+/// Expands the application's templates and variables, and returns the part in which each problem was found. The order
+/// is that of the messages in `contents::problems`.
 [[nodiscard]] std::vector<application_part> parts_with_problems(const IceGrid::ApplicationDescriptor& application);
 
 }  // namespace muster::descriptor

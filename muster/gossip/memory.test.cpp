@@ -44,7 +44,8 @@ void operator delete[](void* block, std::size_t) noexcept { ::operator delete(bl
 namespace muster::gossip::testing {
 namespace {
 
-constexpr std::size_t many = 100'000;  // also under sanitizers: with fewer, the log distorts the result
+// Not reduced under sanitizers: with fewer registrations, the log of recent operations would distort the average.
+constexpr std::size_t many = 100'000;
 
 class memory : public ::testing::Test {
  protected:
@@ -98,7 +99,7 @@ TEST_F(memory, of_a_registration_is_small_where_each_has_its_own_path) { expect_
 
 TEST_F(memory, of_a_registration_is_smaller_where_actors_have_many_keys) { expect_below(150, false); }
 
-TEST_F(memory, is_freed_when_an_origin_is_forgotten) {
+TEST_F(memory, is_freed_when_the_node_that_made_the_registrations_is_forgotten) {
   register_all(true);
   const std::vector<bytes> sent = encoded_output();
   const std::size_t before = held_bytes;
@@ -106,7 +107,7 @@ TEST_F(memory, is_freed_when_an_origin_is_forgotten) {
   const std::size_t full = held_bytes - before;
   net_.gossip("B").forget(net_.at("A").id, net_.now());
   EXPECT_EQ(net_.gossip("B").poll_ready().changes.size(), many);
-  // Only the log remains.
+  // Only the log of recent operations remains.
   EXPECT_LT(held_bytes - before, full / 4);
 }
 
@@ -118,7 +119,7 @@ TEST_F(memory, does_not_grow_with_changes_that_cancel_each_other) {
     net_.remove("A", "flips");
     net_.settle();
     if (i == until_full) {
-      after_some = held_bytes;  // the logs are full now
+      after_some = held_bytes;  // both nodes' logs of recent operations have reached their limit
     }
   }
   EXPECT_LT(held_bytes, after_some + 200'000);

@@ -1,4 +1,4 @@
-// The data structures: texts, hashes, registrations, changes, the log, members.
+// Tests of the gossip protocol's data structures and options.
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -38,7 +38,7 @@ TEST(shared_text, is_equal_by_its_characters_and_outlives_its_first_holder) {
 }
 
 TEST(stable_hash, is_the_same_on_every_machine) {
-  // Digests and marks use these hashes. If they changed, old and new builds would never agree.
+  // Nodes compare their registrations by these hashes. If the hashes changed, old and new builds would never agree.
   EXPECT_EQ(hash_text(""), 0xe220a8397b1dcdafU);
   EXPECT_EQ(hash_text("a"), hash_text("a"));
   EXPECT_NE(hash_text("a"), hash_text(std::string_view{"a\0", 2}));
@@ -95,7 +95,7 @@ RC_GTEST_PROP(registration_table, agrees_with_a_simple_model, ()) {
   RC_ASSERT(table.size() == model.size());
 }
 
-TEST(registration_table, keeps_an_origins_registrations_in_their_order) {
+TEST(registration_table, keeps_the_registrations_of_a_node_in_the_order_of_their_addition) {
   registration_table table;
   registration_table::chain chain;
   for (const char* const key : {"c", "a", "b"}) {
@@ -147,7 +147,7 @@ RC_GTEST_PROP(change_set, reports_exactly_the_net_changes, ()) {
   }
 }
 
-TEST(operation_log, finds_one_origins_operations_among_those_of_others) {
+TEST(operation_log, finds_the_operations_of_one_node_among_those_of_others) {
   operation_log log{100, 1'000'000};
   operation_log::position mine = 0;
   operation_log::position other = 0;
@@ -245,7 +245,7 @@ RC_GTEST_PROP(members, tracks_which_members_are_up_after_any_changes, ()) {
   RC_ASSERT(all.up_count() == up.size());
 }
 
-TEST(members, refuses_a_forgotten_incarnation_and_those_before_until_the_horizon) {
+TEST(members, refuses_a_forgotten_incarnation_and_earlier_ones_until_the_given_time) {
   members all;
   const instant now{std::chrono::seconds{1}};
   all.forget(make_origin("a", 5), now, now + std::chrono::hours{1}, 10);
@@ -254,7 +254,7 @@ TEST(members, refuses_a_forgotten_incarnation_and_those_before_until_the_horizon
   EXPECT_FALSE(all.is_forgotten(make_origin("a", 6)));
   all.expire(now + std::chrono::minutes{59});
   EXPECT_TRUE(all.is_forgotten(make_origin("a", 5)));
-  // Forgetting it again restarts the horizon.
+  // Forgetting it again extends the time for which it is refused.
   all.forget(make_origin("a", 5), now, now + std::chrono::hours{2}, 10);
   all.expire(now + std::chrono::hours{1});
   EXPECT_TRUE(all.is_forgotten(make_origin("a", 5)));

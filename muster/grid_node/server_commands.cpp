@@ -27,7 +27,7 @@ void server::handle(const node_protocol::activate_adapter& command, const caller
 }
 
 void server::handle(const node_protocol::start_server& /*command*/, const caller& asking) {
-  // An administrator need not wait until a failed server is enabled again.
+  // If a failure has disabled the server for a limited time, an administrator's start ends that time early.
   if (disabled_until_ != instant_never) disabled_until_.reset();
   if (const auto allowed = may_start(); !allowed) return shared_.answer(asking, allowed);
   if (state_ == state::active) return shared_.answer(asking, fail(errc::conflict, "the server is already active"));
@@ -64,7 +64,7 @@ void server::handle(const node_protocol::stop_server& /*command*/, const caller&
   const bool was_to_start = is_start_requested_;
   fail_start({errc::unavailable, "an administrator stopped the server before it was active"});
   if (state_ != state::inactive) return stop_waiters_.push_back(asking);
-  adapters_.clear();  // A process that was started by hand may have left them.
+  adapters_.clear();  // A process that was started by hand may have left its endpoints registered.
   shared_.answer(asking, was_to_start ? result<void>{} : fail(errc::conflict, "the server is already inactive"));
 }
 
@@ -74,7 +74,8 @@ void server::handle(const node_protocol::signal_server& command, const caller& a
 
 void server::handle(const node_protocol::inspect& command, const caller& asking) {
   const bool is_call = std::holds_alternative<node_protocol::facet_call>(command.content);
-  // Files are read with the account's rights, so an unmapped user name must not be used as an account.
+  // The node reads a server's files with the rights of the server's system account. If user names are mapped to
+  // accounts, no file may be read until the mapping and the installation have succeeded.
   const bool lacks_account = shared_.settings.maps_users && (step_ == step::mapping || !install_failure_.empty());
   if (!with_account_ || (lacks_account && !is_call)) {
     return shared_.answer(asking, fail(errc::unavailable, "server '{}' is not installed", id_));
@@ -114,8 +115,9 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
   if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter);
 
   if (command.proxy.is_null()) {
-    // A deregistration does not identify its sender, and a refused second process deregisters all adapters as it exits.
-    // So it is ignored for a while. If the real server sent it, the end of its process removes the endpoints.
+    // If the node refuses a second process of this server, that process exits and deregisters all adapters. The node
+    // cannot tell which process sent a deregistration, so it ignores all of them for a while after such a refusal. If
+    // the real server sent one, its endpoints are removed when its process ends.
     if (shared_.now < has_rival_until_) return {};
     // The server is shutting itself down, for example after Ice.ServerIdleTime.
     if (adapters_.erase(adapter->id) != 0 && adapter->has_server_lifetime && pid_ != 0) {

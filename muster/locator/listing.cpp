@@ -19,7 +19,8 @@ struct keyed {
   object_entry entry;
 };
 
-// The order of Ice 3.7: first the objects of applications, by category and name; then the others by key.
+// The order of Ice 3.7: first the objects of applications, by category and name; then the others, ordered by
+// `key_less`.
 bool comes_before(const keyed& left, const keyed& right) {
   const bool left_is_deployed = !left.entry.application.empty();
   const bool right_is_deployed = !right.entry.application.empty();

@@ -48,8 +48,8 @@ class merger {
   boost::container::small_vector<proxy_view, 8> several_;
 };
 
-// The answer for a deployed adapter, or for a group with one selected member: the member's proxy with all its options,
-// under the identity "dummy".
+// Copies `proxy` with all its options, but with the identity "dummy". This is the answer for an adapter of an
+// application, and for a replica group of an application when only one member is selected.
 located found_as_dummy(const proxy_view& proxy, bytes& out) {
   out.clear();
   append(out, byte_view{dummy_header}.first(dummy_identity_bytes));

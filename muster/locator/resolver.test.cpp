@@ -64,7 +64,7 @@ TEST(find_object, answers_unknown_for_another_category_or_an_empty_identity) {
   EXPECT_EQ(resolver::find_object(from, {"", ""}).answer, status::unknown);
 }
 
-TEST(find_object, finds_odd_names) {
+TEST(find_object, finds_names_that_are_very_long_or_have_special_characters) {
   const std::string long_name(70'000, 'x');
   for (const std::string& name : {std::string{"a b"}, std::string{"\"'\\"}, std::string{"a/b@c"},
                                   std::string{"\xc3\xa4\xe2\x82\xac"}, std::string{"nul\0l", 5}, long_name}) {
@@ -166,7 +166,8 @@ TEST(find_adapter, answers_an_active_adapter_of_an_application_under_the_identit
   EXPECT_EQ(ask.ports("Old", encoding::v1_0), std::vector{8});
 }
 
-/// A deployed group "G" of the members 1, 2 and 3 with the priorities 8, 7 and 6; those in `active` run.
+/// An application whose replica group "G" has the members m1, m2 and m3, with the priorities 8, 7 and 6. The members
+/// whose numbers are in `active` run, and each uses its number as its port.
 view_builder three_members(std::shared_ptr<IceGrid::LoadBalancingPolicy> balancing,
                            const std::vector<int>& active = {1, 2, 3}) {
   view_builder from;
@@ -263,7 +264,7 @@ TEST(find_adapter, waits_only_for_an_adapter_that_may_become_active) {
   EXPECT_FALSE(ask.adapter("m2").should_wait());
 }
 
-TEST(find_adapter, answers_with_an_active_member_and_activates_the_one_whose_turn_it_was) {
+TEST(find_adapter, answers_with_an_active_member_and_activates_the_inactive_one_that_round_robin_chose) {
   auto from = three_members(policy<IceGrid::RoundRobinLoadBalancingPolicy>("1"), {1});
   from.node("n", node_presence::responsive).reported("m2", prospect::startable).reported("m3", prospect::starting);
   resolver_client ask{from};
@@ -283,7 +284,7 @@ TEST(find_adapter, tries_a_failing_member_last_and_not_at_all_while_another_is_a
   EXPECT_EQ(resolver_client{from}.adapter("G").missing.adapters, ids{});
 }
 
-TEST(find_adapter, orders_by_load_times_load_factor_and_avoids_silent_nodes) {
+TEST(find_adapter, orders_by_load_times_load_factor_and_avoids_nodes_that_do_not_answer_pings) {
   view_builder from;
   from.application(application("app", "G", std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("0", "5"),
                                {{.adapter = "m1", .group = "G"}, {.adapter = "m2", .group = "G", .node = "m"}}));

@@ -8,7 +8,8 @@ namespace muster::membership {
 
 namespace {
 
-/// An upper bound on version, kind, header and body of a message with news, excluding the sender's name.
+/// The most bytes that a message needs for its version, kind, header and body. This excludes the sender's name, and the
+/// news about members that the message carries.
 constexpr std::size_t overhead_bytes = 2 + 2 + 16 + 10 + 2 + name_bytes_max + 8 + 3;
 
 }  // namespace
@@ -54,7 +55,8 @@ void participant::protocol::advance(instant now) {
     constexpr std::size_t pause_penalty = 2;
     awareness_.worse(pause_penalty);
     if (late >= options_.removed_horizon) {
-      // The others may have forgotten that they removed this incarnation, so it must end.
+      // The other members may have removed this incarnation and already forgotten that. Then no removal notice would
+      // ever arrive, so this process rejoins as a new incarnation without one.
       request_rejoin(self_->incarnation, {}, "this process was stopped for longer than removed members are remembered");
     }
   }
@@ -211,7 +213,9 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   for (const claim& item : more) {
     put_first(item);
   }
-  if (is_vote && !all_fit) out.body = gossip{};  // an `ack` that lacks a correction would count as a confirmation
+  // With keep_majority, an `ack` confirms every claim of the ping that it does not correct. So if a correction does not
+  // fit, the message is sent as plain gossip instead.
+  if (is_vote && !all_fit) out.body = gossip{};
   news_.take(out.news, space);
   bytes content = encode(out);
   news_.mark_sent(options_.retransmit_factor *

@@ -12,13 +12,13 @@ enum class event_kind : std::uint8_t {
   unreachable,  ///< does not answer
   reachable,    ///< answers again
   left,         ///< left gracefully; no `removed` follows
-  removed,      ///< was unreachable for too long, or was replaced by a successor
+  removed,      ///< was unreachable for too long, or a new incarnation with its name has replaced it
 };
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;
 
 enum class phase : std::uint8_t {
-  joining,  ///< no seed has answered yet; the process serves, and others may join it
+  joining,  ///< no seed has answered yet; the process works as a member, and others may join it
   joined,
   leaving,
   ended,
@@ -26,14 +26,14 @@ enum class phase : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(phase value) noexcept;
 
-/// Totals since the participant started.
+/// Totals since the start of the `participant`, which runs the membership protocol in this process.
 struct counters {
   std::uint64_t messages_received{0};
   std::uint64_t messages_sent{0};
   std::uint64_t bytes_sent{0};
   std::uint64_t malformed{0};       ///< could not be decoded
-  std::uint64_t from_strangers{0};  ///< of a kind that only members may send
-  std::uint64_t from_removed{0};    ///< sent by removed incarnations, which get a notice
+  std::uint64_t from_strangers{0};  ///< sent by a non-member, but of a kind that only members may send
+  std::uint64_t from_removed{0};    ///< sent by a removed incarnation, which is then told of its removal
   std::uint64_t misdirected{0};     ///< meant for another incarnation
   std::uint64_t impersonated{0};    ///< the sender's name differs from its certificate
   std::uint64_t other_cluster{0};
@@ -41,21 +41,21 @@ struct counters {
   std::uint64_t probes{0};
   std::uint64_t probes_failed{0};
   std::uint64_t suspicions{0};   ///< raised by this participant
-  std::uint64_t refutations{0};  ///< suspicions that this participant has refuted
-  std::uint64_t tables_sent{0};  ///< counts each part of a table
+  std::uint64_t refutations{0};  ///< how often this participant has refuted a suspicion of itself
+  std::uint64_t tables_sent{0};  ///< messages that carried all or a part of the member table
   std::uint64_t pauses{0};       ///< how often this process was paused
 };
 
-/// A copy of the participant's figures, for metrics and `members`. It is cheap enough to make for every scrape.
+/// A copy of the participant's figures, cheap enough to make for every request for metrics.
 struct status {
   membership::phase phase{phase::joining};
-  std::size_t up{0};  ///< includes this member and suspects
+  std::size_t up{0};  ///< includes this member and the suspected members
   std::size_t suspected{0};
   std::size_t unreachable{0};
-  std::size_t remembered{0};  ///< removed incarnations
+  std::size_t remembered{0};  ///< removed incarnations that this participant still remembers
   std::size_t pending_news{0};
-  std::size_t awareness{0};         ///< 0: healthy
-  std::size_t size_to_remember{0};  ///< `options::former_size` for the next incarnation
+  std::size_t awareness{0};         ///< rises with each sign that this process is slow; 0 is healthy
+  std::size_t size_to_remember{0};  ///< the cluster size to pass to the next incarnation as `options::former_size`
   membership::counters counters;
 };
 

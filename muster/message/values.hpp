@@ -193,7 +193,7 @@ void get_variant(reader& from, std::variant<Alternatives...>& value) {
   if (!is_known) from.set_failed();
 }
 
-/// Writes a Slice struct as a block, unless it is inside another Slice struct.
+/// Writes a Slice struct. It gets a length prefix, unless it is inside another Slice struct.
 template <place In, typename T>
 void put_slice(writer& into, const T& value) {
   const auto members = [&] {
@@ -224,14 +224,15 @@ void get_slice(reader& from, T& value) {
 
 // --- values that need Ice's streams ---
 
-// Ice's stream types are incomplete here. Generic lambdas defer their use until T is known.
+// Ice's stream types are only forward-declared here. So these functions use them inside generic lambdas, which are
+// compiled only when a program instantiates them with one of its Slice types.
 
 template <typename T>
 void put_by_ice(writer& into, const T& value) {
   write_by_ice(into, &value, [](auto& stream, const void* erased) { stream.write(*static_cast<const T*>(erased)); });
 }
 
-/// Writes a proxy as a block, unless it is inside a Slice struct.
+/// Writes a proxy. It gets a length prefix, unless it is inside a Slice struct.
 template <place In, typename T>
 void put_proxy(writer& into, const T& value) {
   if constexpr (In == place::slice) {
@@ -414,7 +415,7 @@ void get(reader& from, T& value) {
   }
 }
 
-/// For use in a `codec`: writes a member.
+/// Writes one value. A `codec<T>` calls this for the members of its T.
 template <serialisable T>
 void write(writer& into, const T& value) {
   put<place::message>(into, value);

@@ -34,7 +34,7 @@ struct charge {
 };
 const muster::service_key<charge> charge_key{"payments"};
 
-TEST(the_guide_to_the_receptionist, begins_with_a_service_that_is_found_and_followed) {
+TEST(the_guide_to_the_receptionist, shows_a_subscriber_that_finds_a_service_and_sends_it_a_message) {
   muster::testing::test_system t;
   auto& system = t.system;
   std::vector<std::string> served;
@@ -68,7 +68,7 @@ TEST(the_guide_to_the_receptionist, shows_registrations_of_every_type) {
   EXPECT_EQ(all.as<greeting>().refs.size(), 1U);
 }
 
-TEST(the_guide_to_the_receptionist, asks_for_an_outcome_and_for_a_listing) {
+TEST(the_guide_to_the_receptionist, asks_for_the_outcome_of_a_registration_and_for_a_listing) {
   muster::testing::test_system t;
   auto& system = t.system;
   auto services = receptionist::start(system, nullptr);

@@ -13,13 +13,14 @@
 
 namespace muster::receptionist {
 
-/// The current rosters by key: a hash table with one writer, which any thread reads without blocking.
+/// A hash table from each key to its current `roster`, the snapshot of the key's registrations. It has one writer, and
+/// any thread can read it without blocking.
 ///
 /// During a resize, each change moves only a few buckets to the new table, so no change takes long. A moved bucket
 /// holds a marker that sends readers to the next table.
 ///
-/// The set of unreachable nodes is stored once, so it changes for all keys at the same moment. `find` corrects a roster
-/// that was built with an older set.
+/// The table has one set of unreachable nodes, so reachability changes for all keys at the same moment. If a roster was
+/// built with an older set, `find` returns a corrected copy.
 class published {
  public:
   published();
@@ -27,8 +28,8 @@ class published {
   published& operator=(const published&) = delete;
   ~published();
 
-  /// Returns the key's roster, or null if it has no registrations. Any thread. It allocates only if the roster's
-  /// reachability is outdated.
+  /// Returns the key's roster, or null if it has no registrations. Any thread may call it. It allocates only if the
+  /// roster was built with an older set of unreachable nodes.
   [[nodiscard]] roster_ptr find(const any_key& key) const;
 
   // --- the writer ---

@@ -30,10 +30,12 @@ struct go_on {
 
 using message = std::variant<register_, deregister, find, subscribe, unsubscribe, directory_news, go_on>;
 
-/// The actor at /system/cluster/receptionist. It drives `listing_table` with requests and with the directory's news.
+/// The actor at /system/cluster/receptionist. It updates `listing_table` from the requests of actors, and from the
+/// `directory_news` that report changes in the cluster.
 ///
-/// A turn ends with these steps: commit local changes to the directory, publish for `lookup`, acknowledge requests,
-/// notify subscribers. So after `registered` arrives, every local query finds the actor.
+/// It handles several messages in one *turn*. At the end of a turn it commits local changes to the directory, makes the
+/// changes visible to `lookup`, acknowledges requests and notifies subscribers, in that order. So after `registered`
+/// arrives, every local query finds the actor.
 ///
 /// Turns stay short. Large batches of news, and the registrations of a stopped actor, are processed in pieces between
 /// other messages.
@@ -114,7 +116,7 @@ class receptionist_actor final : public actor<message> {
   std::array<gossip::shared_text, 16> recent_paths_;
   std::set<any_key> warned_of_;
   std::string closed_;                          ///< why registrations are refused; empty while open
-  std::vector<gossip::registration> withheld_;  ///< hidden until the node has rejoined
+  std::vector<gossip::registration> withheld_;  ///< local registrations, hidden until the node has rejoined
 };
 
 }  // namespace muster::receptionist

@@ -3,7 +3,7 @@
 #include <utility>
 #include <variant>
 
-// The rules for all changes, and the changes of objects and adapters.
+// The checks and the logging that all changes share, and the operations that change objects and adapters.
 namespace muster::registry {
 namespace {
 

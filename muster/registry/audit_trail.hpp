@@ -27,18 +27,19 @@ struct audit_record {
 
 [[nodiscard]] audit_record audit_record_of(requester by, const catalog::change& change);
 
-/// Port: stores records. Called on the strand.
+/// Stores records. It is called on the strand, the executor that runs the registry's tasks one at a time.
 using audit_sink = std::function<void(std::span<const audit_record>)>;
 
-/// Passes records to the sink in batches, because a write beside each commit would slow changes down. The first record
-/// after an idle period is written without delay, in the same turn. Owned by the strand.
+/// Passes records to the sink in batches, because an extra write for each database commit would slow changes down. The
+/// first record after an idle period is not delayed: the next `tick` writes it. Use this class only on the strand.
 class audit_trail {
  public:
   /// With an empty sink, nothing is recorded.
   audit_trail(const executor& strand, audit_sink sink) : strand_{strand}, sink_{std::move(sink)} {}
 
   void add(audit_record record);
-  /// Records nothing if the request was refused. With such an outcome, any thread may call it.
+  /// Records nothing if `outcome` says that the request was refused. Only in that case may it be called from any
+  /// thread.
   void add(audit_record record, const result<replication::serial>& outcome);
 
   /// Flushes if the deadline has come.

@@ -76,7 +76,7 @@ TEST_F(publishing, delivers_in_order_and_once_although_the_network_reorders_and_
   EXPECT_EQ(texts(remote), sent);
 }
 
-TEST_F(publishing, keeps_other_names_and_types_apart) {
+TEST_F(publishing, reaches_no_subscriber_of_a_topic_with_another_name_or_type) {
   nodes.start_all(2);
   subscriber_on("A");
   subscriber_on("B");
@@ -88,7 +88,8 @@ TEST_F(publishing, keeps_other_names_and_types_apart) {
 
 TEST_F(publishing, reaches_a_node_only_while_it_has_subscribers) {
   nodes.start_all(2);
-  for (const seconds pause : {seconds{1}, seconds{5}, seconds{5}}) {  // with the old relay, then with a new one
+  // B's relay, the actor that passes messages on to B's subscribers, survives the short pause but not a long one.
+  for (const seconds pause : {seconds{1}, seconds{5}, seconds{5}}) {
     const auto stopping = subscriber_on("B");
     const auto leaving = subscriber_on("B");
     ASSERT_TRUE(sees_nodes("A", 1));
@@ -158,7 +159,7 @@ TEST_F(publishing, reaches_an_actor_that_subscribed_while_its_node_was_not_a_mem
   EXPECT_TRUE(sees_nodes("A", 1));
 }
 
-TEST(topic, works_without_a_cluster_and_survives_copies_that_throw) {
+TEST(topic, works_without_a_cluster_and_survives_a_copy_constructor_that_throws) {
   muster::testing::test_system local;
   const topic<fragile> news{receptionist::start(local.system, nullptr), "news"};
   const probe<fragile> subscriber{local.system};

@@ -20,7 +20,7 @@ void end_faults(grid& all) {
   all.place.is_fault_free = true;
   all.wires.cuts().heal_all();
   for (auto& ended : all.replicas) ended.start();
-  // The grid may look quiet while late messages and slow processes are still under way.
+  // Wait first: `check_quiet` could pass too early, while delayed messages and slow processes are still under way.
   run_for(all, seconds{10});
   if (step_until(
           all, [&] { return check_quiet(all).has_value(); }, seconds{100}, seconds{1}))

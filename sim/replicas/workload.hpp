@@ -12,7 +12,7 @@ namespace muster::sim::replicas {
 /// A change that a simulated administrator or server proposes.
 struct wanted_change {
   bytes encoded;
-  /// No other change of this run has the same bytes, so the checker can recognise the change anywhere.
+  /// True if no other change of this simulation run has the same bytes. The checker can then identify it by its bytes.
   bool unique{false};
   std::string description;  ///< for the trace
 };

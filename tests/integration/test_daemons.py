@@ -116,7 +116,7 @@ class DaemonCases:
         self.end(signal.SIGHUP)
         self.assertIn("event=stopped", self.errors.read_text())
 
-    def test_only_root_changes_its_user_and_still_writes_the_pid_file(self) -> None:
+    def test_changing_the_user_needs_root_and_the_pid_file_stays_writable(self) -> None:
         data = self.grid.scratch / "data"
         lines = ("Ice.ChangeUser=nobody", f"{self.data}={data}")
         if os.geteuid() != 0:
@@ -144,7 +144,7 @@ class RegistryTest(DaemonCases, unittest.TestCase):
         super().setUp()
         self.member = self.master
 
-    def test_a_second_daemon_whose_port_is_taken_leaves_the_pid_file(self) -> None:
+    def test_a_second_daemon_whose_port_is_taken_does_not_change_the_pid_file(self) -> None:
         self.start()
         pid = self.pid_file.read_text()
         self.member = self.grid.add("second")
@@ -182,7 +182,7 @@ class RegistryTest(DaemonCases, unittest.TestCase):
         self.assertEqual(len(kept), 4)
         self.assertIn("object45", "".join(kept))
 
-    def test_ssl_endpoints_that_admit_no_client_do_not_count_as_serving(self) -> None:
+    def test_unusable_ssl_endpoints_stop_the_start_or_show_in_the_health_report(self) -> None:
         secure = f"{self.endpoints}=ssl -h 127.0.0.1"
         self.assertIn("set IceSSL.CertFile", muster(*self.command(secure), status=1))
         issued = [f"{name}={value}" for name, value in Authority(self.grid.directory, "ours").issue("Master").items()]

@@ -1,4 +1,4 @@
-"""`muster db export` and `muster db import`: transfers as text, from the stock registry, and back to it."""
+"""`muster db export` and `muster db import`: moving data as text, and from and to the stock IceGrid registry."""
 
 import json
 import unittest
@@ -118,7 +118,7 @@ class StockTest(TransferTest):
 
 
 class TextTest(TransferTest):
-    def test_slaves_and_nodes_follow_a_replacement_and_later_changes_overwrite_nothing(self) -> None:
+    def test_slaves_and_nodes_get_the_imported_data_and_later_changes_do_not_overwrite_it(self) -> None:
         self.master.start()
         slave = self.grid.add("slave").start()
         node = self.grid.add_node("node").start()

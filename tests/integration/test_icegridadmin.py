@@ -82,8 +82,8 @@ class IceGridAdminTest(unittest.TestCase):
     def difference(self, step: str, ours: str, stock: str) -> str:
         """Checks that two answers differ only in an allowed way. Returns the table's note about the difference."""
         if ours != stock and step.startswith("!"):
-            # The exception's type determines the beginning of an error, which must match. The rest is its reason, which
-            # may differ.
+            # The beginning of an error message depends on the exception's type, and must be the same in both answers.
+            # The rest gives the reason, and may differ.
             self.assertEqual(*(re.split(r"\n| [`']zz", answer.partition("error:")[2])[0] for answer in (ours, stock)))
             return "; an error gives its reason in other words"
         if re.fullmatch(r"(node|registry) show \w+ log", step):

@@ -89,7 +89,7 @@ class ServerStopTest(DeactivationTest):
             self.assertRaises(IceGrid.ServerStartException, starting.result)
 
     def test_a_stop_before_the_process_has_registered_does_not_take_the_whole_timeout(self) -> None:
-        # Like many Ice servers, this one loses a SIGTERM while it starts.
+        # Like many Ice servers, this one ignores a SIGTERM that arrives while it starts.
         self.deploy(script("a", f'trap "" TERM; echo deaf; until [ -e {GATE} ]; do sleep 0.02; done'))
         self.admin.startServerAsync("a")
         self.node.wait_log("deaf")
@@ -139,7 +139,7 @@ class PredecessorTest(DeactivationTest):
     def kill_node(self) -> None:
         """Kills the node once all servers have received the replies to their registrations.
 
-        A server counts as active shortly before that reply arrives, and exits if the reply is lost.
+        A server counts as active shortly before its reply arrives. If the node died in between, the server would exit.
         """
         count = len(self.admin.getAllServerIds())
         wait_until(lambda: self.node.log().count("test_server has registered") == count, "the servers have registered")
@@ -171,7 +171,7 @@ class PredecessorTest(DeactivationTest):
             self.assertEqual(self.ask("a.Hello"), "a")
         self.assertFalse(is_alive(old))
 
-    def test_a_server_that_was_removed_meanwhile_is_ended(self) -> None:
+    def test_a_server_that_was_removed_while_its_node_was_down_is_ended(self) -> None:
         old = self.run_server(server("a"))
         self.kill_node()
         self.admin.removeApplication("app")

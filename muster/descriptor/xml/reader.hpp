@@ -25,7 +25,7 @@ using file_source = std::function<result<source_file>(const std::string& path, s
 struct options {
   /// The `<target>` elements to read, by `name` or by `application[.node[.server[.service]]].name`.
   std::vector<std::string> targets{};
-  /// These become variables of the application. A variable with the same name in a file is ignored, even inside a node.
+  /// These become variables of the application. A `<variable>` with the same name is ignored, even inside a `<node>`.
   std::map<std::string, std::string> variables{};
   /// Called for `import-default-templates="true"`. Without this function the attribute has no effect.
   std::function<result<IceGrid::ApplicationDescriptor>()> default_templates{};
@@ -41,8 +41,8 @@ struct loaded_application {
 };
 
 /// Reads an application in the XML format of IceGrid 3.7 (Ice manual, "IceGrid XML Reference"), with the same result as
-/// `icegridadmin`. Variables and templates are not expanded, and the result is not validated. Any input is safe; see
-/// bounds.hpp.
+/// `icegridadmin`. Variables and templates are not expanded, and the result is not validated. Any input is safe,
+/// because bounds.hpp limits what is read.
 ///
 /// If `path` cannot be read, the error of `files` is returned. Every other error is `invalid_argument` and begins with
 /// `file:line:column`.

@@ -13,8 +13,8 @@ std::exception_ptr thrown(Args&&... args) {
   return std::make_exception_ptr(Exception{std::forward<Args>(args)...});
 }
 
-// A session that has just ended gets the same answer as one whose objects are already removed: it does not exist. Other
-// errors do not tell whether the session still exists.
+// `not_found` means that the session has just ended. The caller gets ObjectNotExistException, as it will once the
+// session's servants are removed. Any other error becomes UnknownException, because the session may still exist.
 std::exception_ptr to_exception(const error& cause, const Ice::Current& current) {
   if (cause.code != errc::not_found) return thrown<Ice::UnknownException>(__FILE__, __LINE__, cause.message);
   return thrown<Ice::ObjectNotExistException>(__FILE__, __LINE__, current.id, current.facet, current.operation);

@@ -57,7 +57,7 @@ TEST(cluster_transport, gives_each_channel_a_connection_of_its_own) {
   EXPECT_EQ(b.in->received().front().name, "");
 }
 
-TEST(cluster_transport, sends_the_first_frame_over_a_connection_that_was_opened_ahead) {
+TEST(cluster_transport, sends_the_first_frame_over_a_connection_that_was_opened_in_advance) {
   const test_node a;
   const test_node b;
   a.wire->connect(b.address, channel::actors);

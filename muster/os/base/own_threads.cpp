@@ -45,7 +45,8 @@ void own_threads::work(thread_state& state) noexcept {
     if (state.asked == nullptr) return;
     runnable& turn = *std::exchange(state.asked, nullptr);
     lock.unlock();
-    // The result is always null: only a brief turn has a successor.
+    // `run` returns a runnable that must be scheduled next, but only after a runnable whose `is_brief` is true. That is
+    // false for a runnable with its own thread, so the result is always null.
     int length = 0;
     static_cast<void>(turn_chain::run(pool_, turn, turn_chain::on::user_slot, length));
     lock.lock();

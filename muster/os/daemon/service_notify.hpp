@@ -7,7 +7,7 @@ namespace muster::os {
 // Notifications to the service manager (sd_notify(3)). Without a service manager, or if built without systemd, these
 // functions do nothing.
 
-/// The replica serves clients now. `systemctl status` shows `status`.
+/// Reports that the daemon has started and answers requests. `systemctl status` shows the given text.
 void notify_ready(std::string_view status);
 /// Changes the text that `systemctl status` shows, for example when a slave has lost its master.
 void notify_status(std::string_view status);

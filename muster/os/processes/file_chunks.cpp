@@ -28,7 +28,8 @@ bool is_unfinished_character(std::string_view text) {
          std::ranges::all_of(text.substr(1), [&](char byte) { return leading_ones(byte) == 1; });
 }
 
-/// Cuts the text to the characters that fit, and replaces invalid bytes. Returns whether it ran out of room.
+/// Cuts the text to the whole characters that fit in `room` bytes, and replaces bytes that are not UTF-8 with '?'.
+/// Returns true if `room` was too small.
 bool fit_text(std::string& text, std::size_t room) {
   std::size_t used = node_protocol::line_overhead_bytes;
   std::size_t end = 0;
@@ -53,7 +54,7 @@ class text_file {
   static result<text_file> open(const std::filesystem::path& path) {
     text_file file;
     file.path_ = path;
-    // The type is checked first, because opening a pipe or a device has effects.
+    // The type is checked first, because opening a pipe or a device has side effects.
     struct stat status {};
     if (::stat(path.c_str(), &status) != 0) return file.last_failure();
     if (!S_ISREG(status.st_mode)) return fail(errc::unavailable, "'{}' is not a regular file", path.string());
@@ -82,7 +83,8 @@ class text_file {
     return position_at(0);
   }
 
-  /// Reads from the position, or from the beginning if the file was truncated or replaced since then.
+  /// Reads from the position, or from the beginning if the file was truncated or replaced after the position was
+  /// recorded.
   [[nodiscard]] result<file_chunk> read_on(const file_position& from, std::uint32_t room) const {
     const auto present = position_at(std::min(from.offset, size_));
     if (!present) return fail(present.error());

@@ -12,7 +12,8 @@
 namespace muster::os {
 
 server_launcher::server_launcher(std::string output_directory) : output_directory_{std::move(output_directory)} {
-  // Servers keep the lower limit, because select(2) fails with high descriptors.
+  // The node raises its own limit of open files. Its servers get the original limit, because select(2) fails with high
+  // descriptor numbers.
   ::getrlimit(RLIMIT_NOFILE, &open_files_of_servers_);
   const rlimit raised{open_files_of_servers_.rlim_max, open_files_of_servers_.rlim_max};
   open_files_of_node_ = ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : open_files_of_servers_.rlim_cur;
@@ -21,7 +22,8 @@ server_launcher::server_launcher(std::string output_directory) : output_director
 }
 
 result<void> server_launcher::check_room(std::size_t running) const {
-  // Stopping a server needs a second file descriptor: the connection to its process object.
+  // The node holds one file descriptor for each running server. To stop the server it needs a second one, for the
+  // connection to the server's `Ice::Process` object.
   constexpr std::size_t files_per_server = 2;
   constexpr std::size_t files_reserved = 64;
   if ((running + 1) * files_per_server + files_reserved <= open_files_of_node_) return {};

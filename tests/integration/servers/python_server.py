@@ -1,4 +1,4 @@
-"""A server with the stock Python run time. An `Ice::PropertiesAdmin` serves every identity of its adapter `Hello`."""
+"""A server that uses Ice for Python. Its adapter `Hello` serves every identity with one `Ice::PropertiesAdmin`."""
 
 import sys
 
