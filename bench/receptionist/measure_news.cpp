@@ -40,7 +40,7 @@ std::vector<double> one_change_at_a_time(receptionist_context& env, side contend
   return p50_and_p99(samples);
 }
 
-// The same path over the bare transport.
+// The time that one message takes from process a to process b over the bare transport.
 std::vector<double> raw_one_way(receptionist_context& env) {
   const auto folder = env.folder.make("raw");
   conversation a{"raw a", {env.own, "--raw-peer"}, folder / "a.log"};
@@ -67,7 +67,7 @@ void measure_one_change(receptionist_context& env) {
                     .unit = "µs",
                     .targets = {at_most(1), at_most(3, target::kind::of_constant)}});
   }
-  // The bare transport is measured in turn with pg and Muster, as a baseline.
+  // The bare transport is the baseline. Its runs alternate with those of Erlang's pg and of Muster.
   interleaved(env.pairs, env.sides.size() + 1, [&](std::size_t n) {
     const bool is_raw = n == env.sides.size();
     const auto samples = is_raw ? raw_one_way(env) : one_change_at_a_time(env, env.sides[n], 1);
@@ -77,7 +77,7 @@ void measure_one_change(receptionist_context& env) {
   });
   for (auto& line : rows) env.rows.push_back(std::move(line));
 
-  // pg always sends to the second node before the third. Muster's order is random.
+  // pg always sends to the second node before the third. Muster's order is random. So measure at the third node too.
   std::vector<row> at_third;
   for (const auto* part : {"p50", "p99"}) {
     at_third.push_back({.measurement = "one-change",

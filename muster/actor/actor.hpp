@@ -25,8 +25,9 @@ class typed_cell;
 /// never run concurrently, though they may run on different threads. If the actor blocks, choose other threads for it
 /// in `spawn_options::threads`.
 ///
-/// If M is a `std::variant`, the actor accepts each alternative, and its ref converts to a ref for each. An exception
-/// from the constructor or from any of these functions is handled according to the actor's `supervision`.
+/// If M is a `std::variant`, the actor accepts each alternative, and its ref converts to an `actor_ref` of any one
+/// alternative. An exception from the constructor or from any of these functions is handled according to the actor's
+/// `supervision`.
 template <typename M>
 class actor {
  public:
@@ -110,7 +111,7 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   template <typename T>
   void unhandled() const;
 
-  /// Internal: the position at which `spawn` creates this actor's children.
+  /// Internal: tells `spawn` where in the tree of actors to create this actor's children.
   [[nodiscard]] actor_kernel::place here() const;
 
  private:

@@ -10,7 +10,8 @@ void timer_queue::set_alarm(waiting& locked) {
   // alarm.
   if (locked.timers.empty() || locked.timers.begin()->first.due >= locked.alarm) return;
   locked.alarm = locked.timers.begin()->first.due;
-  // Call under the lock, so that concurrent calls reach the executor in order. `wake_at` runs no turn.
+  // Call under the lock, so that concurrent calls reach the executor in order. This cannot deadlock, because `wake_at`
+  // only schedules `run` and does not call it.
   executor_.wake_at(locked.alarm, shared_from_this());
 }
 
@@ -51,7 +52,7 @@ void timer_queue::run() noexcept {
     set_alarm(locked);
   });
   for (const auto& [number, target] : due) {
-    // Let the previous timer's actor start without waiting for this loop.
+    // The previous timer's actor may be waiting to run on this thread after the loop. Move it to another thread.
     executor_.hand_over();
     target->handle_alarm(number);
   }

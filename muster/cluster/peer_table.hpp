@@ -23,7 +23,8 @@
 
 namespace muster::cluster {
 
-/// A peer's identity in the types of membership, actors and gossip. Immutable, and shared only within one strand.
+/// A peer's identity in three forms: as the membership protocol, the actors and the gossip protocol each represent it.
+/// Immutable, and shared only within one strand.
 struct known_node : boost::intrusive_ref_counter<known_node, boost::thread_unsafe_counter> {
   known_node(membership::member_ptr known_as, actor_node with_actors, gossip::origin_id with_registrations)
       : member{std::move(known_as)}, node{std::move(with_actors)}, origin{std::move(with_registrations)} {}
@@ -48,8 +49,8 @@ class known_node_pool {
 
 [[nodiscard]] known_node_ptr make_known_node(const membership::member_ptr& member);
 
-/// The other members of the cluster, by name. A healthy peer costs 9 bytes in an index; unreachable and old peers are
-/// listed separately. Internal to this folder.
+/// The other members of the cluster, by name. A healthy peer costs 9 bytes in an index; unreachable and old peers (see
+/// `is_old`) have an additional entry. Internal to this folder.
 class peer_table {
  public:
   [[nodiscard]] const known_node* find(std::string_view name) const;

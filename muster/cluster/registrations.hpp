@@ -15,7 +15,8 @@
 
 namespace muster::cluster {
 
-/// The changes of the visible registrations in one turn of the node. Handle them together, as one listing.
+/// The changes of the visible registrations in one turn of the node's actor. Apply all of them before showing a new
+/// listing.
 struct registration_news {
   enum class reach : std::uint8_t {
     reachable,
@@ -30,13 +31,13 @@ struct registration_news {
   /// This node accepts no more registrations.
   struct closing {
     std::string why;         ///< the reason, as a sentence
-    bool is_failure{false};  ///< the node was forced to leave, so its own registrations are invalid too
+    bool is_failure{false};  ///< the node was forced to leave, so its existing registrations are invalid
   };
 
   /// The changes, in the order in which they happened. They include the removal of departed nodes' registrations.
   std::vector<gossip::change> changes;
-  /// A node is reachable until an entry here says otherwise. With `keep_majority`, a silent node counts as reachable
-  /// until it has certainly stopped serving, so that no other node takes its place too early.
+  /// A node is reachable until an entry here says otherwise. With `keep_majority`, a node that does not answer counts
+  /// as reachable until it has certainly stopped serving, so that no other node takes its place too early.
   std::vector<reachability> nodes;
   /// With `keep_majority`: whether this node's own registrations are valid; initially true. False while the node cannot
   /// be sure of a majority. All other nodes are then reported as unreachable.
@@ -86,8 +87,8 @@ class registrations {
   }
   virtual bool remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   bool remove(std::string_view key, const gossip::entry& entry) { return remove(gossip::shared_text{key}, entry); }
-  /// Removes this node's registrations, oldest first, over several turns if necessary. Functions posted later run
-  /// afterwards, so their registrations stay.
+  /// Removes this node's registrations, oldest first, over several turns if necessary. Functions that are passed to
+  /// `node::post` later run only when this is done, so the registrations that they add stay.
   virtual void withdraw_own() = 0;
 
   virtual void for_each_entry(

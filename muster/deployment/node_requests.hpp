@@ -12,11 +12,13 @@
 
 namespace muster::deployment {
 
-/// A caller's ticket, or the id of the adapter that the tracker activates.
+/// Who waits for the outcome of a request: a caller of `node_tracker`, identified by its ticket, or the activation of
+/// an adapter, identified by the adapter's id.
 using requester = std::variant<ticket, std::string>;
 
-/// Sends requests to nodes, and finishes each exactly once within its time limit. A request for a node that is awaited
-/// or silent is held back, so the node does not carry it out long after the caller has received a failure.
+/// Sends requests to nodes, and finishes each exactly once within its time limit. A request is held back while its node
+/// has not reported yet or does not answer pings. Otherwise the node might carry it out long after the caller has
+/// received a failure.
 class node_requests {
  public:
   using finished = std::vector<std::pair<requester, request_outcome>>;
@@ -26,7 +28,7 @@ class node_requests {
 
   void start(requester owner, const std::string& node, node_protocol::command command);
   void handle_reply(const std::string& node, const node_protocol::reply& reply);
-  /// Sends or fails the node's requests, after its presence has changed.
+  /// Sends or fails the node's requests, after its `locator::node_presence` has changed.
   void review(const std::string& node);
   void tick();
   void fail_all(const request_failure& failure);

@@ -119,7 +119,7 @@ TEST(contents, take_a_whole_identity_from_a_variable) {
   EXPECT_EQ(objects.at(1).id, (Ice::Identity{"a/b", ""}));
 }
 
-TEST(contents, warn_about_distributions_filters_ids_that_need_quotes_and_databases) {
+TEST(contents, warn_about_a_distribution_a_filter_a_database_and_an_id_that_needs_quotes) {
   auto described = sample::application("app");
   EXPECT_TRUE(contents_of(described).warnings.empty());
   described.distrib.icepatch = "patcher";
@@ -135,7 +135,7 @@ TEST(contents, warn_about_distributions_filters_ids_that_need_quotes_and_databas
   }
 }
 
-TEST(contents, give_a_problem_only_to_the_servers_that_it_concerns) {
+TEST(contents, mark_only_the_servers_that_an_undefined_variable_affects) {
   auto described = sample::rich_application("app");
   described.nodes["node1"].servers[0]->pwd = "${x}";
   described.nodes["node2"].propertySets["set"].properties = {{"p", "${x}"}};

@@ -21,7 +21,7 @@ struct expanded_server {
 [[nodiscard]] expanded_server expand_server(const descriptor_scope& node,
                                             const IceGrid::ServerInstanceDescriptor& instance);
 
-/// Expands only the server's id, and removes its escapes. Returns an empty string if the id is invalid.
+/// Expands only the server's id, and resolves the `$$` escapes in it. Returns an empty string if the id is invalid.
 [[nodiscard]] std::string server_id(const descriptor_scope& node,
                                     const std::shared_ptr<IceGrid::ServerDescriptor>& server);
 [[nodiscard]] std::string server_id(const descriptor_scope& node, const IceGrid::ServerInstanceDescriptor& instance);

@@ -6,7 +6,8 @@ namespace muster::gossip {
 
 namespace {
 
-/// The index holds the registrations of all origins, so the origin is part of the hash.
+/// The index holds the registrations of all nodes, so the hash includes the number of the node that owns the
+/// registration.
 std::uint32_t index_hash(std::uint64_t hash, registration_table::owner owner_number) noexcept {
   return static_cast<std::uint32_t>(mixed(hash + owner_number));
 }

@@ -7,8 +7,8 @@
 #include "muster/gossip/identity.hpp"
 #include "muster/gossip/messages.hpp"
 
-/// Hashes that are equal on all nodes, whatever their processor and program version. Digests and marks use them, so
-/// they are part of the wire format. They are not cryptographic.
+/// Hashes that are equal on all nodes, whatever their processor and program version. Nodes exchange them to compare
+/// their registrations, so they are part of the wire format. They are not cryptographic.
 namespace muster::gossip {
 
 /// The finalizer of splitmix64 (Steele, Lea, Flood, "Fast splittable pseudorandom number generators", 2014, figure 16):
@@ -27,7 +27,8 @@ namespace muster::gossip {
 
 [[nodiscard]] place place_of(const node_id& node) noexcept;
 
-/// An origin's contribution to its bucket hash and the root hash. Zero at version 0.
+/// What one incarnation of a node, with its registrations at version `at`, contributes to the hash of its bucket and to
+/// the hash over all nodes (docs/protocols/gossip.md). Zero at version 0.
 [[nodiscard]] std::uint64_t digest_of(place where, incarnation life, version at) noexcept;
 
 [[nodiscard]] constexpr std::size_t bucket_of(place where) noexcept {

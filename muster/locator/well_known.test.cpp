@@ -48,7 +48,7 @@ TEST(well_known, objects_of_a_fresh_master_are_those_of_ice_3_7) {
                                        {"T/InternalRegistry-Master", {"::IceGrid::InternalRegistry", {3}}}}));
 }
 
-TEST(well_known, objects_of_the_instance_carry_the_endpoints_of_all_replicas_the_masters_first) {
+TEST(well_known, objects_that_all_replicas_serve_have_the_endpoints_of_all_beginning_with_the_master) {
   const std::vector replicas{slave("S2", 20), slave("S1", 10), master()};
   for (const char* self : {"Master", "S1", "S2"}) {
     const auto objects = well_known::make("T", self, replicas);
@@ -78,7 +78,7 @@ TEST(well_known, registry_has_the_last_masters_endpoints_while_no_master_is_acti
   EXPECT_EQ(ports_of(with->find({"Registry", "T"})->proxy.content()), std::vector{7});
 }
 
-TEST(well_known, proxies_that_a_caller_keeps_have_the_answering_replica_first) {
+TEST(well_known, locator_and_locator_registry_proxies_list_the_answering_replicas_endpoints_first) {
   const std::vector replicas{master(), slave("S1", 10), slave("S2", 20)};
   const auto on_s1 = well_known::make("T", "S1", replicas);
   EXPECT_EQ(identity_of(on_s1->locator_registry().content()), "T/LocatorRegistry");

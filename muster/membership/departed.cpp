@@ -15,7 +15,7 @@ void departed::add(member_ptr member, standing state, instant forget_at) {
 
 departed::record* departed::find(std::string_view name, incarnation number) {
   if (records_.empty()) {
-    return nullptr;  // the common case, checked for every incoming claim
+    return nullptr;  // a shortcut for the common case, because `find` runs for every incoming `claim`
   }
   const auto [first, last] = records_.equal_range(identity_key(name, number));
   for (auto at = first; at != last; ++at) {

@@ -23,7 +23,7 @@ incarnation make_incarnation(std::uint64_t wall_clock_ms, prng& random, incarnat
   const std::uint64_t chance = random.below(std::uint64_t{1} << random_bits);
   const std::uint64_t made = (wall_clock_ms << random_bits) | chance;
   if (made >= at_least.value() && made != 0) return incarnation{made};
-  // Add the random bits here too, so that two processes that retry above the same incarnation get different ones.
+  // Add the random bits here too, so that two processes that pass the same `at_least` get different incarnations.
   return incarnation{std::max<std::uint64_t>(1, std::max(at_least.value(), at_least.value() + chance))};
 }
 

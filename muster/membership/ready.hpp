@@ -13,7 +13,8 @@
 
 namespace muster::membership {
 
-/// The traffic class. The driver keeps probes apart from bulk data, so that a large table delays no probe.
+/// The traffic class. The driver keeps probes (the pings that detect failures, and their answers) apart from bulk data,
+/// so that sending a large member table delays no probe.
 enum class traffic : std::uint8_t { probe, gossip, bulk };
 
 /// A message to send, at most once and without blocking. The driver may drop it when the peer's queue is full.
@@ -35,11 +36,11 @@ struct event {
   friend bool operator==(const event&, const event&) = default;
 };
 
-/// This process was removed while it was alive. The owner makes a new participant with a higher incarnation than
-/// `above`. The others forget the old incarnation's state.
+/// This process was removed from the cluster while it was alive. The owner of the `participant` replaces it with a new
+/// one whose incarnation is higher than `above`. The other members forget the old incarnation's state.
 struct rejoin {
   incarnation above;
-  std::string invited_by;          ///< for the next participant's options; may be empty
+  std::string invited_by;          ///< for `options::invited_by` of the next participant; may be empty
   std::vector<std::string> seeds;  ///< the configured seeds, plus live members if `invited_by` is empty
   std::string sentence;            ///< the reason, for the log
 };
@@ -60,12 +61,12 @@ struct ready {
   /// This process has joined its cluster or started a new one. Reported once.
   bool joined{false};
   std::vector<join_refusal> refusals;
-  /// With keep_majority: whether this process may do work that only one side of a split may do. Set only on a change; a
-  /// participant starts out serving.
+  /// With keep_majority: whether this process *serves*, that is, may do work that only one side of a split may do. Set
+  /// only on a change; a participant starts out serving.
   std::optional<bool> serves;
   /// Unreachable members that have certainly stopped serving, so their work may be taken over. This holds until the
-  /// member is reachable again or this process stops serving. When serving resumes, they are reported again. Without
-  /// keep_majority every unreachable member is reported immediately.
+  /// member is reachable again or this process stops serving. When this process serves again, these members are
+  /// reported again. Without keep_majority every unreachable member is reported immediately.
   std::vector<member_ptr> silenced;
   /// The graceful leave is done. Nothing follows.
   bool left{false};

@@ -13,10 +13,13 @@
 
 namespace muster::membership {
 
-/// With `options::keep_majority`: counts the votes between this participant and each other member, called a *rival*.
-/// This participant may silence a rival only while it wins the count of votes that exclude the rival. The rival may
-/// serve only while it wins its own count of votes that support it. They cannot both win at the same time, even if
-/// their tables differ; docs/protocols/membership.md has the proof.
+/// With `options::keep_majority`: decides by votes whether this participant or another member, its *rival*, may
+/// *serve*, that is, do work that only one side of a partition may do. Members vote in their answers to pings. A voter
+/// *supports* a member that it considers reachable, and *excludes* one that it has confirmed as unreachable or removed.
+/// This participant may *silence* a rival, that is, conclude that the rival has stopped serving, only while it wins the
+/// count of votes that exclude the rival. The rival may serve only while it wins its own count of votes that support
+/// it. They cannot both win at the same time, even if their member tables differ; docs/protocols/membership.md has the
+/// proof.
 ///
 /// Internal to this folder. All times come from the driver's clock, so they include pauses of the process.
 class vote_ledger {
@@ -83,7 +86,7 @@ class vote_ledger {
   };
   struct entry {
     member_ptr member;
-    std::uint64_t revision{1};  ///< rises with each change of standing, which invalidates unanswered statements
+    std::uint64_t revision{1};  ///< rises when the member's state changes, so unanswered statements become invalid
     instant added_at;
     instant reachable_since;
     std::optional<instant> lost_at;
@@ -100,7 +103,7 @@ class vote_ledger {
     [[nodiscard]] stance stance_on(const entry& other) const;
   };
 
-  /// A lease plus a margin for clock drift between members.
+  /// A lease, the time for which a vote is valid, plus a margin for clock drift between members.
   [[nodiscard]] duration long_lease() const noexcept { return lease_ * 21 / 20; }
   void end_exclusion(entry& entry, instant now) const;
   template <typename Agrees>

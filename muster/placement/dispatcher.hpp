@@ -16,9 +16,10 @@
 
 namespace muster::placement {
 
-/// Passes each message to the local actor of its key, to the node that owns its slot, or to a bounded queue. This
-/// happens on the sender's thread, with no actor in between. Messages from other nodes reach it because it is the
-/// `mount` for the region's path.
+/// Passes each message to the local actor of its key, to the node that owns the key's slot (see slots.hpp), or to a
+/// bounded queue if neither can take it yet. This happens on the sender's thread, with no actor in between. Messages
+/// from other nodes reach the dispatcher because it is the `mount` for the path of its region, such as
+/// `/system/entities/NAME`.
 ///
 /// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
 /// more. No user code runs under that lock, not even the destructor of a message.
@@ -40,7 +41,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   // --- from the region's actor ---
 
   void host(actor_factory factory, actor_ref<actor_ended> region);
-  /// Sets the lease for future actors, and suspends local delivery until the next `set_routes`.
+  /// Sets the lease under which actors that start from now on will run, and suspends local delivery until the next
+  /// `set_routes`.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease);
   void set_routes(const slot_set& local, remote_slots remote);
   /// Stops the actors of these slots, and returns the slots that have no actor left.

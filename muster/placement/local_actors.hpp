@@ -14,8 +14,8 @@
 
 namespace muster::placement {
 
-/// The actors of one region on this node, by key. A key gets a new actor only after the former one has ended. Used
-/// under the dispatcher's lock.
+/// The actors that run on this node for one region (one singleton, or one kind of entities), by key. A key gets a new
+/// actor only after the former one has ended. Used under the dispatcher's lock.
 class local_actors {
  public:
   /// The number of times that `stop_idle` must be called in each `idle_timeout`.
@@ -23,7 +23,7 @@ class local_actors {
 
   local_actors(const region_setup& setup, actor_factory factory, actor_ref<actor_ended> region);
 
-  /// Sets the lease of future actors.
+  /// Sets the lease under which actors that start from now on will run. They stop when it expires.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease) noexcept { lease_ = std::move(lease); }
 
   /// Passes the letter to the key's actor, and starts an entity if necessary. Takes ownership of the letter if it is

@@ -15,18 +15,21 @@ namespace muster::placement {
 /// The slots for which other nodes take messages.
 using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 
-/// Agrees with the other nodes on which node runs each slot of one region. It does no I/O, and only the region's actor
-/// uses it. docs/protocols/placement.md has the rules. On this node, a slot goes through these states:
+/// Agrees with the other nodes on which node runs each slot of one region. A *region* manages one singleton or one kind
+/// of entities, and a *slot* is a group of its keys that move between nodes together. This class does no I/O, and only
+/// the region's actor uses it. docs/protocols/placement.md has the rules. On this node, a slot goes through these
+/// states:
 ///
 ///     free -> claiming -> open -> closing -> stopping -> free
 ///
-/// The *peers* are the other members, except silenced ones (see `cluster::tenant_news`). Invariant: a slot opens only
-/// when every peer has confirmed this node's claim and does not claim the slot itself.
+/// The *peers* are the other members, except those whose work this node may take over
+/// (`cluster::tenant_news::silenced`). A *host* is a node that may claim slots. Invariant: a slot opens only when every
+/// peer has confirmed this node's claim and does not claim the slot itself.
 class ownership {
  public:
   explicit ownership(layout kind) noexcept : kind_{kind} {}
 
-  /// The node hosts nothing until it sees this many members, including itself.
+  /// This node does not become a host until it sees this many members, including itself.
   void set_members_min(std::size_t count) noexcept { members_min_ = count; }
   /// Like `set_members_min`, but this minimum applies only while no peer is a host.
   void set_founders_min(std::size_t count) noexcept { founders_min_ = count; }
@@ -34,7 +37,7 @@ class ownership {
   /// noticing.
   void doubt_cluster() noexcept { trusts_cluster_ = is_admitted_ = false; }
   void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced);
-  /// The previous lease has ended, so this node loses all its slots.
+  /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
   /// Whether this node wants to run actors.
   void set_willing(bool is_willing) noexcept { is_willing_ = is_willing; }
@@ -43,11 +46,11 @@ class ownership {
   void handle_absent(const actor_node& node);
   /// All actors of these stopping slots have ended.
   void handle_stopped(const slot_set& slots) noexcept { stopping_ &= ~slots; }
-  /// Repeats the status to the members that have not confirmed it.
+  /// Sends this node's `status` again to the members that have not confirmed it.
   void handle_retry();
 
-  /// Carry these out in the order of the fields, because sending a status promises the peers that messages already take
-  /// the new routes.
+  /// Carry these out in the order of the fields. The statuses come last, because they promise the peers that this node
+  /// already routes its messages according to `local` and `remote`.
   struct effects {
     slot_set local;  ///< deliver their messages here
     remote_slots remote;
@@ -58,7 +61,7 @@ class ownership {
 
   /// True if all reachable members have confirmed this node's status.
   [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
-  /// The names of the members whose answer this node needs before it can host, or open a slot.
+  /// The names of the members whose answer this node needs before it can become a host or open a slot.
   [[nodiscard]] std::vector<std::string> awaited() const;
   [[nodiscard]] bool was_admitted() const noexcept { return was_admitted_; }
   [[nodiscard]] bool has_claims() const noexcept { return announced_.claimed.any(); }
@@ -96,7 +99,7 @@ class ownership {
   std::uint64_t members_hash_{0};
   bool has_lease_{false};
   bool is_willing_{false};
-  bool is_admitted_{false};  // under this lease, all peers have confirmed and reported the same members
+  bool is_admitted_{false};  // under this lease, all peers have confirmed our status and seen the same members
 
   std::vector<actor_node> other_hosts_;
   slot_set share_;  // the slots that belong here while this node is a host

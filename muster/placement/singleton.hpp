@@ -48,7 +48,7 @@ class singleton {
   }
 
   /// A ref that follows the singleton from node to node, for `tell`, `try_tell` and `ask`. Messages wait while it
-  /// moves. It never reports `terminated`.
+  /// moves. A watcher of this ref never gets `terminated`.
   [[nodiscard]] const actor_ref<T>& ref() const noexcept { return ref_; }
   void tell(T content) const { ref_.tell(std::move(content)); }
 

@@ -19,10 +19,10 @@ namespace muster::receptionist {
 struct reachability {
   enum class state : std::uint8_t {
     reachable,
-    unreachable,  ///< its refs leave `refs` and stay in `all_refs`
-    gone,         ///< removed until it rejoins; separate changes delete its registrations
+    unreachable,  ///< listings show its actors in `all_refs`, but not in `refs`
+    gone,         ///< not a member until it rejoins; `directory_news::changes` deletes its registrations
   };
-  gossip::origin_id origin;  ///< can also be this node; see `registration_news::serves`
+  gossip::origin_id origin;  ///< the node, which can be this one; see `cluster::registration_news::serves`
   state now{state::reachable};
 };
 
@@ -44,7 +44,7 @@ struct directory_news {
   /// The directory accepts no more registrations.
   struct closing {
     std::string why;         ///< a sentence
-    bool is_failure{false};  ///< the existing local registrations are invalid too
+    bool is_failure{false};  ///< if true, the existing local registrations are not valid any more
   };
   std::optional<closing> closed{};
   /// True if a closed directory accepts registrations again. It has forgotten the earlier local registrations.
@@ -63,7 +63,8 @@ class directory {
   directory& operator=(const directory&) = delete;
   virtual ~directory() = default;
 
-  /// This node's name. The receptionist ignores changes from this origin, because it made them.
+  /// This node's name. The receptionist ignores reported changes of this node's registrations, because it made them
+  /// itself.
   [[nodiscard]] virtual gossip::node_id self() const = 0;
   /// True if other nodes see the registrations.
   [[nodiscard]] virtual bool is_shared() const noexcept = 0;
@@ -82,8 +83,8 @@ class directory {
   virtual void detach() = 0;
 
   /// Adds a new local registration, which the next `commit` sends to other nodes. It can fail with `limit_exceeded` or
-  /// `invalid_argument`, and then changes nothing. A limit that only the node can check is reported later, in
-  /// `directory_news::refused`.
+  /// `invalid_argument`, and then changes nothing. Some limits are checked only later, by the `cluster::node`. A
+  /// registration that exceeds one of those is reported in `directory_news::refused`.
   [[nodiscard]] virtual result<void> add(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   /// Removes a registration that `add` accepted. Does nothing if the node refused that registration later.
   virtual void remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;

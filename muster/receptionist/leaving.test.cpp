@@ -57,7 +57,7 @@ TEST_F(leaving, loses_no_message_sent_to_a_listed_actor) {
   }
 }
 
-TEST_F(leaving, loses_no_message_of_a_sender_that_has_not_read_the_withdrawal_yet) {
+TEST_F(leaving, loses_no_message_of_a_sender_that_still_lists_an_actor_of_the_leaving_node) {
   r_.start_all(3);
   const auto& worker = r_.add("C", "worker");
   ASSERT_TRUE(r_.c.run_until([&] { return r_.everywhere(1); }, seconds{1}));
@@ -125,7 +125,7 @@ TEST_F(leaving, allows_joining_again) {
   EXPECT_EQ(refusal_of_registration("C"), "");
 }
 
-TEST_F(leaving, by_force_empties_the_listings_until_it_has_rejoined) {
+TEST_F(leaving, by_force_empties_the_listings_of_the_node_until_it_has_rejoined) {
   r_.c.settings.membership.keep_majority = true;
   r_.c.settings.membership.majority_delay = seconds{2};
   begin(5);

@@ -14,7 +14,8 @@ namespace {
 /// A turn ends after this many changes even if more messages are queued, so that acknowledgements are not delayed.
 /// Larger batches are split into pieces of this size.
 constexpr std::size_t turn_changes_max = 1024;
-/// Publishing costs more with many rows, so the limit of changes per turn grows with the row count, up to this value.
+/// Publishing the listings at the end of a turn costs more when there are many registrations. So the limit above grows
+/// with their number, up to this value.
 constexpr std::size_t turn_changes_most = 8192;
 
 void add_one(std::atomic<std::uint64_t>& to) noexcept { to.fetch_add(1, std::memory_order_relaxed); }
@@ -291,8 +292,8 @@ void receptionist_actor::handle(context& self, find& command) {
   }
   command.kind->tell(command.reply_to, command.key, table_.current(command.key));
   add_one(shared_->counted.listings_told);
-  // If the asker also subscribes, open a new channel. Otherwise a newer listing could replace one that is queued before
-  // this answer, and the asker would see the older state last.
+  // If the asker is a subscriber of this key, open a new `listing_channel` to it. On the old channel, a newer listing
+  // could replace one that is in the mailbox ahead of this answer. The asker would then see this older answer last.
   const auto asker = watched_.find(command.reply_to);
   if (asker == watched_.end()) return;
   if (const auto subscription = asker->second.subscriptions.find(command.key);
@@ -306,7 +307,7 @@ void receptionist_actor::handle(context& self, subscribe& command) {
     add_one(shared_->counted.messages_without_use);
     return self.unhandled<subscribe>();
   }
-  // Do not subscribe a stopped actor. Its listing becomes a dead letter.
+  // Do not subscribe a stopped actor. Only send it the current listing, which becomes a dead letter.
   if (command.subscriber.is_stopped()) {
     return command.kind->tell(command.subscriber, command.key, table_.current(command.key));
   }

@@ -155,7 +155,7 @@ TEST_F(registering, allows_many_actors_per_key_and_many_keys_per_actor) {
   EXPECT_EQ(shown(receptionist_.lookup(other).refs), (paths{"/user/api", "/user/second"}));
 }
 
-TEST_F(registering, accepts_an_actor_whose_variant_includes_the_type_of_the_key) {
+TEST_F(registering, accepts_an_actor_whose_message_type_is_a_variant_that_includes_the_type_of_the_key) {
   using wide = std::variant<int, api_message>;
   probe<wide> actor{t_.system, {.name = "wide"}};
   receptionist_.tell(register_{api_key, actor.ref()});
@@ -220,7 +220,7 @@ TEST_F(registering, refuses_an_actor_of_another_system_or_node) {
   EXPECT_TRUE(found().empty());
 }
 
-TEST_F(registering, refuses_a_key_without_an_id_or_over_the_bound) {
+TEST_F(registering, refuses_a_key_whose_id_is_empty_or_too_long) {
   receptionist_.tell(register_{service_key<api_message>{""}, api_.ref(), answers_.ref()});
   EXPECT_EQ(refused_one().reason, refusal::invalid_key);
   receptionist_.tell(register_{service_key<api_message>{std::string(5000, 'k')}, api_.ref(), answers_.ref()});
@@ -241,7 +241,7 @@ TEST_F(registering, that_is_refused_without_a_reply_to_is_a_dead_letter_and_coun
   EXPECT_EQ(receptionist_.counters().refused, 1U);
 }
 
-TEST_F(registering, logs_a_refusal_that_reply_to_does_not_accept_and_makes_a_dead_letter) {
+TEST_F(registering, logs_a_refusal_and_makes_it_a_dead_letter_if_reply_to_cannot_receive_refusals) {
   probe<registered> deaf{t_.system};
   receptionist_.tell(register_{api_key, actor_ref<api_message>{}, deaf.ref()});
   t_.run();
@@ -274,7 +274,7 @@ TEST_F(registering, while_alive_ends_with_the_actor) {
   EXPECT_TRUE(receptionist_.lookup(service_key<api_message>{"other"}).all_refs.empty());
 }
 
-TEST_F(registering, while_alive_and_then_deregistered_leaves_no_watch_and_a_later_one_outlives_the_actor) {
+TEST_F(registering, while_alive_and_deregistering_ends_the_watch_so_a_later_plain_registration_outlives_the_actor) {
   probe<api_message> stranger{t_.system};
   probe<api_message> deregistered_one{t_.system};
   for (const auto& one : {api_.ref(), deregistered_one.ref()}) {
@@ -357,13 +357,13 @@ TEST(starting_a_receptionist, twice_returns_the_same_receptionist) {
   EXPECT_EQ(second.lookup(api_key).refs.size(), 1U);
 }
 
-TEST(starting_a_receptionist, in_each_of_two_systems_gives_two) {
+TEST(starting_a_receptionist, in_two_systems_gives_two_different_receptionists) {
   test_system one{"one"};
   test_system other{"other"};
   EXPECT_NE(start(one.system, nullptr), start(other.system, nullptr));
 }
 
-TEST(starting_a_receptionist, for_one_node_and_then_with_a_cluster_is_an_error_that_says_so) {
+TEST(starting_a_receptionist, without_a_cluster_and_then_with_one_fails_and_explains_why) {
   test_system t;
   const auto first = start(t.system, nullptr);
   const auto second = try_start(t.system, std::make_shared<fake_directory>());
@@ -375,7 +375,7 @@ TEST(starting_a_receptionist, for_one_node_and_then_with_a_cluster_is_an_error_t
   EXPECT_THROW(start(t.system, std::make_shared<fake_directory>()), muster::refused);
 }
 
-TEST(starting_a_receptionist, with_a_cluster_and_then_without_or_with_the_same_gives_the_same) {
+TEST(starting_a_receptionist, again_with_the_same_cluster_or_with_none_returns_the_first_receptionist) {
   test_system t;
   const auto cluster = std::make_shared<fake_directory>();
   const auto first = start(t.system, cluster);

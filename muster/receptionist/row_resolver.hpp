@@ -21,13 +21,14 @@ struct counters {
   std::uint64_t deregistered{0};  ///< removed registrations of this node, for any reason
   std::uint64_t refused{0};       ///< registrations that were refused
   std::uint64_t subscriptions_rejected{0};
-  std::uint64_t listings_told{0};         ///< answers and notifications
-  std::uint64_t mismatched_types{0};      ///< distinct combinations of key, requested type and registered type
+  std::uint64_t listings_told{0};         ///< listings sent, in answer to `find` or to a subscriber
+  std::uint64_t mismatched_types{0};      ///< type mismatches, counted once per key, requested and registered type
   std::uint64_t messages_without_use{0};  ///< `find` or `subscribe` with a null ref
   std::uint64_t failures{0};              ///< exceptions while handling a message; each is logged as an error
 };
 
-/// Connects listings to their actor system: resolves rows to actors, and logs type mismatches. Any thread may use it.
+/// Finds the actor that a `row`, one registration of a listing, stands for. It logs the registrations whose message
+/// type differs from the requested one. Any thread may use it.
 class row_resolver {
  public:
   explicit row_resolver(std::shared_ptr<actor_kernel::kernel_state> system) noexcept;

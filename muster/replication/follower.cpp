@@ -41,7 +41,8 @@ void follower::search(instant now) {
 void follower::handle_description(peer_id from, const description& received, instant now) {
   if (step_ != step::searching) return;
   round_.handle_description(from, received, now);
-  // All masters have the same name. So if a stepped-down master answers first, keep waiting for its successor.
+  // `copy_from_` names the replica whose database is to be copied, but all masters have the same name. So if a master
+  // that has stepped down answers first, keep waiting for its successor.
   const bool is_source = received.from.name == copy_from_ && received.from.phase != phase::stepped_down;
   if (copy_from_.empty() ? suits(received.from) : is_source) round_.end_by(now + shared_.options.discovery_grace);
 }
@@ -69,7 +70,7 @@ std::optional<discovery::answer> follower::choose(instant now) {
   std::ranges::copy_if(round_.answers(), std::back_inserter(masters),
                        [](const discovery::answer& answer) { return is_serving_master(answer.replica); });
   if (masters.empty()) {
-    // A read-only master will refuse this slave, but then both logs say why.
+    // Ask a read-only master, if there is one. It will refuse this slave, but then both replicas log the reason.
     std::ranges::copy_if(round_.answers(), std::back_inserter(masters),
                          [](const discovery::answer& answer) { return answer.replica.phase == phase::showing; });
   }
@@ -87,7 +88,8 @@ std::optional<discovery::answer> follower::choose(instant now) {
     return std::nullopt;
   }
 
-  // Only the master with the highest term of this replica's database is considered: a lower one has been replaced.
+  // Among the masters of this replica's database, choose the one with the highest term. A master with a lower term has
+  // been replaced.
   const auto rank = [&](const discovery::answer& answer) {
     const bool ours = !self.history.has_copy() || answer.replica.history.database == self.history.database;
     return ours ? answer.replica.history.terms.current().number : 0;
@@ -109,8 +111,8 @@ std::optional<discovery::answer> follower::choose(instant now) {
       return std::nullopt;
     }
   }
-  // The slave asks this master even if it knows that the histories do not fit. The master then refuses, so that both
-  // logs say why.
+  // The slave asks this master even if it knows that its own history does not allow it to follow. The master then
+  // refuses, and both replicas log the reason.
   return *best;
 }
 
@@ -229,8 +231,8 @@ bool follower::accept(const opened& received, follow_verdict& histories, instant
     sentence = no_common_version_sentence(self, received.from);
   } else if (!copy_from_.empty()) {
     if (received.plan == catch_up_plan::snapshot && received.from.history.has_copy()) {
-      // The operator gives up this replica's data. If it is of the same database, the diverged tail is still saved, as
-      // far as the log holds it.
+      // The operator has ordered a copy, which replaces this replica's data. If both replicas have the same database,
+      // the changes that only this one has (its *tail*) are saved first, as far as its log holds them.
       histories.has_tail = self.history.has_copy() && self.history.database == received.from.history.database &&
                            self.history.last > fork_point(self.history, received.from.history);
       histories.fork = fork_point(self.history, received.from.history);

@@ -69,12 +69,12 @@ void follower::handle_append(peer_id from, append received, instant now) {
   if (!in_session(received.session, from) || received.current != session_->master.history.terms.current()) return;
   session_->heard = now;
   if (step_ != step::following) {
-    return;  // a duplicate from before the snapshot: the master sends no changes now
+    return;  // an old duplicate: the master sends no changes until this replica is ready for them
   }
   note_from_master(received, now);
   if (shared_.stepping != step_owner::none) {
-    // Keep this message until the current store step ends. A master has only one message with changes in flight, so it
-    // is enough to keep the newest one that has changes.
+    // Keep this message until the current write to the store ends. A master has only one message with changes in
+    // flight, so it is enough to keep the newest one that has changes.
     if (!session_->next || !received.entries.empty()) session_->next = std::move(received);
     return;
   }
@@ -190,7 +190,7 @@ void follower::finish_snapshot(const snapshot_chunk& last, instant now) {
   durable_meta after = shared_.journal.meta();
   after.last_role = role::slave;
   after.history = last.history;
-  after.terms_before.reset();  // this and `given_up` belong to the replaced database
+  after.terms_before.reset();  // `terms_before` and `given_up` describe the database that is being replaced
   after.given_up.reset();
   store(stored::snapshot, shared_.journal.begin_replacement_swap(last.index == 0, std::move(after), last.recent));
 }
@@ -319,8 +319,8 @@ void follower::handle_tick(instant now) {
       if (now >= due_) search(now);
       return;
     case step::searching:
-      // The store may still be writing changes of the previous master. Wait, so that the next master gets the position
-      // after these changes.
+      // The store may still be writing changes of the previous master. Wait for that write, so that the history that
+      // this replica reports to the next master includes these changes.
       if (round_.over(now) && shared_.stepping != step_owner::follower) finish_search(now);
       return;
     case step::opening:

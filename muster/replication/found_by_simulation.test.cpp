@@ -45,7 +45,7 @@ TEST(found_by_simulation, a_change_was_answered_without_the_slave_that_became_ac
   }
 }
 
-TEST(found_by_simulation, barriers_waited_without_bound) {
+TEST(found_by_simulation, the_number_of_waiting_barriers_had_no_limit) {
   cluster grid;
   options master = cluster::defaults("M", role::master);
   master.proposals_max = 4;
@@ -65,7 +65,7 @@ TEST(found_by_simulation, barriers_waited_without_bound) {
   EXPECT_EQ(last->error().code, errc::limit_exceeded);
 }
 
-TEST(found_by_simulation, a_change_stored_after_another_master_took_over_was_dropped_without_a_saved_tail) {
+TEST(found_by_simulation, a_change_stored_after_another_master_took_over_was_dropped_without_being_saved_to_a_file) {
   cluster grid;
   grid.faults.store_max = milliseconds{1};
   grid.start(cluster::defaults("M", role::master));
@@ -89,7 +89,7 @@ TEST(found_by_simulation, a_change_stored_after_another_master_took_over_was_dro
   EXPECT_EQ(grid.at("A").tails.size(), 1U);
 }
 
-TEST(found_by_simulation, a_tail_longer_than_the_bound_of_the_log_was_saved_in_part) {
+TEST(found_by_simulation, diverged_changes_that_exceeded_the_size_limit_of_the_log_were_saved_only_in_part) {
   cluster grid;
   grid.start(with_short_log(cluster::defaults("M", role::master)));
   ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::serving); }, seconds{5}));
@@ -111,7 +111,7 @@ TEST(found_by_simulation, a_tail_longer_than_the_bound_of_the_log_was_saved_in_p
   EXPECT_EQ(tail->entries.size(), 20U);
 }
 
-TEST(found_by_simulation, a_snapshot_without_all_unacknowledged_changes_was_refused_for_ever) {
+TEST(found_by_simulation, a_snapshot_whose_log_lacked_some_unacknowledged_changes_was_refused_for_ever) {
   cluster grid;
   grid.start(with_short_log(cluster::defaults("M", role::master)));
   ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::serving); }, seconds{5}));

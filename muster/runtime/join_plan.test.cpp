@@ -66,7 +66,7 @@ TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
   EXPECT_FALSE(other->node.membership.keep_majority);
 }
 
-TEST(join_plan, accepts_registrations_only_from_their_origin_with_tls_or_on_request) {
+TEST(join_plan, accepts_registrations_only_from_their_own_node_if_configured_and_by_default_with_tls) {
   using gossip::news_source;
   const auto taken_from = [](const std::string& listen, const std::string& property, std::optional<bool> option,
                              news_source more = news_source::any_member) {

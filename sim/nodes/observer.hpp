@@ -9,8 +9,9 @@
 
 namespace muster::sim::nodes {
 
-/// A slow observer of one replica's nodes, behind a real feed with a short queue. It builds its own picture from the
-/// notifications, and checks that none is missing or repeated. After an overflow it subscribes again.
+/// Simulates a slow observer of the nodes that one replica knows. It subscribes to a real `observation::feed` with a
+/// short queue, rebuilds the state of the nodes from the notifications, and checks that no notification is missing or
+/// repeated. When the queue overflows, it subscribes again.
 class observer {
  public:
   explicit observer(site& place) : site_{place}, subscription_{feed_.subscribe(observation::topic::nodes)} {}

@@ -11,7 +11,7 @@
 
 namespace muster::sim::nodes {
 
-/// The clock, the randomness and the trace of one run, and its verdict.
+/// What all parts of one simulation run share: the clock, the randomness, the trace, and the first violation found.
 struct site {
   const scenario& settings;
   sabotage defect;
@@ -37,7 +37,8 @@ struct site {
   }
 };
 
-/// Runs the turns of one core. Inputs of the same instant share a turn, as they do on a strand.
+/// Schedules the turns of one simulated replica or node. Inputs that arrive at the same instant lead to only one turn,
+/// as they do on a strand of the real program.
 class turn_timer {
  public:
   turn_timer(scheduler& clock, task turn) : clock_{clock}, turn_{std::move(turn)} {}

@@ -20,9 +20,9 @@ namespace muster::sim::peers {
 /// Checks that an actor accepts messages from the moment that a listing shows it in `refs`.
 ///
 /// 1. A message to an actor listed as reachable arrives within `arrives_within`, unless a fault has affected either
-///    node since the sender found the receiver.
-/// 2. Once the cluster has settled, a graceful leave excuses no loss in either direction. Before that, news may take
-///    longer than the drain period.
+///    node since the sending node last marked the receiving node as reachable.
+/// 2. After `on_settled`, no message to or from a node that leaves gracefully may be lost. Before that, a leave counts
+///    as a fault, because the other nodes may hear of it only after the node has stopped serving.
 class message_checker {
  public:
   message_checker(const scenario& settings, const scheduler& clock,
@@ -36,7 +36,8 @@ class message_checker {
   void on_fault_everywhere();
   void on_paused(node_index index);
   void on_resumed(node_index index);
-  /// One node declares another unreachable or removed. After a fault anywhere, even a healthy node may be declared so.
+  /// One node declares another unreachable or removed. After a fault anywhere, this can happen even to a healthy node,
+  /// so it then counts as a fault of both nodes.
   void on_verdict(node_index by, node_index about);
   /// The node has left gracefully.
   void on_left(node_index index);
@@ -46,15 +47,16 @@ class message_checker {
 
   // --- messages ---
 
-  /// Tracks a message to a listed actor. `found_since` is when the sender found the receiver reachable. Returns false
-  /// if a fault already excuses its loss.
+  /// Tracks a message to a listed actor. `found_since` is when the sending node last marked the receiving node as
+  /// reachable. Returns false if a fault already excuses its loss.
   bool on_told(node_index from, const actor_node& as, std::uint64_t number, const actor_address& to,
                instant found_since);
   void on_delivered(const actor_node& from, std::uint64_t number) { open_.erase({from, number}); }
   /// Reports the messages that are overdue.
   void check();
 
-  /// A frame waits at most 2 s for the receiver to learn of its sender, and 200 ms for earlier frames.
+  /// Covers two delays at the receiving node: it holds a frame for up to 2 s if it does not know the sender yet, and
+  /// for up to 200 ms if earlier frames are missing.
   static constexpr duration arrives_within = std::chrono::seconds{3};
 
  private:

@@ -7,9 +7,9 @@
 
 namespace muster::sim::peers {
 
-/// The liveness phase. All faults and calls end, and stopped processes restart. Within a bound of virtual time the
-/// nodes must form one cluster, and every listing must be correct and then stay unchanged. Finally all watched actors
-/// stop.
+/// The last phase of a simulation run, which checks liveness. The faults and the workload's calls end, and stopped
+/// processes restart. Within a bound of virtual time the nodes must form one cluster, and every listing must be correct
+/// and then stay unchanged. Finally the phase stops all watched actors, and checks that their watchers are notified.
 class recovery {
  public:
   recovery(site& simulated_site, workload& callers) : site_{simulated_site}, callers_{callers} {}
@@ -28,7 +28,8 @@ class recovery {
   [[nodiscard]] bool listings_are_correct();
   /// Stops all watchable actors. Every watcher must get `terminated`, and no watch may remain.
   void end_watches();
-  /// All nodes send to listed actors while one node leaves and returns. Every message must arrive.
+  /// The nodes send messages to the actors in their listings while one node leaves and returns. Every message must
+  /// arrive.
   void serve_listings();
   /// Describes the state of each node, for a failure message.
   [[nodiscard]] std::string describe_all();

@@ -17,7 +17,7 @@ struct scale_options {
 /// How far a change had spread at some time.
 struct spread_point {
   double seconds{0};
-  double share{0};  ///< of the nodes that must learn it, 0 to 1
+  double share{0};  ///< the fraction that knows the change, among the nodes that must learn it; 0 to 1
 };
 
 /// One change, measured until all nodes know it.

@@ -166,8 +166,9 @@ void fault_injector::refused_start(node_index index) {
     return;
   }
   if (cluster_.intended(index).order.role != role::master) return;
-  // Another replica has more changes or a higher term. A careful operator never gives up an acknowledged change. A
-  // reckless one chooses the highest term.
+  // This replica may not start as master, because another one has more changes or a higher term. So the simulated
+  // operator chooses the master again. A careful operator never gives up an acknowledged change. A reckless one chooses
+  // the replica with the highest term.
   const auto standing = [&](node_index i) {
     const auto& held = cluster_.watch().durable_history(i);
     return std::tuple{careful && cluster_.watch().holds_all_answered(i), held.terms.current().number, held.last,
@@ -178,7 +179,7 @@ void fault_injector::refused_start(node_index index) {
     if (standing(i) > standing(best)) best = i;
   }
   cluster_.intended(best).order.force = careful;
-  // Cancels a planned copy, because the replica's present data is needed.
+  // The chosen replica's data is needed, so cancel any order to replace it with a copy of another replica.
   cluster_.intended(best).order.copy_from.reset();
   if (best == index) return;
   note(index, fmt::format("is refused as a master; the operator chooses {}", cluster_.at(best).name()));

@@ -15,8 +15,8 @@
 namespace muster::sim::replicas {
 
 /// Records every change that ever became durable on any machine, by its position (term id, serial), and computes the
-/// resulting state independently. It forgets nothing, so the content of any replica can be compared with it at any
-/// time.
+/// state after each change independently of the replicas. It forgets nothing, so the content of any replica can be
+/// compared with it at any time.
 class ledger {
  public:
   struct position {
@@ -31,10 +31,10 @@ class ledger {
     catalog::state state;          ///< after the change
     std::uint64_t rows_digest{0};  ///< the digest of the rows of `state`, as first found on a disk
     bool rows_known{false};
-    bool answered{false};  ///< a caller has received its serial
+    bool answered{false};  ///< a caller was told that this change has succeeded
   };
 
-  /// The position of change `number` in history `held`, with the term that wrote it.
+  /// The position of change `number`. The history `held` tells in which term that change was written.
   [[nodiscard]] static position at(const replication::history& held, std::uint64_t number) {
     return {held.terms.term_of(replication::serial{number}).id, number};
   }

@@ -120,7 +120,8 @@ void network::break_connection(std::size_t index) {
 void network::tell_gone(const endpoint& receiver_end, int attempts) {
   end& end = connections_[receiver_end.index].ends[receiver_end.side];
   if (end.told || end.life == 0 || end.life != lives_[end.node]) return;
-  // A cut also stops this notification. After a while the connection times out.
+  // While the network is cut, this end cannot learn that the connection has broken. It learns that when the cut heals,
+  // or when the connection times out after 20 attempts.
   if (links_.is_cut(connections_[receiver_end.index].ends[1 - receiver_end.side].node, end.node) && attempts < 20) {
     clock_.after(std::chrono::milliseconds{500},
                  [this, receiver_end, attempts] { tell_gone(receiver_end, attempts + 1); });

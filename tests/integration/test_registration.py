@@ -108,7 +108,7 @@ class RulesTest(unittest.TestCase):
         self.registries["slave1"].setReplicatedAdapterDirectProxy("now", "Deployed", proxy(self.client))
         self.assertEqual(len(self.find(self.master, "Deployed").ice_getEndpoints()), 1)
 
-    def test_a_process_of_a_server_that_no_application_describes_is_unknown(self):
+    def test_registering_the_process_of_a_server_that_is_in_no_application_is_refused(self):
         for _, registry in self.registries.items():
             with self.assertRaises(Ice.ServerNotFoundException):
                 registry.setServerProcessProxy("nobody", Ice.ProcessPrx.uncheckedCast(proxy(self.client)))

@@ -45,7 +45,7 @@ TEST(node_settings, let_every_property_have_an_effect_or_a_warning) {
   }
 }
 
-TEST(node_settings, accept_the_suffixes_of_the_adapter_and_the_mapper) {
+TEST(node_settings, accept_ice_adapter_properties_for_the_node_and_proxy_properties_for_the_user_account_mapper) {
   EXPECT_TRUE(node_with({{"IceGrid.Node.ThreadPool.Size", "2"},
                          {"IceGrid.Node.Router.Context.a", "b"},
                          {"IceGrid.Node.UserAccountMapper.PreferSecure", "1"}}));
@@ -74,7 +74,7 @@ TEST(node_settings, read_overrides_as_a_list_with_quotes) {
   EXPECT_THAT(node_refusal({{name, "A.Endpoints=tcp -h x"}}), HasSubstr("'-h' is not a property"));
 }
 
-TEST(node_settings, let_servers_discover_the_same_replicas) {
+TEST(node_settings, keep_the_discovery_properties_that_servers_need_to_find_the_nodes_replicas) {
   const auto read = node_with({{"Ice.Default.Locator", ""},
                                {"Ice.Plugin.Find", "IceLocatorDiscovery:create"},
                                {"IceGrid.InstanceName", "Lab"},

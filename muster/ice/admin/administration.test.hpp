@@ -50,7 +50,7 @@ class administered_replica {
   tests::running_replica replica;
 };
 
-/// An administrator with a communicator, and so with connections, of their own.
+/// An administrative client. It has its own communicator, so it shares no connection with other clients.
 class administrator {
  public:
   explicit administrator(administered_replica& at, const std::string& registry = "T/Registry") {
@@ -73,7 +73,7 @@ class administrator {
   void break_connection() const { registry_->ice_getCachedConnection()->close(Ice::ConnectionClose::Forcefully); }
 
  private:
-  // With a timeout of 0 the run time forgets closed connections immediately, not at its next search for idle ones.
+  // With a timeout of 0 the Ice run time forgets closed connections immediately, not at its next search for idle ones.
   static Ice::InitializationData without_idle_connections() {
     Ice::InitializationData start;
     start.properties = Ice::createProperties();

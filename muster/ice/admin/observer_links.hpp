@@ -10,11 +10,13 @@ namespace muster::ice {
 template <typename T>
 using by_topic = std::array<T, observation::topic_count>;
 
-/// Links to the observers of `setObservers`. This replica's locator resolves indirect proxies.
+/// Makes links for calling the observers that were passed to `setObservers`. This replica's locator resolves indirect
+/// proxies.
 [[nodiscard]] registry::observer_registry::links link_observers(
     const session_host& host, const by_topic<std::shared_ptr<Ice::ObjectPrx>>& observers);
 
-/// Links to the observers of `setObserversByIdentity`, over the connection of that request.
+/// Makes links for calling the observers that were passed to `setObserversByIdentity`. The links use the connection of
+/// that request.
 [[nodiscard]] registry::observer_registry::links link_observers(const session_host& host,
                                                                 const by_topic<Ice::Identity>& observers,
                                                                 const Ice::Current& current);

@@ -18,9 +18,9 @@ namespace muster::ice {
 /// the Glacier2 router that asked. A router closes idle connections and opens others, perhaps from another address, so
 /// it is recognised by its certificate.
 ///
-/// If the router sent no certificate, every caller that knows the object's identity and reaches the session manager's
-/// endpoints is answered. This grants no extra access: such a caller could ask the manager for a session under any
-/// name.
+/// If the router sent no certificate, the session's objects answer every caller that knows their identity and reaches
+/// the session manager's endpoints. This grants no extra access: such a caller could ask the manager for a session
+/// under any name.
 struct session_owner {
   Ice::ConnectionPtr connection;  ///< null if the owner is a router
   std::string certificate;        ///< the router's certificate, as PEM; empty if it sent none

@@ -107,7 +107,8 @@ std::shared_ptr<Ice::Object> session_host::watched(std::shared_ptr<Ice::Object> 
 }
 
 void session_host::open(open_request request, opened on_opened, failed on_failed) {
-  // A master that has stepped down would end a client's session immediately, and could not tell the client why.
+  // A master that has stepped down would end a client's session immediately, and could not tell the client why. So
+  // refuse the session here, with the reason.
   if (const auto at = service_.current(); request.kind == session::session_kind::client && at->master_name.empty()) {
     return on_failed(
         to_permission_denied("client session creation is only allowed with the master registry: " + at->trouble));
@@ -115,8 +116,8 @@ void session_host::open(open_request request, opened on_opened, failed on_failed
   session_objects objects{request.adapter, fresh_identity(settings_.instance_name)};
   const auto state = std::make_shared<session_state>(session_state{std::move(request), {}, std::move(objects)});
   const auto self = shared_from_this();
-  // An idle client of Ice 3.8 sends a heartbeat after 30 s, which equals the default timeout. So the session gets half
-  // the timeout as a grace period.
+  // An idle client of Ice 3.8 sends a heartbeat after 30 s, which equals the default timeout. The heartbeat could thus
+  // come just too late, so the session ends only after one and a half times the timeout.
   registry::session_registry::request wanted{.kind = state->request.kind,
                                              .user = state->request.user,
                                              .timeout = session_timeout() * 3 / 2,

@@ -8,7 +8,8 @@
 namespace muster::ice {
 
 /// Converts proxies to and from text. A proxy is written in Ice's notation, or as `bytes:HEX` if reading that notation
-/// back would change the proxy. The communicator must have no defaults for proxies, and must know the transport ssl.
+/// back would change the proxy. The communicator must have no `Ice.Default.*` settings that change proxies, and must
+/// know the transport ssl.
 [[nodiscard]] transfer::proxy_notation make_proxy_notation(const Ice::CommunicatorPtr& communicator);
 
 /// Reads the data of a running registry, without the registry's own objects.

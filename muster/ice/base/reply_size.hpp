@@ -18,8 +18,8 @@ namespace muster::ice {
 /// Makes `note_reply_size` write to `log`, which must outlive the communicator.
 void log_large_replies(Ice::Communicator& communicator, event_log& log);
 
-/// Logs the first large reply of an operation, and another whenever the size has doubled, so that clients cannot fill
-/// the log. Any thread may call it.
+/// Logs the first large reply of an operation. It logs a later one only if the size has doubled, so that clients cannot
+/// fill the log. Any thread may call it.
 void note_reply_size(const Ice::CommunicatorPtr& communicator, std::string_view operation, std::size_t result_bytes);
 
 }  // namespace muster::ice

@@ -16,7 +16,7 @@ class user_account_servant final : public IceGrid::UserAccountMapper {
   explicit user_account_servant(std::map<std::string, std::string, std::less<>> accounts)
       : accounts_{std::move(accounts)} {}
 
-  /// `UserAccountNotFoundException` for a user without an account.
+  /// Fails with `UserAccountNotFoundException` for a user without an account.
   void getUserAccountAsync(std::string user, std::function<void(const std::string&)> response,
                            std::function<void(std::exception_ptr)> exception, const Ice::Current&) override;
 

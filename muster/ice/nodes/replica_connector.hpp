@@ -10,8 +10,9 @@
 
 namespace muster::ice {
 
-/// A node's end of its links. Its adapter has no endpoints, so the node takes commands only on connections that it has
-/// opened. Only one thread may call the connector. It must outlive the communicator.
+/// Opens and holds a grid node's connections (*links*) to the replicas. The connector's object adapter has no
+/// endpoints, so the node takes commands only on connections that it has opened. Only one thread may call the
+/// connector. It must outlive the communicator.
 class replica_connector {
  public:
   using link_id = node_protocol::link_id;

@@ -17,13 +17,16 @@ namespace {
 
 using slot = turn_schedule::slot;
 
-/// A turn that blocks for longer than this while others wait lends its slot.
+/// A turn of a user actor needs one of a fixed number of *slots* (see `turn_schedule`). If it blocks for longer than
+/// this while other turns wait, it *lends* its slot: a waiting turn starts on another thread.
 constexpr duration check_interval{std::chrono::milliseconds{10}};
-/// Blocked turns tend to come in bursts, so the keeper checks more often after it finds one.
+/// Blocked turns tend to come in bursts, so the keeper, the thread that calls `tend`, checks more often after it finds
+/// one.
 constexpr duration quick_check_interval{std::chrono::milliseconds{1}};
 constexpr int quick_checks = 20;
-/// A computing turn lends its slot only after this many checks without any new turn, because extra threads do not speed
-/// up computation. It must lend the slot eventually, because it may be busy-waiting for a turn that needs the slot.
+/// A long turn that computes instead of blocking lends its slot only if no user turn has begun during this many checks,
+/// because extra threads do not speed up computation. It must lend the slot eventually, because it may be busy-waiting
+/// for a turn that needs the slot.
 constexpr std::size_t checks_without_turn_max = 10;
 /// The maximum number of threads that one check inspects.
 constexpr std::size_t checked_threads_max = 32;
@@ -209,7 +212,7 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     });
     if (same == found.end() || candidate->at != slot::shared || !schedule_.lacks_slots()) continue;
     if (!same->sleeps) {
-      // Each computing turn that has lent its slot makes the next one wait longer.
+      // The more computing turns have lent their slots already, the more checks pass before another one does.
       if (checks_without_turn_ < checks_without_turn_max * (1 + computing_lenders_)) continue;
       checks_without_turn_ = 0;
       candidate->lent_while_computing = true;

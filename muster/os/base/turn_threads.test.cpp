@@ -41,7 +41,8 @@ TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   EXPECT_TRUE(eventually([&] { return counts_after_care(blocked_turns); }));
   go_on = true;
   go_on.notify_all();
-  // Two threads stay: one for user turns and one for the system. They may be threads that never ran a turn.
+  // Two threads stay: one for the turns of user actors and one for those of system actors. They may be threads that
+  // never ran a turn.
   EXPECT_TRUE(eventually([&] { return threads_alive <= 2; }));
   threads.drain();
 }

@@ -27,7 +27,7 @@ void print_error(const std::string& program, const std::string& sentence) {
 
 void send_word(const file_descriptor& to_command, char word, const std::string& note = {}) {
   const std::string message = word + note;
-  // The command may have ended already. The daemon does not depend on it.
+  // The command that started the daemon may have ended already. The daemon does not depend on it.
   (void)!::write(to_command.get(), message.data(), message.size());
 }
 
@@ -134,7 +134,8 @@ result<daemon_link> daemonise(const daemon_options& options) {
   }
 
   from_daemon = {};
-  // A session leader could get a terminal again by opening one; its child cannot.
+  // `setsid` makes this process a session leader, which could get a controlling terminal by opening one. Its child
+  // cannot, so fork again.
   if (::setsid() < 0) start.abort(fmt::format("--daemon: cannot create a session: {}", system_message(errno)));
   const pid_t second = ::fork();
   if (second < 0) start.abort(fmt::format("--daemon: cannot create a process: {}", system_message(errno)));
@@ -148,7 +149,7 @@ result<daemon_link> daemonise(const daemon_options& options) {
     redirect_to_null({STDIN_FILENO});
   }
   daemon_link link;
-  // The file may belong to a running daemon, so it is not changed yet.
+  // Open the pid file, but do not write it yet: it may belong to a running daemon.
   if (!pid_file.empty()) {
     link.open_pid_file_ = open_pid_file(pid_file);
     if (!link.open_pid_file_) start.abort(pid_file_failure(pid_file));
@@ -174,7 +175,7 @@ result<void> daemon_link::write_pid() {
 }
 
 result<void> daemon_link::replace_pid() {
-  // Open the file again, because a daemon that has ended meanwhile has removed it.
+  // Open the file again, because another daemon may have removed it on exit since this one opened it.
   if (auto again = open_pid_file(pid_file_)) open_pid_file_ = std::move(again);
   const std::string text = fmt::format("{}\n", ::getpid());
   const int fd = open_pid_file_.get();

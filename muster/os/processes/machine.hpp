@@ -9,7 +9,7 @@
 
 namespace muster::os {
 
-/// Describes this machine. If `processor_sockets` is 0, the sockets are counted.
+/// Describes this machine. If `processor_sockets` is 0, the function counts the machine's processor sockets.
 [[nodiscard]] descriptor::node_facts machine_facts(std::string node_name, const std::filesystem::path& data_directory,
                                                    std::int32_t processor_sockets);
 
