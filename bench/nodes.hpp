@@ -24,7 +24,7 @@ struct application_shape {
 
 [[nodiscard]] IceGrid::ApplicationDescriptor make_application(const programs& where, const application_shape& shape);
 
-/// A master and nodes of one product. The servers end with their nodes.
+/// A master and nodes, all of Muster or all of IceGrid. The servers end with their nodes.
 struct node_grid {
   std::unique_ptr<registry> master;
   std::vector<std::unique_ptr<process>> nodes;

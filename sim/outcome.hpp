@@ -10,16 +10,16 @@
 
 namespace muster::sim {
 
-/// The result of one seed in any world.
+/// The result of running a simulation with one random seed. All simulations use this type.
 struct run_outcome {
   std::uint64_t seed{0};
-  std::string violation;  ///< which promise was broken, and when; empty if none was
+  std::string violation;  ///< which guarantee was violated, and when; empty if none was
   std::string scenario;   ///< a description of the seed's scenario
   std::uint64_t trace_hash{0};
   std::uint64_t events{0};
   std::uint64_t achieved{0};  ///< the amount of useful work, such as changes answered or listings sent
   duration virtual_time{};
-  std::vector<std::uint64_t> events_of_kind;  ///< how often each kind of event occurred in this world
+  std::vector<std::uint64_t> events_of_kind;  ///< how often each kind of event occurred in this run
 };
 
 /// Completes the outcome at the end of a run.

@@ -49,7 +49,8 @@ struct rejection_heard {
 };
 using echo_news = std::variant<echo_received, listing_heard, rejection_heard>;
 
-/// The actor that the `register` command creates. It reports its messages to the console and sends texts back.
+/// The actor that the `register` command creates. It reports each message that it receives to the console, and answers
+/// an `echo_message` with the same text.
 class echo_actor final : public actor<std::variant<echo_message, any_listing, any_subscribe_rejected>> {
  public:
   explicit echo_actor(actor_ref<echo_news> console_ref) : console_{std::move(console_ref)} {}
@@ -66,7 +67,7 @@ class echo_actor final : public actor<std::variant<echo_message, any_listing, an
     console_.tell(echo_received{self.self(), std::move(message)});
   }
   void handle(context& self, any_listing& message) {
-    // If a key changes faster than the console can print, only the newest listing is shown.
+    // If the actors under a key change faster than the console can print, only the newest listing is shown.
     const auto entry = listing_refs_.try_emplace(message.key, console_).first;
     entry->second.tell({self.self(), std::move(message)});
   }

@@ -66,7 +66,7 @@ double failover_ms(receptionist_context& env, bool keep_majority) {
   peer_group nodes{env, side::muster, 3,
                    keep_majority ? std::vector<std::string>{"--keep-majority"} : std::vector<std::string>{}};
   for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i].ask("host");
-  // tidy: allow, because members count as new during `majority_delay`, and no event reports the end of that delay
+  // tidy: allow, because the cluster must be older than `majority_delay` at the kill, and no event reports that
   if (keep_majority) std::this_thread::sleep_for(muster_node_options::majority_delay);
   nodes[2].ask("singleton a");
   const auto begin = now_ns();

@@ -181,7 +181,7 @@ struct no_effect_test {
   }
 };
 
-/// Whether a change may take or free a disputed name. If so, the owners of the names must be decided again.
+/// Whether a change may take or free one of the `disputed_names` (state.hpp). If so, `decide_ownership` must run again.
 struct dispute_test {
   const state& current;
   const disputed_names& disputed;
@@ -229,8 +229,9 @@ result<void> replay(state& current, const change& logged, std::uint64_t serial, 
   if (applied || !(std::holds_alternative<add_object>(logged) || std::holds_alternative<set_adapter>(logged))) {
     return applied;
   }
-  // A master that does not expand templates may have accepted a registration whose name a template uses. So apply the
-  // change without the applications, and then put them back.
+  // A master of an earlier version does not expand templates. It may therefore have logged a registration whose name a
+  // template of an application also uses. So take the applications out of the state, apply the change, and put them
+  // back.
   state_editor editor{current};
   auto withdrawn = editor.withdraw_applications();
   applied = apply_from(change_origin::log, current, logged, serial, rows);

@@ -141,7 +141,7 @@ TEST_F(applications, reserve_the_identities_of_allocatable_objects_without_publi
   EXPECT_EQ(state_.find_allocatable({"seat", ""}), nullptr);
 }
 
-TEST_F(applications, may_add_adapters_to_a_group_of_another) {
+TEST_F(applications, may_add_adapters_to_a_replica_group_of_another_application) {
   ASSERT_TRUE(apply(adding(other("S", "A", "app-group"))));
   EXPECT_EQ(state_.find_replica_group("app-group")->deployed_members.size(), 3U);
   expect_refused(remove_application{"app"}, errc::conflict,

@@ -12,16 +12,18 @@
 
 namespace muster::catalog {
 
-/// A map with value semantics from keys to shared records. A copy costs one increment of a counter. After a change, the
-/// copy still shares all but one path with the original. The map is a hash trie with 32 branches (Bagwell, "Ideal Hash
-/// Trees", 2001), in canonical form as in Steindorfer and Vinju, "Optimizing Hash-Array Mapped Tries" (2015). So maps
-/// with equal content iterate in the same order, whatever their history.
+/// A map with value semantics from keys to shared records. A copy only increments one reference count. After a change,
+/// the copy still shares all nodes with the original, except those on the path to the changed record. The map is a hash
+/// trie with 32 branches (Bagwell, "Ideal Hash Trees", 2001), in canonical form as in Steindorfer and Vinju,
+/// "Optimizing Hash-Array Mapped Tries" (2015). So maps with equal content iterate in the same order, whatever their
+/// history.
 ///
 /// `Index` defines the records and their keys: the types `record` (a `counted`) and `key`, and the functions
 /// `key_of(record)` and `hash(key)`. Keys must be comparable and cheap to copy, such as views into the record.
 ///
 /// Any thread may read a map, or copy it. Only one thread may change a given copy. Nodes that are not shared are
-/// changed in place, so loading many records copies nothing, and neither does the second change of a batch.
+/// changed in place, so loading many records copies nothing, and a series of changes copies each shared node at most
+/// once.
 ///
 /// Memory: a slot of 8 bytes per record, and about the same again for nodes. find, set and erase are O(log32 n).
 template <typename Index>

@@ -32,16 +32,18 @@ struct objects_of_type final : counted<objects_of_type> {
 };
 using type_map = persistent_map<by_id<objects_of_type>>;
 
-/// The ids and object names that an application claims but does not get, and the ids of replica groups that it needs
-/// but that do not exist (ownership.hpp).
+/// The ids and object names that a stored application defines, but that belong to another entry of the same name. Also
+/// the ids of replica groups that an application refers to, but that do not exist. See ownership.hpp.
 using disputed_names = std::set<std::string, std::less<>>;
 
-/// All durable data of the registry, with value semantics. A copy costs eight increments of counters, and shares its
-/// structure with the original. Any thread may read any copy without waiting.
+/// All durable data of the registry, with value semantics. A copy only increments eight reference counts, and shares
+/// its structure with the original. Any thread may read any copy without waiting.
 ///
-/// Only `apply` and `replay` (apply.hpp) change a state, and only `loader` (loader.hpp) rebuilds it from rows.
+/// Only `apply` and `replay` (apply.hpp) change a state, and only `loader` (loader.hpp) rebuilds it from the database's
+/// rows.
 ///
-/// These rules always hold:
+/// An entry is *deployed* if an application defines it, and *dynamic* if it was registered directly. These rules always
+/// hold:
 /// - Identities, adapter ids, server ids, group ids and application names are each unique.
 /// - No other adapter or group has the id of a deployed adapter or group. A dynamic adapter and a dynamic group may
 ///   have the same id; a search then finds the adapter.
@@ -82,7 +84,7 @@ class state {
   [[nodiscard]] const deployed_server* find_server(std::string_view id) const noexcept { return servers_.find(id); }
   [[nodiscard]] const server_map& servers() const noexcept { return servers_; }
 
-  /// Null if no name is disputed. Disputes arise only from changes that an earlier version has accepted.
+  /// Null if no name is disputed. Disputes arise only from changes that an earlier version of Muster has accepted.
   [[nodiscard]] const disputed_names* disputed() const noexcept { return disputed_.get(); }
 
   /// Compares all records, including their row keys. Two replicas at the same serial must have equal states. O(N).

@@ -20,8 +20,8 @@ struct hocon_bounds {
 /// `cluster.receptionist.gossip-interval`. Objects are merged, and a later value replaces an earlier one with the same
 /// name. A list becomes one text, with commas between the elements. null means no value.
 ///
-/// `source` is the name of the text in messages. `invalid_argument` gives the line and column of the first error, and
-/// says what is allowed there.
+/// Error messages use `source` as the name of the text. An invalid text fails with `invalid_argument`; the message
+/// gives the line and column of the first error, and says what is allowed there.
 [[nodiscard]] result<property_map> read_hocon(std::string_view text, std::string_view source,
                                               const hocon_bounds& bounds = {});
 

@@ -13,12 +13,12 @@
 
 namespace muster::descriptor {
 
-/// The state that all scopes of one expansion share.
+/// The state that all scopes share while the templates and variables of one application are expanded.
 struct findings {
   work_budget budget{application_bytes_max};
   std::vector<std::string> problems{};
   std::vector<std::string> warnings{};
-  std::string recent_problem{};  ///< the first problem since this member was last reset
+  std::string recent_problem{};  ///< the first problem that affects the server being expanded
   bool is_abandoned{false};      ///< the budget is spent, and `problems` says so
 };
 
@@ -39,7 +39,7 @@ class descriptor_scope {
 
   [[nodiscard]] const IceGrid::ApplicationDescriptor& application() const noexcept { return application_; }
   [[nodiscard]] variables& names() noexcept { return names_; }
-  /// Changes the name of this place in messages. Call it when the expanded id is known.
+  /// Changes how problems and warnings name this place. Call it once the variables in the place's id are expanded.
   void rename(std::string_view kind, std::string_view name);
 
   void refuse(std::string_view reason) const;
@@ -55,7 +55,7 @@ class descriptor_scope {
                                      variables::use as = variables::use::text) const;
   /// Returns the integer in its shortest form. Returns an empty string if the value is empty or invalid.
   [[nodiscard]] std::string integer(std::string_view value, std::string_view attribute) const;
-  /// A description without variables may be longer than other values.
+  /// Like `text`, but the length limit for a value does not apply to a description without variables.
   [[nodiscard]] std::string description(std::string_view value) const;
   [[nodiscard]] std::vector<std::string> texts(const std::vector<std::string>& values,
                                                std::string_view attribute) const;

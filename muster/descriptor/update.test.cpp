@@ -155,7 +155,7 @@ TEST(update, refuses_to_remove_entries_from_an_unknown_node) {
   EXPECT_NE(refusal_of(node), "not refused");
 }
 
-TEST(update, refuses_to_rename_a_server_and_removes_it_by_its_old_id) {
+TEST(update, of_a_variable_in_a_server_id_is_refused_unless_it_removes_the_server_by_its_old_id) {
   auto before = sample::application("app");
   before.variables["v"] = "old";
   before.nodes["node1"].servers = {sample::server("${v}")};
@@ -181,7 +181,7 @@ TEST(update, removes_a_group_by_its_written_or_its_expanded_id) {
       << "a replay follows the rules of earlier versions";
 }
 
-TEST(update, for_an_instantiation_adds_a_server_and_never_replaces_one) {
+TEST(update, that_instantiates_a_template_adds_a_server_and_never_replaces_one) {
   const auto before = sample::rich_application("app");
   const auto instantiate = [&](const std::string& node, const std::string& index) {
     return instantiation(before, node, {"Template", {{"index", index}}, {}, {}});

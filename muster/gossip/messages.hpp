@@ -10,10 +10,11 @@
 #include "muster/gossip/identity.hpp"
 
 /// The gossip messages. They may be lost, duplicated or reordered. message_codec.hpp encodes them, and
-/// docs/protocols/gossip.md has the rules.
+/// docs/protocols/gossip.md has the rules. An *origin* is one incarnation of a node, and owns the registrations made
+/// there. Its *version* counts its operations; each operation adds or removes one registration.
 namespace muster::gossip {
 
-/// A node's position in digests: the stable hash of its name.
+/// The stable hash of a node's name. Each `digest` message covers the nodes in one range of these hashes.
 using place = strong<struct place_tag, std::uint64_t>;
 
 /// The top bits of a node's place select one of these buckets.
@@ -55,7 +56,8 @@ struct update {
   friend bool operator==(const update&, const update&) = default;
 };
 
-/// Starts the periodic comparison with one hash of all origins. A receiver with the same hash does not answer.
+/// Starts the periodic comparison between two nodes. It carries one hash over all origins that the sender knows. A
+/// receiver with the same hash does not answer.
 struct root {
   std::uint64_t hash{0};
   friend bool operator==(const root&, const root&) = default;
@@ -70,7 +72,7 @@ struct buckets {
 struct digest_line {
   origin_id origin;
   version at;
-  bool is_forgotten{false};  ///< this incarnation and those before are refused; `at` is 0
+  bool is_forgotten{false};  ///< the sender refuses this and earlier incarnations of the node; `at` is 0
 
   friend bool operator==(const digest_line&, const digest_line&) = default;
 };

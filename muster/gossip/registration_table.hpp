@@ -15,13 +15,14 @@
 
 namespace muster::gossip {
 
-/// The registrations of all origins, indexed by value, by key and by origin. Each is a 56-byte slot, linked into one
-/// list for its key and one for its origin. Texts are shared.
+/// The registrations of all origins (an origin is one incarnation of a node), indexed by value, by key and by origin.
+/// Each registration takes a 56-byte `slot`, linked into one list for its key and one for its origin. Slots can share
+/// the memory of equal strings.
 class registration_table {
  public:
   using slot_number = std::uint32_t;
   static constexpr slot_number none = 0xffff'ffffU;
-  /// The caller's number for an origin.
+  /// A number that identifies an origin. The caller assigns it.
   using owner = std::uint32_t;
 
   /// The list of one origin's registrations, oldest first. The caller stores it.

@@ -13,7 +13,7 @@
 #include "muster/locator/test_proxies.hpp"
 #include "muster/locator/view.hpp"
 
-/// For tests: builds views through the same changes as the registry.
+/// For tests: builds a `locator::view` by applying the same catalog changes as the registry does.
 namespace muster::locator::testing {
 
 class view_builder {
@@ -42,7 +42,7 @@ class view_builder {
     return *this;
   }
 
-  /// A node reports the enabled server of this adapter.
+  /// A node reports that the server of this adapter is enabled.
   view_builder& reported(const std::string& adapter, prospect start, float load_factor = 1) {
     made_.running.servers.set(new server_condition{"server of " + adapter, true, start, load_factor});
     return *this;

@@ -10,18 +10,18 @@
 #include "muster/membership/bounds.hpp"
 #include "muster/membership/member.hpp"
 
-/// The messages between participants; message_codec.hpp encodes them. They are datagrams and may be lost, duplicated or
-/// reordered. Strings and blobs are views into the decoded bytes or the sender's data.
+/// The messages between the processes of a cluster; message_codec.hpp encodes them. They are datagrams and may be lost,
+/// duplicated or reordered. Strings and blobs are views into the decoded bytes or the sender's data.
 namespace muster::membership {
 
-/// The claimed state of an incarnation. The claim with the higher counter wins; at equal counters, the later enumerator
-/// wins. `left` and `removed` are final and always win.
+/// The state that a `claim` reports for an incarnation (one run of a member). The claim with the higher counter wins;
+/// at equal counters, the later enumerator wins. `left` and `removed` are final and always win.
 enum class standing : std::uint8_t { alive, suspect, unreachable, left, removed };
 
 [[nodiscard]] std::string_view to_string(standing value) noexcept;
 [[nodiscard]] constexpr bool is_final(standing value) noexcept { return value >= standing::left; }
 
-/// One claim about one incarnation: the unit of gossip and of the exchange of tables.
+/// One claim about one incarnation: the unit of gossip and of the exchange of member tables.
 struct claim {
   membership::standing standing{};
   std::string_view name;
@@ -29,7 +29,7 @@ struct claim {
   std::uint32_t counter{0};    ///< SWIM's incarnation number: raised by the member itself to refute; 0 when final
   std::string_view address{};  ///< set in `alive` claims and for current members in `records`
   byte_view meta{};            ///< set whenever `address` is
-  /// For `suspect`: the member whose probe failed, so that confirmations can be counted.
+  /// For `suspect`: the member whose ping got no answer. Receivers count how many members share the suspicion.
   membership::incarnation accuser{};
   std::uint32_t remembered_s{0};  ///< for final claims: how long the sender will remember the claim
 
@@ -62,7 +62,7 @@ struct introduction {
   friend bool operator==(const introduction& left, const introduction& right) noexcept;
 };
 
-// --- Accepted from members only. Each of these messages carries news at its end. ---
+// --- Accepted from members only. Each of these messages ends with gossiped claims (`message::news`). ---
 
 /// A direct probe, answered by `ack`.
 struct ping {
@@ -84,7 +84,7 @@ struct ping_request {
   friend bool operator==(const ping_request&, const ping_request&) = default;
 };
 
-/// The target of an indirect probe is silent or refuses connections (Lifeguard, section IV-A).
+/// Answers a `ping_request` whose target is silent or refuses connections (the Lifeguard paper, section IV-A).
 struct nack {
   std::uint64_t sequence{0};
   bool refused{false};
@@ -145,8 +145,8 @@ struct records {
   std::uint64_t sequence{0};  ///< the sequence number of the `hello` or `digest` that it answers
   introduction sender;
   bool is_last{true};
-  /// Requests the receiver's records of some of `bucket_count` buckets (0: no request). `wanted_low` and `wanted_high`
-  /// are a bit set with bucket 0 in the lowest bit.
+  /// If this is not 0, the receiver divides its table into this many buckets and sends back the wanted ones.
+  /// `wanted_low` and `wanted_high` together have one bit for each bucket, with bucket 0 in the lowest bit.
   std::uint8_t bucket_count{0};
   std::uint64_t wanted_low{0};
   std::uint64_t wanted_high{0};
@@ -157,7 +157,7 @@ struct records {
 /// Tells the incarnation in `header::to` that it has been removed or replaced.
 struct removed_notice {
   introduction sender;
-  std::uint64_t side_size{0};         ///< reachable members at the sender, itself included
+  std::uint64_t side_size{0};         ///< how many members the sender reaches, itself included
   std::string_view side_lowest;       ///< the lowest address among them
   bool is_answer{false};              ///< it answers the receiver's own notice
   membership::incarnation successor;  ///< the new holder of the receiver's name or address, or zero

@@ -9,8 +9,8 @@
 
 namespace muster::membership {
 
-/// The time that a suspect has left to refute. It shrinks with each independent confirmation (Lifeguard, section IV-B).
-/// Internal to this folder.
+/// The time that a member which is suspected of having failed has left to show that it is alive. This time shrinks with
+/// each further member that confirms the suspicion (the Lifeguard paper, section IV-B). Internal to this folder.
 class suspicion {
  public:
   /// `members` is the size of the cluster. If no other member could confirm, the minimum timeout applies.

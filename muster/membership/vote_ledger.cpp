@@ -25,8 +25,9 @@ void vote_ledger::add(const member_ptr& member, instant now) {
 }
 
 void vote_ledger::end_exclusion(entry& entry, instant now) const {
-  // Others count an exclusion only after the member has been unreachable for a lease. After a shorter time there is no
-  // exclusion to wait out, so support resumes immediately.
+  // If the member was unreachable for `lease_` or longer, others may have counted our vote to exclude it. We must not
+  // vote to support it until that vote has expired. After a shorter time no such vote exists, so we may support the
+  // member immediately.
   if (entry.lost_at && *entry.lost_at + lease_ <= now) entry.withheld_until = now + long_lease();
   entry.lost_at.reset();
   ++entry.revision;
@@ -77,8 +78,9 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
         out.push_back({other.member, fact::removed, false, other.revision});
       }
     } else if (other.lost_at) {
-      // A voter that was itself unreachable may be able to reach the lost member. Give it time to compare tables first,
-      // so that members on its side do not briefly become unreachable there.
+      // If the receiver has only just become reachable, it may have been on the same side of a partition as `other`.
+      // Give it one lease to compare member tables with us first. Otherwise our statement would make it briefly mark a
+      // member as unreachable that it can reach.
       if (voter.reachable_since <= *other.lost_at || voter.reachable_since + lease_ <= now) {
         out.push_back({other.member, fact::unreachable, is_new, other.revision});
       }
@@ -107,7 +109,8 @@ void vote_ledger::handle_confirmation(const member& from, std::span<const statem
   entry& voter = members_.at(from.key);
   voter.met_at = voter.met_at.value_or(now);
   for (const statement& statement : stated) {
-    // If the answer corrected the statement, the revision has changed.
+    // Skip a statement that is outdated, for example because the answer corrected it. Its revision then differs from
+    // that of the member's entry.
     const auto subject = members_.find(statement.about->key);
     if (subject == members_.end() || subject->second.revision != statement.revision) continue;
     stance& known = voter.stances[statement.about->key];
@@ -161,7 +164,7 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
 }
 
 bool vote_ledger::is_supported_against(const entry& rival, instant now) const {
-  // A rival never silences a member that it has just met or supported.
+  // The rival cannot declare that we have stopped serving (silence us) within one lease after it met or supported us.
   if (!rival.is_rival || now <= rival.added_at + lease_ || now <= rival.supports_until) return true;
   return outvotes(rival, now, [](const entry& voter, instant at) { return at <= voter.supports_until; });
 }

@@ -52,8 +52,8 @@ class reader {
   [[nodiscard]] std::string_view string() noexcept;
   [[nodiscard]] byte_view raw(std::size_t wanted) noexcept;
 
-  /// Limits the reader to a length-prefixed block. The destructor skips the unread rest, such as members that a later
-  /// build has added.
+  /// Limits the reader to a length-prefixed block. The destructor skips the unread rest, such as fields that a later
+  /// build of the program has added.
   class block {
    public:
     explicit block(reader& from) noexcept;
@@ -87,8 +87,8 @@ class reader {
   bool failed_{false};
 };
 
-/// Reads the whole content of a message. Returns false if the version is unknown, `read` fails or throws, or bytes
-/// remain. The caller must then discard `value`.
+/// Reads the whole content of a message. Returns false if the format version in its first byte is unknown, if `read`
+/// fails or throws, or if bytes remain. The caller must then discard `value`.
 [[nodiscard]] bool read_content(reader& from, void* value, void (*read)(reader& from, void* value)) noexcept;
 
 }  // namespace muster::message

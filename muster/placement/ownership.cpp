@@ -30,7 +30,8 @@ void ownership::handle_lease(bool has_new_lease) {
   stopping_ |= std::exchange(open_, {}) | std::exchange(closing_, {});
   claiming_.reset();
   if (!has_new_lease) return;
-  // Other nodes may have taken slots while this node had no lease, so ask all peers again.
+  // While this node had no lease (the right to run actors), other nodes may have taken over its slots (the singleton,
+  // or groups of entities). So ask all peers again.
   ++version_;
   for (auto& [node, other] : peers_) {
     other.is_absent = false;
@@ -39,8 +40,8 @@ void ownership::handle_lease(bool has_new_lease) {
 }
 
 void ownership::handle_status(const status& received) {
-  // Ignore outdated statuses, and senders that are not peers. Answering such a sender would confirm its claims without
-  // recording them here. The sender will repeat its status.
+  // Ignore outdated statuses, and senders that are not peers. An answer would tell such a sender that this node has
+  // recorded which slots it claims, although it has not. The sender will repeat its status.
   const auto found = peers_.find(received.from);
   if (found == peers_.end() || received.version < found->second.version) return;
   peer& sender = found->second;
@@ -48,7 +49,8 @@ void ownership::handle_status(const status& received) {
   sender.version = received.version;
   sender.confirmed = received.confirmed;
   sender.announced = received.announced;
-  // A sender that has confirmed no version of ours needs our status: it has just started, or it had silenced this node.
+  // A sender that has confirmed no version of ours needs our status: it has just started, or it had given this node up
+  // as stopped and forgotten its status.
   sender.needs_status = sender.needs_status || received.wants_answer || received.confirmed == 0;
 }
 
@@ -113,15 +115,15 @@ void ownership::advance_slots() {
     claiming_ &= contested;
   }
 
-  // A host keeps a slot until the next owner has claimed it and all peers are reachable, so that they can confirm the
-  // claim.
+  // While this node is a host, it keeps a slot that belongs elsewhere until another node has claimed the slot. All
+  // peers must also be reachable, because that node needs their confirmation before it can open the slot.
   slot_set to_close = open_ & ~wanted;
   if (is_host()) to_close &= reaches_all() ? contested : slot_set{};
   if (to_close.any()) closed_in_ = version_ + 1;
   open_ &= ~to_close;
   closing_ |= to_close;
-  // A peer's confirmation arrives after its last message for these slots. So when all have confirmed, the actors can
-  // stop without losing a message.
+  // A peer confirms that these slots are closing only after it has sent its last message to their actors. So when all
+  // reachable peers have confirmed, the actors can stop without losing a message.
   if (is_confirmed_by_reachable(closed_in_)) stopping_ |= std::exchange(closing_, {});
 }
 

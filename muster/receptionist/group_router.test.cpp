@@ -39,7 +39,7 @@ class routing : public ::testing::Test {
   }
 };
 
-TEST_F(routing, by_round_robin_gives_each_its_share_and_follows_the_listing) {
+TEST_F(routing, by_round_robin_shares_messages_equally_as_actors_come_and_go) {
   const group_router<api_message> router{receptionist_, api_key};
   for (int i = 0; i < 2; ++i) add_worker();
   for (int i = 0; i < 10; ++i) router.tell(api_message{i});

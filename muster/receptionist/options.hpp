@@ -18,7 +18,7 @@ struct settings {
   std::size_t max_subscribers_per_key{1'000};
   std::size_t max_subscribers_total{10'000};  ///< counts each pair of key and subscriber
   duration gossip_interval{std::chrono::seconds{1}};
-  /// Treats every registration as if it had `while_alive()`.
+  /// Every registration ends when its actor stops, as if it had been made with `while_alive()`.
   bool watch_registered{false};
 };
 
@@ -29,9 +29,11 @@ using property_map = std::map<std::string, std::string, std::less<>>;
 ///
 ///     receptionist::start(system, nullptr, receptionist::options{}.max_subscribers_per_key(50));
 ///
-/// The properties are `cluster.receptionist.max-subscribers-per-key`, `.max-subscribers-total` (1 to 1,000,000,000),
-/// `.gossip-interval` (a duration such as `500ms` or `1s`; a number alone is in milliseconds; 1 ms to 1 h,
-/// and no more than a twelfth of the node's `cluster.removed-horizon`) and `.watch-registered` (true or false).
+/// The properties have the prefix `cluster.receptionist.`:
+/// - `max-subscribers-per-key` and `max-subscribers-total`: each from 1 to 1,000,000,000.
+/// - `gossip-interval`: a duration such as `500ms` or `1s`; a number alone is in milliseconds. It must be between 1 ms
+///   and 1 h, and no more than a twelfth of the node's `cluster.removed-horizon`.
+/// - `watch-registered`: true or false.
 class options {
  public:
   options& max_subscribers_per_key(std::int64_t value);

@@ -24,18 +24,19 @@ struct ready;
 
 namespace muster::registry {
 
-/// The nodes of this replica: their sessions, their assignments, and requests to them. Any thread may call it.
+/// Manages the node daemons for this replica: their sessions, the servers assigned to them, and requests to them. Any
+/// thread may call it.
 ///
 /// Each callback runs exactly once, within a bounded time, and must not block. It runs on the strand, after
-/// `published::nodes` shows everything that the node reported before its answer. If the strand refuses the call, the
-/// callback runs in the caller's thread.
+/// `published::nodes` shows everything that the node reported before its answer. If the strand is overloaded or has
+/// stopped, the callback runs in the caller's thread.
 class node_registry {
  public:
   using request_done = std::function<void(deployment::request_outcome)>;
   using rollout_done = std::function<void(deployment::rollout_outcome)>;
   using picture_observer = std::function<void(const deployment::picture&)>;
 
-  /// `publish` is called on the strand with each new picture.
+  /// `publish` is called on the strand with each new state of the nodes and their servers.
   node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics, deployment::options options,
                 picture_observer publish);
   node_registry(const node_registry&) = delete;
@@ -44,17 +45,19 @@ class node_registry {
 
   /// Call it once, before the first message. The transport must live until the strand has stopped.
   void attach(node_transport& transport) noexcept { transport_ = &transport; }
-  /// `address` names the node's end of the link in logs and refusals. It matters only with a `hello`.
+  /// `address` is the node's end of the connection, for logs and error messages. It is used only if `message` is a
+  /// `hello`.
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message);
   /// An unknown link is ignored.
   void handle_closed(node_protocol::link_id link);
 
-  /// Sends a command to a node. The command fails immediately if the node has no session and is not awaited. It fails
-  /// within a few seconds if the node is silent. A responsive node may take as long as the server's timeouts to start
-  /// or stop a server.
+  /// Sends a command to a node. The command fails immediately if the node has no session and is not expected to connect
+  /// soon (`picture::is_awaited`). It fails within a few seconds if the node is silent. A responsive node may take as
+  /// long as the server's timeouts to start or stop a server.
   void send(std::string node, node_protocol::command command, request_done done);
 
-  /// Gives a server to a session, or takes it back. Its node gets the new plan before any later command.
+  /// Records that a client's session has allocated or released a server. The server's node gets the resulting
+  /// `server_plan` before any later command.
   void set_owner(std::string server, descriptor::server_owner owner);
 
   /// Waits until the nodes that a change concerns have carried it out. `change` is the serial from `service::propose`.
@@ -63,14 +66,16 @@ class node_registry {
   /// Activates these adapters, unless their activation is already in progress. Failures are logged.
   void activate(std::vector<std::string> adapters);
   /// Activates adapters for the locate request for `id`, and waits until one is active or none is left to try. It fails
-  /// only with `failure_origin::replica`.
+  /// only if this replica is stopping or has too many requests (`failure_origin::replica`).
   void await_active(std::string id, locator::demand demand, request_done done);
 
   // The service calls these on the strand.
-  /// Passes the replica's state to the tracker, and performs the effects of this turn's calls.
+  /// Passes the replica's state to the `node_tracker`. Then sends the messages and runs the callbacks that have become
+  /// due since the previous `turn`.
   void turn(const std::shared_ptr<const published>& state, const replication::history& history);
   [[nodiscard]] instant next_deadline() const noexcept;
-  /// While this is on, the messages of one turn each get their own picture, so that observers miss no state.
+  /// While this is on, the state of the nodes is published after each message from a node, not just once per `turn`. So
+  /// observers miss no intermediate state.
   void publish_steps(bool is_wanted) noexcept { publishes_steps_ = is_wanted; }
   /// Ends all sessions, refuses new ones, and answers all waiting callers.
   void close();

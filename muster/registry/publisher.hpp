@@ -14,7 +14,7 @@
 namespace muster::registry {
 
 /// Builds the `published` state from the replication core, the catalog and the list of replicas. Any thread may call
-/// `current`; the other functions belong to the strand.
+/// `current`; the other functions must be called on the registry's strand.
 class publisher {
  public:
   using observer = std::function<void(const published&)>;
@@ -31,13 +31,14 @@ class publisher {
   }
 
   void republish();
-  /// The replication core changes its `trouble` text without an event, so each turn must check it.
+  /// The replication core changes its `trouble` text (what is wrong, for the operator) without an event. So call this
+  /// whenever the core has handled input.
   void republish_if_trouble_changed();
   /// Publishes a new list of the active replicas.
   void adopt(std::shared_ptr<const replication::roster> replicas);
   /// Publishes new endpoints of this replica.
   void set_endpoints(replica_endpoints own);
-  /// Publishes a new picture of the nodes.
+  /// Publishes a new state of the grid's nodes and their servers.
   void set_nodes(const deployment::picture& nodes);
 
  private:

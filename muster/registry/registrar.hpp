@@ -13,8 +13,9 @@
 
 namespace muster::registry {
 
-/// Takes the registrations of servers' adapters and process objects. Any replica passes those of deployed servers to
-/// their nodes. A master stores the others; a slave forwards them to its master.
+/// Takes the registrations of servers' adapters and process objects. If an application describes the server, the
+/// replica (master or slave) passes the registration to the server's node. The master handles all other registrations,
+/// so a slave forwards them to it.
 ///
 /// Any thread may call it. Each callback runs exactly once.
 class registrar {
@@ -39,7 +40,7 @@ class registrar {
   void register_adapter(adapter_registration registration, registration_done done);
   void register_process(process_registration registration, registration_done done);
 
-  /// A slave forwards a registration. It is refused unless this peer is an active slave of this master.
+  /// Handles a registration that a slave has forwarded. It is refused unless `from` is an active slave of this master.
   void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
   void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
 

@@ -114,7 +114,8 @@ void replication_driver::propose(const catalog::change& change, change_done done
   const auto now = strand_.now();
   const auto ticket = enlist({.done = std::move(done), .since = now});
   if (is_needless(change)) {
-    // The answer depends on the published state, which some slave may not have yet. So the answer waits for the slaves.
+    // The change has no effect on this replica's state, but a slave may not have that state yet. The barrier delays the
+    // answer until all active slaves have it.
     replica_->handle_barrier(ticket, now);
   } else {
     replica_->handle_proposal(ticket, catalog::encode(change), now);
@@ -122,7 +123,7 @@ void replication_driver::propose(const catalog::change& change, change_done done
 }
 
 void replication_driver::settle(std::function<void()> done) {
-  // A slave refuses the barrier, which is fine: it has no changes to wait for.
+  // A barrier waits for all earlier proposals. A slave refuses it, which is fine: a slave has no proposals to wait for.
   auto ignore_outcome = [done = std::move(done)](const result<replication::serial>&) { done(); };
   replica_->handle_barrier(enlist({.done = std::move(ignore_outcome), .is_change = false}), strand_.now());
 }

@@ -10,20 +10,21 @@
 
 namespace muster::replication {
 
-/// Changes that only one replica has committed, and that it drops to follow another history. This is the content of the
-/// file that `save_tail` writes. `muster db diverged FILE` shows the changes and can propose them again.
+/// Changes that only one replica has committed, and that it drops in order to follow a master which does not have them.
+/// This is the content of the file that `save_tail` writes. `muster db diverged FILE` shows the changes and can propose
+/// them again.
 struct diverged_tail {
   std::string replica;             ///< the replica that drops the changes
   replication::history dropped;    ///< its history before the drop; the tail ends at `dropped.last`
-  term in_favour_of;               ///< the term that the replica follows now
+  term in_favour_of;               ///< the term of the master that the replica follows instead
   std::vector<log_entry> entries;  ///< without gaps
 
   friend bool operator==(const diverged_tail&, const diverged_tail&) = default;
 };
 
 [[nodiscard]] bytes encode(const diverged_tail& tail);
-/// `corrupt` if the file is damaged, incomplete or of another kind; its last bytes are a checksum. `incompatible` for a
-/// later format.
+/// Fails with `corrupt` if the file is of another kind, or if the checksum at its end shows that it is damaged or
+/// incomplete. Fails with `incompatible` if it has a newer format.
 [[nodiscard]] result<diverged_tail> decode_tail(byte_view file);
 
 /// "diverged-<replica>-<first>-<last>-term<number>-<id>.tail". Characters of the replica's name that are unsafe in a

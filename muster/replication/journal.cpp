@@ -68,8 +68,9 @@ commit journal::begin(commit out, durable_meta after, std::vector<log_entry> ent
 
 commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
                               serial log_read_after) {
-  // If another replica is promoted, the changes that only this one holds become a diverged tail. The log keeps them, so
-  // that they can be saved. If no other replica has ever held a change, none can be promoted.
+  // If another replica is promoted to master, this one must drop the changes that only it holds (a `diverged_tail`).
+  // The log keeps those changes, so that they can be saved to a file first. That is needless if no other replica has
+  // ever held a change, because then no other replica can be promoted.
   const serial held_by_others = after.history.replicated;
   const bool may_have_tail = held_by_others > serial{0};
   commit out;
@@ -111,7 +112,8 @@ commit journal::begin_replacement_swap(bool first, durable_meta after, std::vect
 void journal::succeed() {
   MUSTER_INVARIANT(busy(), "an outcome belongs to a step");
   step done = *std::exchange(pending_, std::nullopt);
-  // Values noted during the step are newer than those that it stored.
+  // The `note_` functions may have changed `meta_` while the store was writing. Their values are newer than those in
+  // `done.after`, so keep them.
   const serial acknowledged = meta_.history.acknowledged;
   const serial replicated = meta_.history.replicated;
   if (done.operation != commit::kind::replacement_rows) {

@@ -73,7 +73,7 @@ void proposals::batch_succeeded() {
 
 void proposals::batch_failed(const error& cause) {
   for (auto& call : staged_) {
-    // An answer that does not depend on this batch remains valid.
+    // A call that was staged before the first change of the failed batch does not depend on it, and keeps its answer.
     if (call.after == shared_.position().last) {
       waiting_.push_back(std::move(call));
     } else {
@@ -115,7 +115,7 @@ void proposals::fail_all(const error& uncommitted, const error& committed) {
   }
   staged_.clear();
   for (auto& call : waiting_) {
-    // A refusal of the state machine remains valid, whatever happens to the changes before it.
+    // If the state machine has refused a change, its caller gets that refusal, whatever happens to earlier changes.
     shared_.complete(call.id, call.outcome ? result<serial>{fail(committed)} : std::move(call.outcome));
   }
   waiting_.clear();

@@ -20,10 +20,10 @@ class starter {
   void handle_committed(const result<void>& outcome);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
-  /// Begins the step that persists the start, once the store is free.
+  /// Begins the commit that stores the role (and a master's new term), if it is due and no other commit is running.
   void begin_steps();
 
-  /// The start is durable, and the role may begin.
+  /// Whether the start is complete, so that the replica may begin to work as master or slave.
   [[nodiscard]] bool done() const noexcept { return step_ == step::done; }
   /// Refuses the start; the process must end.
   void refuse(const std::string& sentence);

@@ -163,7 +163,7 @@ RC_GTEST_PROP(message_codec, refuses_every_message_that_was_cut_short, ()) {
   RC_ASSERT(!decode(content).has_value());
 }
 
-TEST(message_codec, reads_a_handshake_that_a_later_program_made_longer) {
+TEST(message_codec, ignores_fields_that_a_later_version_appends_to_a_handshake) {
   bytes content = encode(describe{}, 1);
   content.insert(content.end(), {1, 2, 3});
   EXPECT_TRUE(decode(content));

@@ -11,7 +11,8 @@
 namespace muster::sim::nodes {
 
 /// The directories and server processes of a node's machine, which outlive the node's process. Like an Ice server, a
-/// process registers its process object and then its adapter, through any replica, and exits if that fails.
+/// server process registers its `Ice::Process` object and then its adapter, through any replica, and exits if that
+/// fails.
 ///
 /// The machine checks that a server never has two processes, and that only the data of removed servers is erased.
 class machine {
@@ -58,10 +59,10 @@ class machine {
   std::function<void(const grid_node::process_ended&)> on_ended_;
   std::map<std::string, process> processes_;
   std::map<std::string, directory> directories_;
-  std::int32_t last_pid_;  ///< pids differ between machines, because they also serve as ports
+  std::int32_t last_pid_;  ///< pids differ between machines, because a server uses its pid as its port
 };
 
-/// The value of `setting_name` in the server's configuration.
+/// The value of the property `setting_name` (history.hpp) in the server's configuration.
 [[nodiscard]] std::string setting_of(const descriptor::server_plan& plan);
 
 }  // namespace muster::sim::nodes

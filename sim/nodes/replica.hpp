@@ -14,8 +14,8 @@
 
 namespace muster::sim::nodes {
 
-/// A replica's process: a real tracker and resolver, on a copy of the history that may lag. It checks that each call
-/// gets one answer within the time limit.
+/// A simulated replica. It runs the real `node_tracker` and `resolver` on one of the committed catalog states in
+/// `history`, which need not be the latest. It checks that each call gets one answer within the time limit.
 class replica {
  public:
   using call_done = std::function<void(bool has_succeeded)>;
@@ -27,7 +27,7 @@ class replica {
   void start();
   void stop();
   void kill();
-  /// Takes the history's role and term, and its changes up to this serial.
+  /// Advances the replica's catalog to this serial. The replica also learns the current term, and whether it is master.
   void catch_up(std::uint64_t serial);
   void accept(connection& opened);
 

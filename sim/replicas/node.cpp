@@ -15,7 +15,7 @@ namespace {
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
-/// Passes the rows of a store to the state machine, and keeps the rest for the replica.
+/// Passes the rows of a store to the state machine, and keeps the store's metadata and log for the replica.
 class loading final : public replication::load_visitor {
  public:
   loading(replication::loaded& rest, registry::catalog_machine& machine) noexcept : rest_{rest}, machine_{machine} {}
@@ -365,7 +365,7 @@ void node::begin_commit(replication::commit&& step) {
     return;
   }
   p.committing = true;
-  // With this sabotage a step becomes durable only when the next one begins.
+  // With this sabotage a commit becomes durable only when the next commit begins.
   if (sabotaged(sabotage::answers_before_durable)) settle();
   p.committed_step = {step.operation, step.log_append, p.replica->current_phase()};
   if (sabotaged(sabotage::tears_commits)) p.torn_step = step;
@@ -454,7 +454,7 @@ void node::ask(const replication::discover& request) {
     world_.log.line(world_.clock.now(), name_, "-> {} {}", other, brief(request.question));
     send(connection, request.question, replication::handshake_version);
   }
-  // Report the outcome in a later turn, because a real driver would not know it immediately.
+  // Even if there is no replica to ask, report the end of the discovery only after a delay, as the real program does.
   world_.clock.after(microseconds{50}, [this, life = p.life] {
     if (process_ && process_->life == life) check_discovery();
   });

@@ -77,7 +77,8 @@ class ScaleTest(AllocationTest):
                     call.result()
 
         cycles(5000)
-        # A sanitizer keeps freed memory, so the size proves nothing. The sanitizer itself reports leaks at exit.
+        # A sanitizer keeps freed memory, so the size of the process proves nothing. The sanitizer itself reports leaks
+        # at exit.
         if not IS_SANITIZED:
             before = self.master.anonymous_kb()
             cycles(100000)

@@ -174,7 +174,7 @@ class WithARegistry(AppTest):
         self.app("add", "--dry-run", self.write("B"))
         self.assertEqual(self.revisions(), {"A": 1})
 
-    def test_no_restart_names_the_servers_that_would_stop(self) -> None:
+    def test_the_option_no_restart_refuses_an_update_and_names_the_servers_that_would_stop(self) -> None:
         self.app("add", self.write("A", server("a"), server("b"), server("c")))
         self.app("update", "--no-restart", self.write("A", server("a", colour="blue"), server("b"), server("c")))
         for verb in ("diff", "update"):
@@ -205,7 +205,7 @@ class WithARegistry(AppTest):
             "B.xml: application `B': node `n': server `b': adapter `taken' is already registered by application `A'",
             self.refusal("add", self.write("B", server("b", content=adapter))))
 
-    def test_a_refusal_of_the_registry_is_shown(self) -> None:
+    def test_the_reason_is_shown_when_the_registry_refuses_a_change(self) -> None:
         self.grid.admin().addObjectWithType(self.grid.client().stringToProxy("taken@Adapter"), "::T")
         file = self.write("A", head='<replica-group id="G"><object identity="taken"/></replica-group>')
         self.assertRegex(self.refusal("add", file), "A.xml: .*taken")
@@ -270,7 +270,7 @@ class WithAStockRegistry(AppTest):
         self.app("remove", "Library")
         return plain(stored)
 
-    def test_the_reader_gives_the_same_descriptor_as_icegridadmin(self) -> None:
+    def test_adding_a_file_stores_the_same_descriptor_as_icegridadmin(self) -> None:
         seen = []
         for words in ([], ["debug", "verbose"], ["Library.east.debug"], ["Library.west.Box.Search.debug"],
                       ["verbose", "city=Graz", "extra=a=b"]):

@@ -81,7 +81,7 @@ class DiscoveryTest(unittest.TestCase):
         with communicator(self.grid.locator_of(slave)) as client:
             self.assertTrue(locator_of(client).findObjectById(Ice.Identity(name="before")))
 
-        # The slave finds the master again after a restart.
+        # The slave finds the master again after the master has restarted.
         master.kill()
         slave.wait_phase("searching")
         master.start()
@@ -90,10 +90,10 @@ class DiscoveryTest(unittest.TestCase):
     def test_a_slave_finds_its_master_by_the_name_of_its_instance(self):
         self.check_slave_finds_its_master()
 
-    def test_a_slave_finds_its_master_by_the_name_in_the_plug_in(self):
+    def test_a_slave_finds_its_master_by_the_instance_name_of_the_discovery_plug_in(self):
         self.check_slave_finds_its_master(IceLocatorDiscovery__InstanceName=INSTANCE, IceGrid__InstanceName=None)
 
-    def test_a_slave_without_a_copy_ignores_another_grid_and_waits_for_its_own(self):
+    def test_a_slave_with_an_empty_database_ignores_another_grid_and_waits_for_its_own(self):
         other = self.enterContext(Grid(instance="Other", properties=self.grid.properties))
         other.add("Master").start()
         slave = self.grid.add("slave1")
@@ -102,11 +102,11 @@ class DiscoveryTest(unittest.TestCase):
         master = self.grid.add("Master").start()
         wait_active_slaves(master, 1)
 
-    def test_a_slave_finds_its_master_after_a_restart_with_another_internal_port(self):
+    def test_a_slave_finds_a_master_that_restarted_with_another_internal_port(self):
         self.grid.properties["IceGrid.Registry.Internal.Endpoints"] = "tcp -h 127.0.0.1"
         self.check_slave_finds_its_master()
 
-    def test_a_running_slave_finds_its_master_after_a_restart_with_other_ports(self):
+    def test_a_running_slave_finds_a_master_that_restarted_with_other_ports(self):
         self.grid.properties["IceGrid.Registry.Internal.Endpoints"] = "tcp -h 127.0.0.1"
         master, slave = self.grid.add("Master").start(), self.grid.add("slave1")
         slave.start(**{"Ice.Default.Locator": None, **self.plug_in()})

@@ -44,7 +44,7 @@ class TenNodesTest(unittest.TestCase):
             newcomer.end()
             self.assertEqual(newcomer.node.quit(), 0)
 
-    def test_nodes_that_end_in_turn_under_load_lose_no_message(self):
+    def test_no_message_is_lost_when_nodes_leave_one_after_another_under_load(self):
         first, second, *others = [self.start(name) for name in "ABCDEFGHIJ"]
         self.wait_all_listed(*(talker.node for talker in self.talkers))
         for talker in (first, second):

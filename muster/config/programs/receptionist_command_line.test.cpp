@@ -33,7 +33,7 @@ TEST(receptionist_command_line, parses_all_options) {
   EXPECT_TRUE(line.writes_json);
 }
 
-TEST(receptionist_command_line, a_name_with_a_dot_is_a_property) {
+TEST(receptionist_command_line, an_option_with_a_dot_in_its_name_is_a_property) {
   EXPECT_THAT(parse({"--name", "A", "--IceSSL.CertFile=x", "--cluster.keep-majority"}).properties,
               ElementsAre(Pair("IceSSL.CertFile", "x"), Pair("cluster.keep-majority", "1")));
 }

@@ -52,7 +52,7 @@ TEST(xml_encoding, is_not_guessed) {
               ElementsAre(HasSubstr("looks like UTF-8")));
 }
 
-TEST(xml_encoding, keeps_lines_and_columns) {
+TEST(xml_encoding, does_not_shift_the_line_and_column_of_an_error) {
   EXPECT_THAT(refusal_of({{"a.xml", "\xEF\xBB\xBF<!-- é -->\n<?xml\nversion='1.0'?><a/>"}}), StartsWith("a.xml:3:16:"));
 }
 

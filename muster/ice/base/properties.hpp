@@ -16,7 +16,7 @@ namespace muster::ice {
 
 /// All properties that this program was started with. Properties on the command line override those in the
 /// configuration files. The files have Ice's syntax, and `Ice.Config` or the environment variable ICE_CONFIG names
-/// them. `invalid_argument` names the file that cannot be read.
+/// them. If a file cannot be read, the error is `invalid_argument` and names that file.
 [[nodiscard]] result<config::property_map> load_properties(
     const std::vector<std::pair<std::string, std::string>>& command_line);
 
@@ -27,7 +27,7 @@ namespace muster::ice {
 [[nodiscard]] std::shared_ptr<Ice::Properties> to_ice_properties(const config::property_map& properties);
 
 /// Whether the name has one of Ice's prefixes, but is not a property of Ice. No other thread may use Ice during the
-/// call, because it replaces the process logger.
+/// call, because this function temporarily replaces Ice's process logger.
 [[nodiscard]] bool is_unknown_to_ice(const std::string& name);
 
 }  // namespace muster::ice

@@ -56,8 +56,8 @@ std::vector<std::string> set_among(const config::property_map& properties,
   return out;
 }
 
-// The run time's properties whose name or value appears in its message. A short value may appear there by chance, so it
-// counts only in quotes.
+// The Ice and IceSSL properties whose name or value appears in `text`, an error message from Ice. A short value may
+// appear there by chance, so it counts only in quotes.
 std::vector<std::string> mentioned_in(const config::property_map& properties, std::string_view text) {
   constexpr std::size_t value_length_min = 4;
   std::vector<std::string> out;

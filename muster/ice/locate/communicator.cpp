@@ -96,17 +96,18 @@ void fill_adapters(const config::registry_settings& settings, completion& to) {
 void fill_daemon(const config::locator_settings& locator, completion& to) {
   // Ice would open syslog again, with its default facility.
   to.force("Ice.UseSyslog", "");
-  // Ice does not see which properties this program reads.
+  // This program reads its properties without Ice, so Ice would report them as unused.
   to.force("Ice.Warn.UnusedProperties", "");
   to.force("Ice.ServerIdleTime", "0");
-  // The facet Process is replaced before the adapter opens, so that it ends this process cleanly.
+  // Before the admin adapter opens, this program replaces Ice's facet Process with one that ends the process cleanly.
   to.force("Ice.Admin.DelayCreation", "1");
-  // Administrators reach the facets through their sessions, so this opens no port.
+  // This enables the admin facets but opens no port: administrators reach the facets through their sessions.
   to.fill("Ice.Admin.Enabled", "1");
   // The facet Logger sends with a communicator of its own. These timeouts limit its queue and its shutdown time if a
   // remote logger is stuck.
   to.fill("Ice.Admin.Logger.Properties", "Ice.Override.Timeout=5000 Ice.Override.CloseTimeout=500");
-  // Replicas send their messages on the connections of slaves and nodes, which handle them in order.
+  // A slave or a node receives messages from replicas on connections that it has opened itself. Ice dispatches them in
+  // the client thread pool, which must keep their order.
   to.force("Ice.ThreadPool.Client.Serialize", "1");
   // The callers in this program handle failures themselves. A silent second attempt would only double their timeouts.
   to.fill("Ice.RetryIntervals", "-1");

@@ -11,8 +11,8 @@ namespace muster::ice {
 /// Serves `IceLocatorDiscovery/Lookup`, by which clients with the plug-in IceLocatorDiscovery find a locator. A client
 /// calls it by multicast and names an object of its own. The answer is a request to that object.
 ///
-/// The answer is always a datagram. Ice's own registry also connects to any stream endpoint that a client names, so any
-/// host on the network can make that registry open connections to other hosts.
+/// The answer is always a datagram. Unlike Ice's own registry, this servant never connects to a stream endpoint that a
+/// client names, because any host on the network could then make it open connections to other hosts.
 class discovery_servant final : public byte_servant {
  public:
   discovery_servant(registry::service& service, Ice::CommunicatorPtr communicator, event_log& log, int trace_level)

@@ -17,7 +17,7 @@ using metrics::locate_outcome;
 
 constexpr std::string_view replica_object_name = "MusterReplica";
 
-// Enough for most replies, so that the run time's buffer is allocated once.
+// Enough for most replies, so that the reply buffer is allocated only once.
 constexpr std::size_t usual_reply_bytes = 256;
 
 locate_outcome outcome_of(located::status answer) noexcept {
@@ -97,15 +97,16 @@ bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::C
   return true;
 }
 
-// The servant outlives the wait: its adapter is destroyed only after all its requests are answered.
+// The callback may use `this`: Ice destroys the servant's object adapter only after all requests to it are answered.
 void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
                                    locator::demand missing, const Ice::Current& current) {
   std::string id{request.params};
   auto finish = [this, id, version = request.version, current,
                  waiting = IceInternal::IncomingAsync::create(incoming)](const deployment::request_outcome& outcome) {
     try {
-      // Ice retries after this exception, and a stopping replica has closed its endpoints by then. So the client tries
-      // another replica. After a null proxy it would not.
+      // The wait fails if this replica is stopping or has too many requests. After this exception the client's Ice
+      // sends the request again; after a null proxy it would not. A stopping replica has closed its endpoints by then,
+      // so the second request goes to another replica.
       if (!outcome) throw Ice::UnknownException{__FILE__, __LINE__, outcome.error().cause.message};
       const auto now = service_.current();
       auto& reused = scratch_of_this_thread();

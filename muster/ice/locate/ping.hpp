@@ -15,7 +15,7 @@ struct ping_answer {
   std::string endpoint;   ///< as Ice writes it
   bool is_up{false};      ///< a replica that serves clients answered in time
   std::string registry;   ///< the identity of its registry object, such as `IceGrid/Registry-slave1`
-  duration round_trip{};  ///< of the second request, on the connection that the first one made
+  duration round_trip{};  ///< of a second request, so it excludes the time to connect
   std::string failure;    ///< why the endpoint is not up, in one line; else empty
 };
 

@@ -68,7 +68,7 @@ TEST(blocking_actors, never_delay_system_actors_or_timers) {
   const auto of_the_system = system.spawn_system<request>({.name = "echo", .is_brief = true}, echo);
   const auto of_a_user = system.spawn<request>("echo", echo);
   blocked_actors others{system, threads_of_users + 20};
-  // The pool has reached its limit, so no more user turns run.
+  // Wait until the pool has started all the threads that it may, and all are blocked. Then no other user actor can run.
   ASSERT_TRUE(eventually([&] { return others.blocked() == threads_of_users; }));
 
   EXPECT_EQ(ask_and_wait(system, of_the_system, generous), 7);
@@ -146,7 +146,7 @@ TEST(blocking_actors, may_ask_each_other_in_a_chain_with_more_actors_than_thread
   EXPECT_EQ(ask_and_wait(system, next, generous), 7 + links);
 }
 
-TEST(blocking_actors, may_wait_for_another_in_a_loop) {
+TEST(blocking_actors, may_busy_wait_for_another_actor) {
   actor_system system{"pool", {.runs_on = pool_of(1)}};
   std::atomic<bool> other_has_come{false};
   std::promise<void> done;
@@ -161,7 +161,7 @@ TEST(blocking_actors, may_wait_for_another_in_a_loop) {
   EXPECT_EQ(done.get_future().wait_for(generous), std::future_status::ready);
 }
 
-TEST(blocking_actors, let_their_system_and_its_pool_end) {
+TEST(blocking_actors, do_not_prevent_the_destruction_of_their_system_and_its_pool) {
   constexpr int actors = 10;
   std::atomic<int> handled{0};
   {

@@ -33,8 +33,8 @@ struct database_report {
   std::uint64_t log_first = 0;   ///< first and last serial in the log; 0 if it is empty
   std::uint64_t log_last = 0;
   std::vector<table_statistics> tables;
-  bytes state;                ///< the replication core's record; empty before the first commit
-  std::string instance_name;  ///< the instance name of the last start; empty if it was not recorded
+  bytes state;                ///< the encoded `replication::durable_meta`; empty before the first commit
+  std::string instance_name;  ///< the grid's instance name at the replica's last start; empty if not recorded
 };
 
 /// Statistics of the database in a directory. Fails with `not_found`, `incompatible`, `corrupt`, `permission_denied` or
@@ -42,8 +42,8 @@ struct database_report {
 [[nodiscard]] result<database_report> measure_database(const std::filesystem::path& directory);
 
 /// Checks the length of the file and that the log has no gap, and passes every record to `visitor` for further checks.
-/// This work runs in a forked child process, so damage that crashes the reader is reported as `corrupt`. It also means
-/// that the caller sees no changes to `visitor`.
+/// This work runs in a forked child process, so damage that crashes the reader is reported as `corrupt`. The child
+/// works on a copy of `visitor`, so the caller's `visitor` stays unchanged.
 [[nodiscard]] result<database_report> check_database(const std::filesystem::path& directory,
                                                      replication::load_visitor& visitor);
 

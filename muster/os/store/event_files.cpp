@@ -48,7 +48,7 @@ result<void> event_file_writer::append(std::string_view lines) {
   return write(lines);
 }
 
-// An operator may have deleted the file.
+// Also false if the open file has no links, because an operator has deleted it.
 bool event_file_writer::has_room() const {
   struct stat status {};
   return file_ && ::fstat(file_.get(), &status) == 0 && status.st_nlink > 0 &&
@@ -124,7 +124,8 @@ result<std::optional<std::string>> event_file_reader::next_line() {
   }
 }
 
-// An operator may have truncated the open file, or deleted all files before a restart of the replica.
+// Whether the log starts anew in the file with this number. That happens if an operator truncates the open file, or
+// deletes all files and then restarts the replica.
 bool event_file_reader::has_begun_again(std::uint64_t number) {
   if (!file_.is_open() || number == 0 || number > number_) return false;
   std::error_code ignored;

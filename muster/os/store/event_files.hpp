@@ -51,7 +51,7 @@ class event_file_reader {
   /// Returns the next complete line, or nothing at the current end of the log. A later call continues from there, or
   /// from the new beginning if the file or the directory was emptied.
   [[nodiscard]] result<std::optional<std::string>> next_line();
-  /// The number of files, since the last call, that were deleted before this reader reached them.
+  /// How many files this reader has missed since the last call, because they were deleted before it reached them.
   [[nodiscard]] std::uint64_t take_missed_files() noexcept { return std::exchange(missed_files_, 0); }
 
  private:

@@ -20,8 +20,8 @@ struct member {
   /// The input line "NAME ARGUMENT" runs a command. The command returns a JSON value, which is reported as the event
   /// NAME.
   std::map<std::string, std::function<std::string(const std::string& argument)>> commands{};
-  /// The command "load NAME" repeats one of these requests on several threads. A request waits for its answer, which
-  /// names the responder.
+  /// The command "load NAME" repeats one of these requests on several threads. Each function sends one request, waits
+  /// for the answer, and returns the name of the responder.
   std::map<std::string, std::function<result<std::string>()>> requests{};
 };
 
