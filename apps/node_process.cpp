@@ -17,7 +17,8 @@
 namespace muster::apps {
 namespace {
 
-/// A node that reaches no replica counts as started after this time, so that it does not delay the boot of its machine.
+/// A node reports that it is ready once it has installed the servers that a replica assigns to it, or else after this
+/// time. So a node that reaches no replica does not delay the boot of its machine.
 constexpr std::chrono::seconds wait_for_servers{3};
 constexpr std::chrono::seconds deploy_retry_delay{1};
 

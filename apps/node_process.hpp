@@ -12,8 +12,8 @@
 
 namespace muster::apps {
 
-/// One node as a process. A collocated registry has a communicator and threads of its own, and the node reaches it like
-/// any other replica. The registry starts before the node and stops after it, so servers can always register.
+/// The daemon `muster node`. A collocated registry has a communicator and threads of its own, and the node reaches it
+/// like any other replica. The registry starts before the node and stops after it, so servers can always register.
 class node_process final : public daemon_process {
  public:
   node_process(config::node_settings settings, config::property_map properties,

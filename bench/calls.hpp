@@ -21,8 +21,8 @@ namespace muster::bench {
 enum class located_kind : std::uint8_t { object, adapter, group };
 
 /// Each call locates one of the first `count` names of a kind. Requests and replies stay raw bytes, to keep the
-/// client's cost out of the measurement. An exception or a null proxy counts as a failure. Lane n (see load.hpp) uses
-/// the proxy n modulo the number of proxies.
+/// client's cost out of the measurement. An exception or a null proxy counts as a failure. Calls run in parallel lanes
+/// (see load.hpp), and lane n uses `proxies[n % proxies.size()]`.
 [[nodiscard]] start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& proxies, located_kind kind,
                                       std::uint64_t count);
 

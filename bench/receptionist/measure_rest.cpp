@@ -16,7 +16,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Returns the bytes sent per second, which is one gossip interval: first for all frames, then for gossip alone.
+// Returns two rates in bytes sent per second: that of all frames, and that of gossip alone. The gossip interval is one
+// second, so these are also the bytes per round.
 std::vector<double> traffic_of(conversation& node, std::chrono::seconds window) {
   const auto before = node.ask("traffic");
   std::this_thread::sleep_for(window);  // tidy: allow, because idle traffic is measured

@@ -70,8 +70,9 @@ namespace actor_kernel {
 template <typename M>
 tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal otherwise);
 
-/// Returns the acceptor for messages of type M, or null. M may also be a variant of several types that the actor
-/// accepts. Such a message is unpacked and sent as the alternative that it holds.
+/// Returns the function that passes messages of type M to `target`, or null if `target` does not accept them. M may
+/// also be a variant of several types that the actor accepts. Such a message is unpacked and sent as the alternative
+/// that it holds.
 template <typename M>
 [[nodiscard]] acceptor<M> acceptor_of(const endpoint& target) noexcept {
   if (const erased_acceptor found = target.find_acceptor(type_of<M>)) return reinterpret_cast<acceptor<M>>(found);
@@ -130,7 +131,8 @@ class actor_ref : public any_ref {
   void tell(M&& message) const {
     if (target_) (void)accept_message()(*target_, std::move(message), actor_kernel::on_refusal::dead_letter);
   }
-  /// Sends a copy. This is a template so that M may be incomplete: a message may hold a ref for its own type.
+  /// Sends a copy. This is a template so that M may be incomplete: a message of type M may have a member of type
+  /// `actor_ref<M>`.
   template <std::same_as<M> N>
   requires std::copy_constructible<N>
   void tell(const N& message) const {

@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Actors perform random operations in a random order of turns. Counters check the invariants.
+// Actors perform random operations, and the executor runs the actors in a random order. Counters check the invariants.
 
 struct work {};
 struct fail_now {};

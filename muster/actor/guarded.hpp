@@ -1,13 +1,14 @@
 #pragma once
 
-// tidy: allow, because all threads that run turns share the kernel's tables. This is the kernel's only mutex.
+// tidy: allow, because all threads that run actors share the actor kernel's tables. All its locks use this class.
 #include <mutex>
 #include <utility>
 
 namespace muster::actor_kernel {
 
-/// A value with its mutex. Code under the lock must be short and must not call user code. That code must not take
-/// another kernel lock, except to set a timer's alarm. Destroy removed elements after the lock is released.
+/// A value with its mutex. Code under the lock must be short, must not call user code, and must not take another of the
+/// kernel's locks, except through `executor::wake_at`. Destroy elements that were removed from the value only after the
+/// lock is released.
 template <typename T>
 class guarded {
  public:

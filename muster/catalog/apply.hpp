@@ -22,12 +22,13 @@ namespace muster::catalog {
 /// - `invalid_argument`: a name is missing, `descriptor::validate` refuses the descriptor, or a group is unknown.
 ///
 /// The error's message becomes the reason in the exception that the remote caller gets. Parts of `current` that no
-/// other state shares are changed in place, so the second change of a batch copies nothing.
+/// other state shares are changed in place. A shared part is copied first, so a batch of changes copies each part at
+/// most once.
 [[nodiscard]] result<void> apply(state& current, const change& proposed, std::uint64_t serial, std::vector<row>& rows);
 
 /// Applies a change that a master of this or an earlier version has logged, and produces the same rows as that master.
 /// An application that is invalid, or whose names are taken, is stored together with a list of its problems. Fails only
-/// if the change does not fit the stored rows.
+/// if the change contradicts the content of `current`.
 [[nodiscard]] result<void> replay(state& current, const change& logged, std::uint64_t serial, std::vector<row>& rows);
 
 /// Whether `proposed` would have no effect, for example because a server registers the same adapter again. Such a

@@ -7,8 +7,8 @@
 
 namespace muster::catalog {
 
-/// A reference to a shared immutable record. Copies of a `state` share their records, and any thread may release the
-/// last reference.
+/// A reference to a shared immutable record. Copies of a `catalog::state` share their records, and any thread may
+/// release the last reference.
 template <typename Record>
 using ref = boost::intrusive_ptr<const Record>;
 
@@ -21,7 +21,8 @@ class counted {
   counted(const counted&) = delete;
   counted& operator=(const counted&) = delete;
 
-  /// True if the caller's reference is the only one. Only then may a record be changed, and only by the single writer.
+  /// True if the caller's reference is the only one. Only then may a record be changed, and only by the one thread that
+  /// changes the catalog.
   [[nodiscard]] bool is_unshared() const noexcept { return references_.load(std::memory_order_acquire) == 1; }
 
   friend void intrusive_ptr_add_ref(const Derived* record) noexcept {

@@ -49,7 +49,8 @@ struct proxy_view {
 /// Reads the proxy at the front of `input` and removes its bytes from `input`.
 [[nodiscard]] result<proxy_view> parse_front(byte_view& input);
 
-/// Owns the bytes of one well-formed proxy. Ice writes equal proxies as equal bytes, so they can be compared.
+/// Owns the bytes of one well-formed proxy. Ice writes equal proxies as equal bytes, so comparing the bytes compares
+/// the proxies.
 class encoded_proxy {
  public:
   /// The null proxy.

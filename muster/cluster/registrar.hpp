@@ -14,13 +14,14 @@
 
 namespace muster::cluster {
 
-/// Changes a node's own registrations from outside its turn. There is one writer, which uses one strand and tracks its
-/// own registrations. Per-node bounds are checked immediately, so the writer can reply without waiting for the node.
-/// Cluster-wide bounds are checked later on the node's turn, in the order of the changes.
+/// Changes a cluster node's own registrations from outside the actor that runs the node. A registrar has one user,
+/// which calls it on one strand and remembers what it has registered. The limits per node are checked immediately, so
+/// that user can answer a request without waiting for the node. The node's actor checks the cluster-wide limits later,
+/// in the order of the changes.
 class registrar {
  public:
-  /// Called on the node's turn for a registration that the node refused. That turn may run inside any `tell` to a
-  /// receptionist, so the callback must not take a lock that such a caller may hold.
+  /// The node's actor calls this for a registration that it has refused. A thread that calls `tell` on a receptionist
+  /// may run that actor inside the call, so the callback must not take a lock that such a thread may hold.
   using refusal = std::function<void(const gossip::registration& registration, const error& why)>;
 
   explicit registrar(std::shared_ptr<node> node, refusal on_refused = {})
@@ -46,7 +47,7 @@ class registrar {
 
   std::shared_ptr<node> node_;
   std::shared_ptr<const refusal> on_refused_;
-  /// The number of registrations. The node's turn subtracts those that it refuses.
+  /// The number of registrations. The node's actor subtracts those that it refuses.
   std::shared_ptr<std::atomic<std::int64_t>> count_{std::make_shared<std::atomic<std::int64_t>>(0)};
   std::vector<step> waiting_;
 };

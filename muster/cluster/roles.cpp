@@ -39,7 +39,8 @@ result<void> check_roles(const meta_and_roles& own) {
 
 bytes pack_roles(const meta_and_roles& own) {
   bytes packed = own.meta;
-  // A meta that happens to end with the tag gets an empty list, so that it is not mistaken for roles.
+  // If the user's `meta` happens to end with `roles_tag`, an empty list of roles is appended. Otherwise `unpack_roles`
+  // would read the end of `meta` as roles.
   if (own.roles.empty() && !ends_with_roles_tag(packed)) return packed;
   for (const std::string& role : own.roles) {
     std::ranges::copy(role, std::back_inserter(packed));

@@ -46,7 +46,7 @@ TEST_F(activation, happens_once_for_any_number_of_callers) {
   EXPECT_EQ(tracker->waiting_locates(), 0U);
 }
 
-TEST_F(activation, tries_each_member_once_and_logs_the_reason) {
+TEST_F(activation, tries_each_member_of_a_group_once_and_logs_why_it_failed) {
   const auto caller = locate("group", {"a", "b"});
   EXPECT_EQ(requested(), names{"a"});
   fail_last();
@@ -105,7 +105,7 @@ TEST_F(activation, ends_when_the_server_is_removed_or_its_node_is_silent) {
   EXPECT_TRUE(answers.contains(of_silent));
 }
 
-TEST_F(activation, fails_when_the_replica_is_full_or_stops_and_the_picture_stays) {
+TEST_F(activation, fails_if_too_many_callers_wait_or_the_replica_stops_but_active_adapters_stay_known) {
   restart({.waiting_locates_max = 1});
   connect("n", {inactive("a"), active("b")});
   const auto waiting = locate("a", {"a"});

@@ -104,7 +104,7 @@ void picture_builder::handle_applications_changed() {
   picture_.activity.servers = {};
   picture_.activity.adapters = {};
   picture_.activity.disabled_servers = 0;
-  failing_.clear();  // the change may have repaired them
+  failing_.clear();  // the change may have repaired the servers that failed to start
   for (const auto& [name, node] : nodes_) {
     for (const auto& server : node.servers) show_server(node, server);
   }
@@ -176,7 +176,7 @@ void picture_builder::show_server(const connected_node& node, const reported_ser
 void picture_builder::hide_server(const reported_server& server) {
   has_changed_ = true;
   const auto& status = server.status;
-  // Another node's report of the same server stays.
+  // Two nodes may report the same server id. Only the entry that came from this report is erased.
   if (picture_.leaving_servers.find(status.id) == &server) picture_.leaving_servers.erase(status.id);
   if (picture_.servers.find(status.id) != &server) return;
   picture_.servers.erase(status.id);

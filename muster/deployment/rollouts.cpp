@@ -8,7 +8,8 @@ namespace muster::deployment {
 namespace {
 
 constexpr std::size_t remembered_rollouts_max = 256;
-/// Covers the slow disks and busy threads between the replication of a change and its caller's `await`.
+/// The caller of a change calls `await` once the change is replicated. Slow disks and busy threads may delay that call,
+/// so a rollout waits for it this much longer than `replication_timeout`.
 constexpr duration caller_margin = std::chrono::seconds{30};
 
 }  // namespace
@@ -61,7 +62,7 @@ void rollouts::give_up_all() {
   for (auto& change : running_) {
     std::ranges::copy(change.pending_nodes, std::back_inserter(change.outcome.unconfirmed));
     change.pending_nodes.clear();
-    change.is_decided = true;  // The sessions are about to end, so no removal can be sent.
+    change.is_decided = true;  // The nodes' sessions are about to end, so no node can be told to delete data.
   }
   answer_finished();
 }
@@ -81,7 +82,7 @@ void rollouts::decide_removals(rollout& change) {
     change.pending_nodes = assignments_.release_removals(change.last_serial);
     for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
   } else if (may_delete && shared_.now - change.since < shared_.settings.replication_timeout + caller_margin) {
-    return;  // The caller may still come. It never does if too few slaves store its change.
+    return;  // The caller may still call `await`. It never does if too few slaves store its change.
   } else {
     change.outcome.has_kept_data = assignments_.cancel_removals(change.last_serial);
   }

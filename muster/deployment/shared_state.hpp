@@ -16,7 +16,7 @@ template <typename Value>
 using by_name = std::map<std::string, Value, std::less<>>;
 using name_set = std::set<std::string, std::less<>>;
 
-/// The replica that the tracker belongs to, at one moment.
+/// The state, at one moment, of the replica that owns the `node_tracker`.
 struct replica_state {
   catalog::state contents{};
   node_protocol::replica_status status{};
@@ -24,7 +24,7 @@ struct replica_state {
   bool takes_changes{false};
 };
 
-/// The inputs that all parts of the tracker read, and the effects that they produce.
+/// The inputs that all parts of the `node_tracker` read, and the effects that they produce.
 struct shared_state {
   options settings;
   replica_state replica{};

@@ -17,11 +17,11 @@ struct options {
   duration wait_time{std::chrono::seconds{60}};
   /// How long a failed server stays disabled. Zero: it is not disabled. Negative: until an administrator enables it.
   duration disable_on_failure{};
-  bool allows_endpoints_override{false};  ///< a second registration may replace that of an active server
-  bool maps_users{false};                 ///< each installation begins with `map_user`
+  bool allows_endpoints_override{false};  ///< an active server's adapter may be registered again with other endpoints
+  bool maps_users{false};                 ///< ask for a server's account (`map_user`) before installing the server
   bool traces_servers{false};             ///< log each change of a server's state
-  bool traces_adapters{false};            ///< log each registration
-  bool traces_replicas{false};            ///< log each assignment
+  bool traces_adapters{false};            ///< log each registration of an adapter
+  bool traces_replicas{false};            ///< log each message in which a replica assigns servers to this node
 };
 
 }  // namespace muster::grid_node

@@ -52,7 +52,7 @@ struct adapter_registration {
 /// `Query::findObjectByTypeOnLeastLoadedNode`.
 [[nodiscard]] result<request<type_and_sample>> read_type_and_sample(byte_view params);
 
-/// `Query::findAllReplicas`. Converts a proxy in 1.0 to 1.1.
+/// `Query::findAllReplicas`. If the proxy comes in encoding 1.0, it is converted to encoding 1.1.
 [[nodiscard]] result<request<catalog::encoded_proxy>> read_proxy(byte_view params);
 
 /// `LocatorRegistry::setAdapterDirectProxy`, which has no replica group.

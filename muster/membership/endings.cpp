@@ -26,7 +26,8 @@ void participant::protocol::send_removed_notice(departed::record& target, std::s
                      .successor = {},
                      .successor_name = {},
                      .successor_address = {}};
-  // Find the incarnation that the target must exceed to rejoin: a later one with its name, or else at its address.
+  // Look for the target's successor: a member with a later incarnation that has the target's name, or else its address.
+  // To rejoin, the target must choose an incarnation above the successor's.
   const auto is_later = [&](slot index) {
     return index != none && table_.at(index).member->incarnation > target.member->incarnation;
   };
@@ -57,8 +58,9 @@ void participant::protocol::handle_removed_notice(const message& from, const rem
   if (notice.successor > self_->incarnation) {
     const bool is_new = options_.has_just_started && options_.invited_by.empty() && !is_accepted_;
     if (notice.successor_name == self_->name && notice.successor_address != self_->address && is_new) {
-      // The successor is most likely our own predecessor, from before the clock was set back. If it is still alive, it
-      // will get a notice too.
+      // Incarnations come from the clock. So the member with the later incarnation is most likely an earlier run of
+      // this process, from before the clock was set back. If that member is still alive, it will be told that it has
+      // been replaced.
       request_rejoin(
           notice.successor, notice.sender.address,
           fmt::format("a process named '{}' at {} has a later incarnation, but this process has just started "
@@ -108,7 +110,8 @@ void participant::protocol::request_rejoin(incarnation above, std::string_view t
     add(seed.address);
   }
   if (told_by.empty()) {
-    // The news came from our own side, so rejoin through the members that are alive here.
+    // No member has invited this process with a `removed_notice`, so add members that it knows to be alive to the
+    // seeds.
     const std::size_t enough = out.seeds.size() + seeds_handed_on_max;
     table_.each([&](slot index) {
       if (out.seeds.size() < enough && table_.at(index).standing == standing::alive) {

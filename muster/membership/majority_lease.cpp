@@ -40,7 +40,8 @@ bool majority_lease::is_majority(among target, const Agrees& agrees, tie at_tie)
     }
   };
   for (const auto& [index, entry] : voters_) {
-    // A newcomer cannot tell whether a missing member is established, so it counts that member.
+    // While this participant is a newcomer (not `is_settled_`), it cannot tell whether a member that does not agree was
+    // there before the latest membership changes. So that member counts as a vote against.
     const bool is_here = agrees(entry);
     if (!entry.is_stopped && (target == among::all || entry.counts || (!is_settled_ && !is_here))) {
       count(entry.member->address, is_here);
@@ -54,10 +55,10 @@ bool majority_lease::is_majority(among target, const Agrees& agrees, tie at_tie)
 
 template <typename Agrees>
 bool majority_lease::is_majority(const Agrees& agrees) const {
-  // Members that join during a split must not turn the smaller side into a majority. So for a while after a change two
-  // majorities are required: one of the established members and one of all members (Ongaro, Ousterhout, USENIX ATC
-  // 2014, section 6). A newcomer that knows no established member, for example when all start together, needs every
-  // vote.
+  // Members that join during a split must not turn the smaller side into a majority. So for a while after members have
+  // joined, two majorities are required: one among the established members, which were there before, and one among all
+  // members (Ongaro, Ousterhout, USENIX ATC 2014, section 6). A newcomer that knows no established member, for example
+  // when all start together, needs every vote.
   if (knows_established()) {
     return is_majority(among::established, agrees, own_tie()) && is_majority(among::all, agrees, own_tie());
   }
@@ -96,7 +97,7 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   is_settled_ = is_settled_ && !voters_.empty();  // a lone member cannot tell whether it or the other is the newcomer
   std::erase_if(absent_, matches);                // a successor proves that the absent member has ended
   votes_.add(member, now);
-  // The new member's vote counts only after the others have confirmed that they know it, so ask them soon.
+  // The new member's vote counts only after the others have confirmed that they know this member, so ask them soon.
   for (auto& [other, asked] : voters_) asked.due_at = std::min(asked.due_at, now + retry_interval());
   voter& voter = voters_[index];
   voter = {};
@@ -196,7 +197,8 @@ void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls
 // --- decisions ---
 
 void majority_lease::settle(instant now) {
-  // If all members had to leave, none of them gives support. They serve again once more than half of them have met.
+  // A member that rejoins (`former_size_` is not 0) waits for support and gives none. If all members rejoin, they would
+  // wait forever. So the wait also ends when more than half of the former number of members have met.
   const auto is_present = [](const auto& entry) { return entry.second.has_answered && !entry.second.lost_at; };
   if (former_size_ != 0 &&
       1 + static_cast<std::size_t>(std::ranges::count_if(voters_, is_present)) > former_size_ / 2) {
@@ -231,7 +233,7 @@ majority_lease::changes majority_lease::update(instant now) {
     serves_ = serves;
     out.serves = serves;
     for (auto& [index, entry] : voters_) {
-      entry.is_silenced = false;  // the driver clears its silenced set on this change
+      entry.is_silenced = false;  // the driver forgets the silenced members whenever `serves` changes
       if (!serves) entry.due_at = now;
     }
   }

@@ -57,7 +57,8 @@ void participant::protocol::join_seeds() {
       asked = true;
     }
   }
-  // A seed does not wait for the other seeds, because it may be the first process. They find each other later.
+  // A process that is one of the seeds may be the first of the cluster. So after one round without an answer it counts
+  // as joined, and finds the other seeds later.
   if (!asked || (may_start_cluster && join_rounds_ > 0)) {
     note_joined();
     if (!asked) return;
@@ -93,7 +94,8 @@ void participant::protocol::compare_tables() {
 void participant::protocol::try_to_heal() {
   next_heal_ = now_ + jittered(options_.heal_interval);
   if (phase_ == phase::leaving) return;
-  // Try one unreachable member, one former address and one seed, so that a large group does not crowd out the others.
+  // Try one unreachable member, one address of a removed member, and one seed. With a single pick among all of them,
+  // the most numerous kind would get nearly all attempts.
   if (table_.unreachable() > 0) {
     const slot index = table_.pick(random_, [&](slot at) { return table_.at(at).standing == standing::unreachable; });
     ask(table_.at(index).member, {}, hello_purpose::compare);
@@ -146,7 +148,7 @@ void participant::protocol::handle_hello(const message& from, const hello& hello
   if (index == none) {
     if (phase_ == phase::ended) return;
     if (auto* removed = departed_.find(from.from.name, from.from.incarnation)) {
-      send_removed_notice(*removed, hello.sender.address, false);  // a successor has its name or address
+      send_removed_notice(*removed, hello.sender.address, false);  // a later member has its name or address
     } else {
       refuse(refusal::full);
     }

@@ -10,8 +10,9 @@
 
 namespace muster::placement {
 
-/// A type-erased user message, so that the routing code is compiled only once. A letter is also an envelope, so it can
-/// enter a queue or a mailbox without running the message's constructors or destructor.
+/// A type-erased user message, so that the routing code is compiled only once. A letter derives from `envelope`, the
+/// item of a mailbox. So it can be put into a queue or a mailbox as it is, and no constructor or destructor of the
+/// message has to run.
 class letter : public actor_kernel::envelope {
  public:
   /// A pointer to an instantiation of `open_letter`.

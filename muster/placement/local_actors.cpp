@@ -39,7 +39,8 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   if (by_slot_[slot].contains(key)) return nullptr;
   auto args = actor_kernel::prepare({.kernel = setup_.kernel}, setup_.options.actors, {}, true);
   if (!args) return nullptr;
-  // The generated name makes the path unique. The region's name and the key are appended to make the log readable.
+  // `prepare` has generated a name that makes the path unique. The region's name and the key are appended to make the
+  // log readable.
   args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);
   args->runs_under = lease_;
   const auto made = factory_.make_cell(*std::move(args), key, region_);

@@ -21,8 +21,10 @@ struct host_request {
   std::function<void(const any_ref&)> on_singleton_start{};
 };
 
-/// A *region* is one node's part of one singleton or of one kind of entities. This class is an untyped handle to it.
-/// The region lives as long as the actor system. Any thread may use the handle. Errors are thrown as `refused`.
+/// Each cluster node has one *region* for each singleton (singleton.hpp) and for each kind of entities (entities.hpp).
+/// The region routes their messages, and runs those of their actors that are placed on this node. This class is an
+/// untyped handle to a region. The region lives as long as the actor system. Any thread may use the handle. Errors are
+/// thrown as `refused`.
 class region {
  public:
   region(actor_system& system, const std::shared_ptr<cluster::node>& joined, layout kind, std::string_view name,

@@ -9,7 +9,8 @@
 namespace muster::registry {
 namespace {
 
-// As in Ice 3.7, a server whose node is unreachable gets the failure `unknown`, as if its adapter or id did not exist.
+// `unknown` is the failure for an adapter or server id that does not exist. As in Ice 3.7, a server whose node is
+// unreachable gets the same failure.
 node_registry::request_done to_request_done(registration_done done, registration_failure unknown) {
   return [done = std::move(done), unknown](const deployment::request_outcome& outcome) {
     if (outcome) {
@@ -99,7 +100,8 @@ bool registrar::pass_to_node(const adapter_registration& registration, registrat
   if (auto allowed = may_register_deployed(adapter, registration); !allowed) {
     done(std::move(allowed));
   } else if (registration.proxy.is_null() && now->nodes.leaving_servers.find(adapter.server) != nullptr) {
-    // The process that stops on the former node must not remove the registration of its successor.
+    // The server has moved to another node, and its old process unregisters while it stops. That must not remove the
+    // registration of the new process.
     done({});
   } else {
     nodes_.send(adapter.node, node_protocol::register_adapter{adapter.server, adapter.id, registration.proxy},

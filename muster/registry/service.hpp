@@ -35,7 +35,8 @@ struct service_options {
   std::size_t observer_queue_max{50'000};
 };
 
-/// Port: tells the process around the service what to do. Called on the strand; must not block.
+/// The process that contains the service implements this interface, and is told through it when to serve and when to
+/// end. Called on the strand; must not block.
 class listener {
  public:
   listener() = default;
@@ -50,10 +51,11 @@ class listener {
   virtual void on_must_end(std::string sentence) = 0;
 };
 
-/// One replica of the registry. It wires its parts to each other and to the ports, and runs their turns on the strand.
+/// One replica of the registry. It connects its parts to each other and to the outside world (`ports`), and runs them
+/// all on one strand.
 ///
 /// Any thread may read: `current()` returns an immutable state and never waits. Any thread may propose a change or make
-/// a registration. Its callback runs exactly once, on the strand, and must not block.
+/// a registration. The callback of such a call runs exactly once, on the strand, and must not block.
 class service {
  public:
   struct ports {
@@ -108,7 +110,8 @@ class service {
   /// Passes a copy of the replication core's status to `done`, for administrators.
   void describe(std::function<void(replication::status)> done);
 
-  /// Replaces this replica's own endpoints, once more of them are known, and announces them to the other replicas.
+  /// Replaces this replica's own endpoints and announces them to the other replicas. The client endpoints, for example,
+  /// are known only after the process has opened them.
   void set_endpoints(replica_endpoints own);
 
   /// Shuts down this replica's process, or that of an active slave, by name. `not_found` for any other name.

@@ -40,7 +40,7 @@ class catch_up : public ::testing::Test {
   cluster g_;
 };
 
-TEST_F(catch_up, a_fresh_slave_has_no_copy_before_its_snapshot_is_whole) {
+TEST_F(catch_up, a_fresh_slave_has_no_data_to_serve_before_its_snapshot_is_complete) {
   start_master();
   write("M", 0, 1000);
   start_slave("A");
@@ -62,7 +62,7 @@ TEST_F(catch_up, begins_when_the_master_returns_even_if_the_slave_searches_rarel
   EXPECT_TRUE(g_.run_until([&] { return g_.is("A", phase::active); }, milliseconds{500}));
 }
 
-TEST_F(catch_up, a_slave_learns_new_endpoints_of_its_master_from_the_masters_describe) {
+TEST_F(catch_up, a_slave_learns_new_endpoints_of_its_master_from_a_describe_message) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -97,7 +97,7 @@ TEST_F(catch_up, a_slave_without_master_and_copy_reports_that_it_has_no_data) {
   EXPECT_NE(g_.last_report("A", event_kind::no_master).find("has no data yet"), std::string::npos);
 }
 
-TEST_F(catch_up, an_empty_database_is_a_copy_too) {
+TEST_F(catch_up, a_slave_that_has_copied_an_empty_database_may_serve) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -174,7 +174,7 @@ TEST_F(catch_up, begins_again_when_the_log_exceeds_its_hard_limit) {
   expect_equal("A", "M");
 }
 
-TEST_F(catch_up, becomes_active_under_constant_load) {
+TEST_F(catch_up, a_slave_becomes_active_under_constant_load) {
   start_master();
   write("M", 0, 50);
   start_slave("A");
@@ -245,7 +245,7 @@ TEST_F(catch_up, a_slave_that_cannot_apply_a_change_resynchronises_and_reports_i
   expect_equal("A", "M");
 }
 
-TEST_F(catch_up, a_slave_whose_store_is_full_keeps_serving_and_is_visibly_refused_without_delaying_the_master) {
+TEST_F(catch_up, a_slave_whose_store_is_full_keeps_its_data_reports_the_cause_and_does_not_delay_the_master) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -263,14 +263,15 @@ TEST_F(catch_up, a_slave_whose_store_is_full_keeps_serving_and_is_visibly_refuse
   expect_equal("A", "M");
 }
 
-TEST_F(catch_up, slaves_that_cannot_keep_up_do_not_take_turns_in_delaying_callers) {
+TEST_F(catch_up, a_dropped_slave_does_not_become_active_again_while_it_lacks_a_change_that_callers_wait_for) {
   start_master();
   start_slave("A");
   start_slave("B");
   ASSERT_TRUE(active("A") && active("B"));
   g_.propose("M", "a=1");
   g_.run(milliseconds{50});
-  // B delays a change that A does not have. A returns with all acknowledged changes, but without that one.
+  // B is paused, so "b=1" stays unacknowledged. A cannot store that change and is dropped. It connects again with all
+  // acknowledged changes, but without "b=1".
   g_.pause("B");
   g_.at("A").disk.refuses = error{errc::storage_full, "the map is full"};
   g_.propose("M", "b=1");
@@ -285,7 +286,7 @@ TEST_F(catch_up, slaves_that_cannot_keep_up_do_not_take_turns_in_delaying_caller
   EXPECT_EQ(of(event_kind::slave_active), 1);
 }
 
-TEST_F(catch_up, an_unacknowledged_tail_is_saved_before_it_is_dropped) {
+TEST_F(catch_up, a_former_master_saves_its_unacknowledged_tail_of_changes_before_it_drops_them) {
   start_master();
   start_slave("A");
   ASSERT_TRUE(active("A"));
@@ -324,7 +325,7 @@ TEST_F(catch_up, a_tail_longer_than_the_log_limit_is_saved_whole) {
   ASSERT_TRUE(active("B"));
   g_.propose("M", "a=1");
   g_.run(seconds{2});
-  // A delays the answers, while B gets the changes.
+  // A is cut off, so the master waits for it and answers no caller. B still gets the changes.
   g_.cut("A", "M");
   for (int i = 0; i < 6; ++i) {
     g_.propose("M", fmt::format("lost{}=x", i));
@@ -389,7 +390,7 @@ TEST_F(catch_up, a_tail_that_came_within_a_snapshot_can_be_saved_too) {
   ASSERT_TRUE(active("A"));
   write("M", 0, 10);
   g_.run(seconds{2});
-  // A delays the answers, so B's snapshot contains changes that are not answered yet.
+  // A is cut off, so the master waits for it and does not answer the next change. B's snapshot contains that change.
   g_.cut("A", "M");
   g_.propose("M", "lost=x");
   start_slave("B");
@@ -428,7 +429,7 @@ TEST_F(catch_up, initdb_copies_a_replica_and_then_starts_in_its_own_role) {
   expect_equal("A", "N");
 }
 
-TEST_F(catch_up, initdb_reports_how_much_of_a_tail_the_log_still_had) {
+TEST_F(catch_up, initdb_reports_which_of_the_dropped_changes_were_still_in_the_log) {
   const auto with_short_log = [](options& options) { options.log_bytes_hard_max = options.log_bytes_max = 300; };
   start_master(with_short_log);
   start_slave("A");
@@ -499,7 +500,7 @@ TEST_F(catch_up, new_endpoints_reach_every_replica) {
   ASSERT_EQ(g_.at("A").replicas.replicas.size(), 2U);
   EXPECT_EQ(g_.at("A").replicas.replicas[0].endpoints, text("master-moved"));
   EXPECT_EQ(g_.at("A").replica->current_master()->endpoints, text("master-moved"));
-  // After its next start, each replica uses them to reach the others.
+  // After its next start, each replica uses the new endpoints to reach the others.
   const auto& met_by_master = g_.at("M").replica->known_replicas();
   EXPECT_NE(std::ranges::find(met_by_master, replica_info{"A", text("moved")}), met_by_master.end());
   const auto& met_by_slave = g_.at("A").replica->known_replicas();

@@ -18,7 +18,8 @@ namespace muster::replication::testing {
 inline bytes text(std::string_view content) { return {content.begin(), content.end()}; }
 inline std::string text(byte_view content) { return {content.begin(), content.end()}; }
 
-/// The result of a change "key=value": the value, and the serial of the change, which is the row's key.
+/// The result of a change "key=value": the value, and the serial of the change. The store keeps the row under this
+/// serial.
 struct written {
   serial by;
   std::string value;
@@ -121,7 +122,7 @@ class word_machine final : public state_machine {
   };
 };
 
-/// A disk on which each step is durable immediately. It can be set to refuse steps.
+/// A disk on which each step (one call of `commit`) is durable immediately. It can be set to refuse steps.
 class memory_store final : public store {
  public:
   struct copy {
@@ -134,7 +135,7 @@ class memory_store final : public store {
   std::optional<copy> replacement;
   std::optional<error> refuses;  ///< if set, every step fails with this error
   int steps{0};                  ///< the successful steps, without those of kind `replacement_rows`
-  bool has_little_room{false};   ///< keeps only the necessary part of the log
+  bool has_little_room{false};   ///< if set, the log is kept only from `commit::log_needed_from` on
 
   result<void> commit(replication::commit&& step) override {
     if (refuses) {

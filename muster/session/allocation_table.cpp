@@ -87,8 +87,9 @@ void allocation_table::schedule(const queue& target_queue, agenda& pending) {
   if (!target_queue.tickets.empty()) pending.emplace(*target_queue.tickets.begin(), &target_queue);
 }
 
-// A grant never makes an older request grantable. So a queue can be too early on the agenda, but never too late. A
-// queue that is too early is put back at the ticket of its first grantable request.
+// Grants the requests of the queues in `pending`, oldest first. Each queue is filed under the ticket of its oldest
+// request that may be grantable. If only a later request is grantable, the queue is filed again under that ticket. No
+// request is missed in this way, because a grant never makes an older request grantable.
 void allocation_table::serve(agenda pending) {
   while (!pending.empty()) {
     const auto [place, target_queue] = *pending.begin();

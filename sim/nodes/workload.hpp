@@ -4,7 +4,7 @@
 
 namespace muster::sim::nodes {
 
-/// Makes random calls of administrators and clients, until the fault phase ends.
+/// Makes random calls as administrators and clients would, until the run stops injecting faults.
 void keep_calling(grid& all);
 
 }  // namespace muster::sim::nodes

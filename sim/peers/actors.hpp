@@ -15,8 +15,8 @@ namespace muster::sim::peers {
 /// Unique within a run.
 using watch_number = std::uint64_t;
 
-/// The simulated actors of one process. Watchable actors stop and are respawned under the same paths. Each watch has
-/// its own watcher, whose `terminated` messages are collected.
+/// The simulated actors of one process. Some exist to be watched: when one of these stops, a new actor takes its path.
+/// The others are watchers, one for each watch; this class collects the `terminated` messages that they get.
 class actors {
  public:
   explicit actors(std::size_t watchable);
@@ -24,12 +24,13 @@ class actors {
   // --- watchable actors ---
 
   [[nodiscard]] std::size_t watchable() const noexcept { return present_.size(); }
-  /// The current actor at this path.
+  /// The actor that currently has the path of watchable actor number `index`.
   [[nodiscard]] cluster::actor_key present(std::size_t index) const;
   /// Stops the actor and returns its key.
   cluster::actor_key stop(std::size_t index);
 
-  /// Starts or stops the node's watch on a local actor. Returns true if the watch starts on an actor that has ended.
+  /// Starts or stops a watch that this process's cluster node keeps on a local actor. Returns true if the watch starts
+  /// on an actor that has ended.
   [[nodiscard]] bool follow(const cluster::local_watch& request);
   [[nodiscard]] bool is_followed(const cluster::actor_key& key) const { return followed_.contains(key); }
   /// Returns whether the node still watches this ended actor, and removes the watch.
@@ -40,7 +41,7 @@ class actors {
   [[nodiscard]] death_watch begin_watch(watch_number number, const actor_address& target);
   void forget(watch_number number) { watches_.erase(number); }
   [[nodiscard]] const std::map<watch_number, death_watch>& watches() const noexcept { return watches_; }
-  /// The watches that got `terminated` since the last call, including repeats.
+  /// The watches that got `terminated` since the last call, once for each such message.
   [[nodiscard]] std::vector<watch_number> take_terminated();
 
  private:

@@ -33,14 +33,14 @@ class cluster final : private network::receiver, private node_observer {
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
   [[nodiscard]] node& at(node_index index) { return *nodes_[index]; }
 
-  /// The role in which the operator wants a machine's replica to run; restarts follow it.
+  /// The role in which the operator wants a machine's replica to run. Each restart uses this role.
   struct intention {
     start_order order;
     bool restarts{true};  ///< false while the operator keeps the process stopped
   };
   [[nodiscard]] intention& intended(node_index index) { return intended_[index]; }
   /// After `delay`, starts the process as `intended`, unless it is already running. Options that apply to one start
-  /// only (--force, a copy) are then removed from the intention.
+  /// only (--force, --initdb-from-replica) are then removed from the intention.
   void start_later(node_index index, duration delay);
   void start_now(node_index index);
 
@@ -57,7 +57,7 @@ class cluster final : private network::receiver, private node_observer {
   /// Whether this call has succeeded.
   [[nodiscard]] bool succeeded(ticket id) const { return succeeded_.contains(id); }
 
-  /// Runs the next event. False if a promise is broken, or if there are no more events.
+  /// Runs the next event. False if the checker has found a violation, or if there are no more events.
   bool step();
 
  private:

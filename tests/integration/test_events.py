@@ -124,7 +124,7 @@ class EventLogTest(NodeTest):
             (event,) = wait_until(lambda: events(master), "the change is recorded")
             self.assertRegex(event["address"], rf"^{local_address(router)} via 127.0.0.1:\d+$")
 
-    def test_follow_misses_nothing_across_files_and_restarts_and_the_log_stays_bounded(self) -> None:
+    def test_follow_misses_nothing_across_rotations_and_restarts_and_the_log_stays_bounded(self) -> None:
         master = self.grid.add("Master", Muster__Registry__EventLogSizeMax=1).start()
         names = [f"{number:01000}" for number in range(1500)]
         with Program(MUSTER, "events", master.database, "--follow", "--json") as follower:

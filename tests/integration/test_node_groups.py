@@ -97,7 +97,7 @@ class GroupTest(NodeTest):
         old = self.locator().ice_encodingVersion(Ice.Encoding_1_0)
         self.assertEqual(len(old.findAdapterById("group").ice_getEndpoints()), 2)
 
-    def test_a_filter_is_reported_at_deployment(self) -> None:
+    def test_the_master_logs_the_filter_of_a_replica_group_at_deployment(self) -> None:
         self.deploy(member("a"), groups=[group(filter="by-currency")])
         self.master.wait_log("by-currency")
 
@@ -140,7 +140,7 @@ class RegistrationTest(NodeTest):
         self.assertEqual(self.admin.getServerState("a"), IceGrid.ServerState.Active)
         self.assertEqual((self.ask("a.Hello"), self.ask("a.Other"), self.admin.getServerPid("a")), ("a", "a", pid))
 
-    def test_a_node_may_allow_other_endpoints(self) -> None:
+    def test_allow_endpoints_override_lets_a_second_registration_replace_the_first(self) -> None:
         self.start_grid(IceGrid__Node__AllowEndpointsOverride=1)
         other = self.register_elsewhere()
         self.assertEqual(self.locator().findAdapterById("a.Hello").ice_getEndpoints(), other.ice_getEndpoints())

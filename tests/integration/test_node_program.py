@@ -21,7 +21,7 @@ class ProgramTest(NodeTest):
         self.master = self.grid.add("Master").start()
         self.node = self.grid.add_node("node1")
 
-    def test_a_link_named_icegridnode_is_the_node(self) -> None:
+    def test_a_symbolic_link_named_icegridnode_runs_muster_as_a_node(self) -> None:
         link = self.grid.programs / "icegridnode"
         link.symlink_to(MUSTER)
         self.node.command = [str(link), "--nowarn"]
@@ -52,7 +52,7 @@ class ProgramTest(NodeTest):
         self.assertIn(str(self.node.data), second.log())
         self.assertEqual(self.grid.journal("a"), ["started"])
 
-    def test_deploy_and_servers_ready_wait_for_a_registry_that_starts_later(self) -> None:
+    def test_deploy_and_the_line_of_print_servers_ready_wait_for_a_registry_that_starts_later(self) -> None:
         file = self.grid.scratch / "app.xml"
         file.write_text(XML)
         self.master.stop()

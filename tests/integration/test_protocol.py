@@ -1,6 +1,7 @@
 """The protocol between replicas, tested with hand-made messages: those of older and newer peers, and malformed ones.
 
-docs/protocols/replication.md describes the messages. The handshake has no version; later versions only append fields.
+docs/protocols/replication.md describes the messages. The handshake is the same in all versions of the protocol, except
+that later versions may append fields.
 """
 
 import contextlib
@@ -38,7 +39,7 @@ MASTER, SLAVE = 0, 1
 
 
 def description(name, versions, role=SLAVE):
-    """The description of a replica that has never had a copy."""
+    """The description of a replica that has never had a copy of the database."""
     phase_searching = 4
     no_history = bytes(16) + bytes(1) + bytes(3)  # no database, no term; last, acknowledged and replicated are 0
     return (bytes(versions) + text(name) + uuid.uuid4().bytes + bytes([role, phase_searching]) + no_history +
@@ -125,7 +126,7 @@ class VersionTest(unittest.TestCase):
     def peer(self, name):
         return self.enterContext(Peer(self.master, name))
 
-    def test_a_newer_peer_with_a_common_version_gets_that_version(self):
+    def test_a_newer_peer_gets_a_session_in_the_protocol_version_that_both_speak(self):
         _, kind, answer = self.peer("newer").open((1, 9))
         self.assertEqual(kind, OPENED)
         answer.u64()  # the session

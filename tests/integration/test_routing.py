@@ -118,7 +118,7 @@ class LosslessTest(MemberTest):
         wait_connected(members)
         self.assert_hear(members, [publish(members[0]) for _ in range(100)])
 
-    def test_a_node_of_the_released_version_forwards_roles_and_is_not_a_routee(self) -> None:
+    def test_a_node_of_the_released_version_passes_on_the_roles_of_others_and_is_not_a_routee(self) -> None:
         [first] = self.start_members("A", PATIENT)
         released = self.cluster.add("old")
         released.program = os.environ["MUSTER_RELEASED"]

@@ -24,7 +24,7 @@ class ClusterTest(unittest.TestCase):
         self.cluster = self.enterContext(Cluster())
 
     def start(self, name, program, port=None):
-        """Starts a node with two actors. One is registered while it lives, the other with `--keep`."""
+        """Starts a node and registers two actors. With `--keep`, the second stays registered even if it stops."""
         node = self.cluster.add(name, port)
         node.program = program
         node.start()
@@ -55,7 +55,7 @@ class ClusterTest(unittest.TestCase):
             nodes[number] = self.start(old.name, MUSTER, old.port)
             self.check(nodes)
 
-    def test_a_killed_node_of_either_build_leaves_the_listings_of_both(self):
+    def test_a_killed_node_of_either_version_disappears_from_the_listings_of_both_versions(self):
         programs = {"old-1": RELEASED, "new-1": MUSTER, "old-2": RELEASED, "new-2": MUSTER}
         nodes = [self.start(name, program) for name, program in programs.items()]
         self.check(nodes)
@@ -132,7 +132,7 @@ class RegistryTest(unittest.TestCase):
                 session.openRegistryStdErr("old", 1)
         self.assertIn("version", raised.exception.reason)
 
-    def test_a_master_that_was_named_after_its_locator_keeps_that_name(self) -> None:
+    def test_an_upgraded_master_keeps_the_instance_name_of_its_default_locator(self) -> None:
         master = self.start("Master", RELEASED)
         master.stop()
         master.program = MUSTER
@@ -187,8 +187,8 @@ class InvalidApplicationsTest(unittest.TestCase):
         return replica
 
     def add_invalid(self, name: str) -> None:
-        """Adds three invalid applications. One has an undefined variable, one conflicts with a plain server, and one
-        conflicts with a dynamic object."""
+        """Adds three invalid applications. One has an undefined variable, one reuses the id of a server of another
+        application, and one reuses the identity of a dynamically registered object."""
         admin = self.grid.admin(self.master)
         admin.addApplication(templated(f"{name}-undefined", descriptors.server("${missing}")))
         admin.addApplication(templated(f"{name}-twin", descriptors.server(name)))
@@ -198,7 +198,7 @@ class InvalidApplicationsTest(unittest.TestCase):
         admin.addObjectWithType(self.grid.client().stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Dynamic")
 
     def update_ambiguously(self) -> int:
-        """Makes an update that the two versions merge differently. Returns the number of instances that remain."""
+        """Makes an update that the two versions apply differently. Returns how many server instances remain."""
         admin = self.grid.admin(self.master)
         admin.addApplication(templated("renamed", descriptors.server("${id}"), id="old"))
         admin.updateApplication(IceGrid.ApplicationUpdateDescriptor(
@@ -235,7 +235,7 @@ class InvalidApplicationsTest(unittest.TestCase):
         self.assertEqual(self.update_ambiguously(), 1)
         self.check_reported(self.slave, "logged")
         self.assertNotIn("does not apply", self.slave.log())
-        self.check_reported(self.run_as(self.grid.add("slave2"), MUSTER), "logged")  # by a snapshot
+        self.check_reported(self.run_as(self.grid.add("slave2"), MUSTER), "logged")  # a new slave gets a snapshot
         self.check_reported(self.run_as(self.master, MUSTER), "logged")
         self.remove_invalid("logged")
 

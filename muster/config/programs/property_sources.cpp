@@ -55,8 +55,8 @@ bool has_stray_quotes(std::string_view name, std::string_view value) {
 }
 
 bool has_reader(const property_map& properties, const std::string& name) {
-  // IceGridAdmin is listed because icegridadmin often shares the file, and because a node uses these properties to log
-  // in for --deploy.
+  // The prefix IceGridAdmin is accepted because icegridadmin often reads the same configuration file, and because a
+  // node uses these properties to log in for --deploy.
   constexpr auto readers = std::to_array<std::string_view>(
       {"Ice", "IceSSL", "IceMX", "IceGrid", "IceGridAdmin", "IceLocatorDiscovery", "Muster"});
   const std::string prefix = name.substr(0, name.find('.'));

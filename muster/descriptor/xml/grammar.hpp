@@ -5,11 +5,12 @@
 
 namespace muster::descriptor::xml {
 
-/// Checks that the element is known and allowed in this scope, and calls its rule.
+/// Checks that the element is known and allowed in this scope, and calls its function in `rules`.
 void read_element(element_reader& reader, const scope& inside);
 
-/// A rule adds one element, with its content, to the descriptors of the scope. A rule may assume that the element's
-/// placement condition in grammar.cpp holds. It gets a copy of the scope, which it extends for its children.
+/// A rule adds one element, with its content, to the descriptors of the scope. A rule may assume that the element is
+/// inside a parent that `element_kinds` in grammar.cpp allows for it. It gets a copy of the scope, which it extends for
+/// its children.
 namespace rules {
 
 // application_rules.cpp

@@ -10,11 +10,12 @@
 
 namespace muster::ice {
 
-/// Reads a file of a server, node or replica, chunk by chunk. It holds only a position, so it still works after a
-/// failed read or a restart of the file's owner. It accepts one `read` at a time.
+/// Reads a file of a server, node or replica, chunk by chunk. It keeps no file open, only an offset in the file. So it
+/// still works after a failed read, or after a restart of the node or replica that serves the file. It accepts one
+/// `read` at a time.
 class file_iterator final : public IceGrid::FileIterator, public std::enable_shared_from_this<file_iterator> {
  public:
-  /// `next` has the position of the first read.
+  /// `next` names the file and the place at which the first read begins.
   file_iterator(std::shared_ptr<session_host> host, registry::process_name owner, node_protocol::file_read next,
                 std::function<void()> on_destroy);
 

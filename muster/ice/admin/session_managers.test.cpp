@@ -1,4 +1,4 @@
-// The session managers as a Glacier2 router uses them, at endpoints of their own.
+// Calls the session managers as a Glacier2 router does. They listen at other endpoints than the registry's clients use.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -81,7 +81,7 @@ TEST_F(session_managers, are_registered_and_answer) {
   EXPECT_NE(manager<Glacier2::SSLSessionManagerPrx>("AdminSSLSessionManager"), nullptr);
 }
 
-TEST_F(session_managers, make_sessions_without_a_control_too) {
+TEST_F(session_managers, make_sessions_even_if_the_router_passes_no_session_control) {
   const auto session =
       Ice::checkedCast<IceGrid::AdminSessionPrx>(manager("AdminSessionManager")->create("joe", nullptr));
   ASSERT_NE(session, nullptr);

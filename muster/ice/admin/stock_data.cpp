@@ -57,8 +57,8 @@ void add_registrations(transfer::registry_data& out, const IceGrid::ObjectInfoSe
   }
 }
 
-/// The stock registry stores its locator and its other objects together with the users' objects. Its own objects are
-/// those in its reserved category.
+/// icegridregistry stores its own well-known objects, such as its locator, together with the users' objects. Its own
+/// are those whose identity has the instance name as category.
 void remove_own_objects(IceGrid::ObjectInfoSeq& objects) {
   std::set<std::string> instances;
   for (const auto& [proxy, type] : objects) {
@@ -144,7 +144,7 @@ result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& 
   } catch (const Ice::Exception&) {
     return fail(errc::corrupt, "this file of icegriddb is damaged or cut off: {}", to_text(std::current_exception()));
   } catch (const std::bad_alloc&) {
-    // Ice's check of a list's size can overflow.
+    // Ice checks a list's size against the remaining bytes, but a huge size overflows in that check and passes.
     return fail(errc::corrupt, "this file of icegriddb is damaged: one of its lists does not fit into memory");
   }
 }

@@ -16,7 +16,7 @@ namespace muster::ice {
           static_cast<std::size_t>(encapsulation.second - encapsulation.first)};
 }
 
-/// The same bytes in the form that the run time's calls take. They must live until the call has returned.
+/// Views `content` as the pair of pointers that Ice's functions take. The bytes must live until the call has returned.
 [[nodiscard]] inline std::pair<const Ice::Byte*, const Ice::Byte*> to_range(byte_view content) noexcept {
   const auto* begin = reinterpret_cast<const Ice::Byte*>(content.data());
   return {begin, begin + content.size()};

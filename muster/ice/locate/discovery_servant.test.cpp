@@ -13,7 +13,7 @@
 namespace muster::ice {
 namespace {
 
-/// Replaces the plug-in's own object, and records the answers.
+/// Stands in for the object at which the plug-in receives replies, and records the locators that it gets.
 class locator_recorder final : public byte_servant {
  public:
   locator_recorder() : byte_servant{object_types{"::IceLocatorDiscovery::LookupReply"}} {}
@@ -98,7 +98,7 @@ TEST_F(discovery, ignores_requests_for_another_instance) {
   EXPECT_TRUE(recorder_->locators().empty());
 }
 
-TEST_F(discovery, opens_no_connection_at_the_request_of_a_datagram) {
+TEST_F(discovery, ignores_a_request_that_wants_its_reply_over_tcp) {
   ask_for("T", "tcp -h 127.0.0.1", "stream");
   EXPECT_TRUE(replica_->log.wait_for("discovery_passed_over"));
   EXPECT_TRUE(recorder_->locators().empty());

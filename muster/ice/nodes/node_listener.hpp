@@ -13,8 +13,8 @@
 
 namespace muster::ice {
 
-/// A replica's end of the links that nodes open. It checks a node's certificate before it passes the node's `hello` to
-/// the replica. The listener must outlive the communicator.
+/// Accepts the connections (links) that grid nodes open to a replica. It checks a node's certificate before it passes
+/// the node's `hello` to the replica. The listener must outlive the communicator.
 class node_listener final : public registry::node_transport {
  public:
   /// Adds its servant to the internal adapter, and attaches itself to `nodes`.

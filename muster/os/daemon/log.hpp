@@ -12,9 +12,9 @@ class logger;
 
 namespace muster::os {
 
-/// The process's log. Each event is one line, `time=… level=… event=… key=value …`, with times in UTC and milliseconds.
-/// Syslog and the journal get time and level in their own formats. Standard error has colours only if it is a terminal
-/// and NO_COLOR is not set.
+/// The process's log. Each event is one line, `time=… level=… event=… key=value …`, with the time in UTC, to the
+/// millisecond. Syslog and the journal get time and level in their own formats. Standard error has colours only if it
+/// is a terminal and NO_COLOR is not set.
 ///
 /// Any thread may write; lines do not mix. A line that cannot be written, for example on a full disk, is lost without
 /// an error for the caller.

@@ -35,7 +35,7 @@ TEST_F(hosted_files, are_replaced_only_when_they_change) {
   EXPECT_NE(status_of(home / "config/config_a").st_ino, changed);
 }
 
-TEST_F(hosted_files, are_taken_over_with_all_their_data) {
+TEST_F(hosted_files, that_exist_before_the_node_starts_are_adopted_with_all_their_data) {
   const auto kept = {"revision", "data/deep/file", "data_old/file", "dbs/old/file"};
   for (const char* name : kept) put_file(home / name);
   put_file(home / "config/config_old");
@@ -79,7 +79,7 @@ TEST_F(hosted_files, cannot_have_names_that_escape_their_directory) {
   EXPECT_TRUE(is_empty(data / "servers"));
 }
 
-TEST_F(hosted_files, are_not_written_owned_or_erased_through_a_link) {
+TEST_F(hosted_files, are_not_written_chowned_or_erased_through_a_symbolic_link) {
   const auto outside = scratch.path() / "outside/config";
   put_file(outside);
   create_directories(home / "config");

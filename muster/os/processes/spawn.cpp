@@ -88,7 +88,7 @@ class child_setup {
            redirect(STDOUT_FILENO, request_.standard_output) && redirect(STDERR_FILENO, request_.standard_error);
   }
 
-  /// The pipe stays open until exec.
+  /// Leaves `report_fd_` open, the pipe for failures, which exec closes.
   void close_other_files() const {
     constexpr int first = STDERR_FILENO + 1;
     ::syscall(SYS_close_range, first, report_fd_ - 1, 0);
@@ -110,7 +110,7 @@ class child_setup {
   }
 
   static void reset_signals() {
-    // For the kernel, zeros are both the default action and the empty set.
+    // The kernel reads zeros as the default action in `rt_sigaction`, and as the empty signal set in `rt_sigprocmask`.
     static constexpr std::array<std::uint64_t, 8> zeros{};
     constexpr std::size_t set_bytes = NSIG / 8;
     for (int number = 1; number < NSIG; ++number) ::syscall(SYS_rt_sigaction, number, zeros.data(), nullptr, set_bytes);
@@ -125,7 +125,8 @@ class child_setup {
       ::execvpe(path.c_str(), arguments_.data(), variables_.data());
       const int failure = errno;
       if (failure != ENOENT && failure != ENOTDIR && failure != EACCES) return;
-      // A directory in PATH that the user cannot access says nothing about the program.
+      // EACCES may come from a directory in PATH that the user cannot enter. So in a search of PATH, an error is kept
+      // only if the file exists.
       if (request_.paths.size() == 1 || ::syscall(SYS_faccessat, AT_FDCWD, path.c_str(), F_OK) == 0) reason = failure;
     }
     errno = reason;

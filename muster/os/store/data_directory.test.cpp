@@ -67,7 +67,7 @@ TEST(data_directory, has_one_owner_and_names_it_to_others) {
   EXPECT_TRUE(data_directory::take(scratch.path())) << "a lock file that its owner left behind locks nothing";
 }
 
-TEST(data_directory, can_be_locked_without_space_for_its_owners_id) {
+TEST(data_directory, can_be_locked_even_if_the_owners_pid_cannot_be_written) {
   const scratch_directory scratch;
   ASSERT_TRUE(data_directory::take(scratch.path()));
   rlimit usual{};
@@ -104,7 +104,7 @@ TEST(data_directory, with_a_data_file_that_is_not_a_database_is_refused) {
             std::string::npos);
 }
 
-TEST(data_directory, of_a_later_version_is_refused_with_both_formats) {
+TEST(data_directory, of_a_later_version_is_refused_and_the_error_names_both_formats) {
   const scratch_directory scratch;
   {
     auto taken = data_directory::take(scratch.path());

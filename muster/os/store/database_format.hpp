@@ -13,11 +13,11 @@
 /// - `meta`, keyed by name:
 ///   - `format`: the text "muster registry" and the format's `version`
 ///   - `generation` (u64): the generation of the current rows
-///   - `state`: the replication core's record, which it writes with each commit; opaque here
-///   - `home`: the `file_identity` of the original file. A file with another identity is a copy.
-///   - `instance`: the instance name of the last start; may be missing
+///   - `state`: the `replication::durable_meta`, written with each commit; the store does not interpret it
+///   - `home`: the `file_identity` of the file that the replica last took as its own. Any other file is a copy.
+///   - `instance`: the IceGrid instance name with which the replica last started; may be missing
 /// - `log`, keyed by serial (MDB_INTEGERKEY): the recent changes.
-/// - `rows-<generation>-<table>`, keyed by u64 (MDB_INTEGERKEY): the state. A *replacement* of all rows, such as a
+/// - `rows-<generation>-<table>`, keyed by u64 (MDB_INTEGERKEY): the data. A *replacement* of all rows, such as a
 ///   snapshot from the master, is written as a new generation. So tables whose generation is not the one in `meta`
 ///   belong to a replacement that is being built or was never finished.
 ///
@@ -25,10 +25,10 @@
 /// little-endian.
 namespace muster::os::database_format {
 
-/// Increased when a version writes something that the previous one cannot read.
+/// Increased when a release of Muster writes something that the previous release cannot read.
 inline constexpr std::uint64_t version = 1;
 
-/// More tables than a database can have: `meta`, `log`, and the row tables of two generations.
+/// The limit on tables that LMDB is given. It leaves room for `meta`, `log`, and the row tables of two generations.
 inline constexpr unsigned tables_max = 600;
 
 inline constexpr const char* meta_table = "meta";
