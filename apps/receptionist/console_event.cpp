@@ -28,7 +28,8 @@ std::string shown(std::string_view text) {
 
 std::string shown(const json::value& value);
 
-/// Shows a ref as node and path; a ref in a listing also shows its message type. Shows a member as name and status.
+/// Shows an actor ref as node and path, followed by its message type if the ref is in a listing. Shows a cluster member
+/// as name and status.
 std::string shown(const json::object& object) {
   if (const auto* path = object.if_contains("path")) {
     const auto* node = object.if_contains("node");

@@ -45,7 +45,8 @@ template <typename M>
 using acceptor = tell_outcome (*)(endpoint&, M&&, on_refusal);
 using erased_acceptor = void (*)();
 
-/// The target of a ref: a local actor's cell, a pending question, or a remote actor. All functions are thread-safe.
+/// The target of a ref: a local actor (`cell`), an ask that waits for its reply (`question`), or a remote actor. All
+/// functions are thread-safe.
 class endpoint {
  public:
   endpoint(const endpoint&) = delete;
@@ -86,8 +87,8 @@ class endpoint {
   virtual void handle_sent_away() {}
   /// Another node has dropped a ref to this endpoint without sending a message to it.
   virtual void handle_unanswered() {}
-  /// Fails a pending ask with an error that its reply type cannot express. Returns false if this endpoint is not the
-  /// `reply_to` of an ask.
+  /// Fails a pending ask with this error. A responder calls it when the ask's reply type cannot express the error.
+  /// Returns false if this endpoint is not the `reply_to` of an ask.
   virtual bool handle_refusal(const error&) { return false; }
 
   /// Runs when the last `endpoint_ptr` is released.

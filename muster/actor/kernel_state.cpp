@@ -169,7 +169,7 @@ kernel_state::step kernel_state::advance(directory& locked) {
     locked.current_phase = phase::stopped;
     return {.stop = {}, .is_finished = true};
   }
-  // Newest first, because it may depend on older system actors.
+  // Stop the newest system actor first, because it may depend on older ones.
   const auto& [number, newest] = *locked.system.rbegin();
   if (std::exchange(locked.awaited, number) == number) return {};
   return {.stop = {endpoint_ptr{newest}}, .when = locked.stop_mode};
@@ -279,7 +279,8 @@ void kernel_state::finish() {
   }
   set_route(nullptr);
   letters_.close();
-  // The caller owns the log, so the system counts as stopped only after the last write.
+  // The program owns the log and may destroy it once the system has stopped. So the system counts as stopped only after
+  // the last write to the log.
   log_->close([self = shared_from_this()] {
     self->stopped_.store(true, std::memory_order_release);
     self->executor_.notify();

@@ -6,7 +6,7 @@ namespace muster::actor_kernel {
 namespace {
 
 constexpr std::size_t waiting_max = 4096;
-/// The most events that one turn writes before it yields.
+/// The most events that one call of `run` writes before it lets the executor run other work.
 constexpr int events_in_a_turn = 64;
 
 }  // namespace

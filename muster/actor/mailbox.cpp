@@ -14,7 +14,8 @@ envelope* mailbox::oldest_first(envelope* newest) noexcept {
 }
 
 envelope* mailbox::take() noexcept {
-  // A plain exchange could overwrite the closed mark, which `cell::give_up` may set during a turn.
+  // A plain exchange could overwrite the closed mark, which `cell::give_up` may set while the actor is handling its
+  // messages.
   envelope* top = top_.load(std::memory_order_acquire);
   do {
     if (top == nullptr || top == closed_mark()) return nullptr;

@@ -171,7 +171,7 @@ TEST(encoded_proxy, merges_large_groups_with_duplicates) {
   EXPECT_EQ(merged.view().endpoint_count, 200U);
 }
 
-TEST(encoded_proxy, is_given_another_identity) {
+TEST(encoded_proxy, can_be_copied_with_another_identity) {
   const auto renamed = proxy_of(everything_hex).with_identity({"dummy", ""});
   EXPECT_EQ(renamed.view().identity, (identity_view{"dummy", ""}));
   EXPECT_EQ(renamed.view().facet, "facet");

@@ -57,7 +57,7 @@ struct watching {
   std::uint64_t round{0};
   friend bool operator==(const watching&, const watching&) = default;
 };
-/// The watching node has reached the limit of watches.
+/// The node that asked already watches as many actors of the answering node as it may (`watches_per_node_max`).
 struct watch_refused {
   actor_key target;
   std::uint64_t round{0};
@@ -96,7 +96,7 @@ using actor_message = std::variant<tell, undelivered, watch, watching, watch_ref
                                    ended_heard, stop_request>;
 
 /// The payload of a frame about actors. `to` is the incarnation of the receiving node. `sequence` starts at 1 for each
-/// pair of a sending and a receiving incarnation.
+/// pair of incarnations of the sending and the receiving node.
 struct actor_envelope {
   std::uint64_t to{0};
   std::uint64_t sequence{0};

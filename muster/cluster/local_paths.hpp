@@ -14,18 +14,19 @@
 
 namespace muster::cluster {
 
-/// Looks up the actor at a local path. Also keeps the remote watches that depend on this lookup: watches with
-/// `any_incarnation`, and watches of a `path_answer`. The limit on watches also limits this object's size. Use it only
-/// on the node's turn. Internal to this folder.
+/// Looks up the actor at a local path. Also keeps two kinds of watches by other nodes: a watch of whichever actor is at
+/// a path (`any_incarnation`), and a watch that ends when a `path_answer` is outdated (path_messages.hpp). The limit on
+/// watches also limits this object's size. Only the node's own actor may use it. Internal to this folder.
 class local_paths {
  public:
-  /// `recheck` is called on any thread. It must make the node call `take_ended` for that path.
+  /// `recheck` is called, on any thread, when a watch of a path may have ended. It must make the node call `take_ended`
+  /// for that path.
   local_paths(std::shared_ptr<actor_kernel::kernel_state> kernel, std::function<void(const std::string& path)> recheck)
       : kernel_{std::move(kernel)}, recheck_{std::move(recheck)} {}
 
-  /// The incarnation for a `path_answer`.
+  /// The incarnation of the actor at this path, or `vacant` if there is none. It is sent in a `path_answer`.
   [[nodiscard]] actor_incarnation answer(const std::string& path) const;
-  /// From now on, every answer is `vacant`.
+  /// This node is leaving the cluster. From now on, `answer` returns `vacant` for every path.
   void handle_leaving();
 
   [[nodiscard]] static bool is_about_path(const actor_key& target);

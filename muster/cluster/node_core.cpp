@@ -41,8 +41,8 @@ result<void> node_core::begin(instant now) {
       !joined) {
     return joined;
   }
-  // Gossip must not refuse an incarnation for longer than membership does. Otherwise two nodes could be members and
-  // still refuse each other's gossip.
+  // Gossip must not refuse a removed incarnation for longer than membership does. Otherwise two nodes could be members
+  // and still refuse each other's gossip.
   if (options_.gossip.forgotten_horizon > options_.membership.removed_horizon) {
     options_.gossip.forgotten_horizon =
         std::max(options_.membership.removed_horizon - 2 * options_.gossip.gossip_interval,
@@ -189,7 +189,8 @@ void node_core::handle_drain(instant now) {
     out_.is_quiet = out_.is_quiet || phase_ == phase::ended || is_quiet_reported_;
     return;
   }
-  // If peers cannot find this node through listings or path routers, it only waits for its own last messages to arrive.
+  // Before it leaves, this node waits for messages that peers may still send to its actors. If peers cannot find any of
+  // these actors through listings or path routers, it waits only for its own last messages to arrive.
   const bool has_registrations = !peers_.empty() && gossip_->remove_oldest(0) > 0;
   const bool can_be_found = has_registrations || actors_.is_watched_below(answer_prefix);
   drain_.emplace(options_.drain_quiet, options_.drain_timeout, now, can_be_found ? now : last_sent_);

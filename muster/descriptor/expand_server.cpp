@@ -161,7 +161,8 @@ class server_expansion {
   descriptor_scope& scope_;
   const IceGrid::ServerDescriptor& given_;
   std::int32_t ice_version_{0};
-  // The instance's properties by service name. An entry is removed when its service is expanded.
+  // The properties that the server instance sets for its services, by service name. An entry is removed when its
+  // service is expanded.
   std::map<std::string, IceGrid::PropertyDescriptorSeq> service_properties_;
   expanded_server out_;
 };

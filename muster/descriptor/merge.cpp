@@ -21,7 +21,8 @@ void merge_node(IceGrid::NodeDescriptor& node, const IceGrid::NodeUpdateDescript
   update_dictionary(node.propertySets, update.propertySets, update.removePropertySets);
 }
 
-/// Refuses to remove entries from a node that the application does not have, because the node's name is probably wrong.
+/// Checks the update of a node that is not in the application. An update that removes anything from such a node is
+/// refused, because the node's name is probably wrong.
 result<void> check_removals(std::string_view application, const IceGrid::NodeUpdateDescriptor& update) {
   const char* entries = !update.removeServers.empty()        ? "servers"
                         : !update.removeVariables.empty()    ? "variables"

@@ -1,4 +1,5 @@
-// Comparisons find lost changes and send them again.
+// Nodes periodically compare their registrations, and so find lost changes and send them again. An *origin* is a node
+// incarnation together with the registrations that it has made.
 
 #include <gtest/gtest.h>
 
@@ -13,7 +14,8 @@ using std::chrono::seconds;
 
 class repair : public ::testing::Test {
  protected:
-  /// Registers locally and drops the push. Peers learn it at the next comparison.
+  /// Adds registrations on the node `name`, and drops the messages that announce them. Peers learn them at the next
+  /// comparison.
   void add_silently(const std::string& name, int from, int to) {
     for (int i = from; i < to; ++i) {
       ASSERT_TRUE(net_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
@@ -116,7 +118,7 @@ TEST_F(repair, reordered_changes_are_applied_in_order) {
   EXPECT_FALSE(net_.inconsistent);
 }
 
-TEST_F(repair, a_gap_longer_than_the_log_transfers_the_whole_origin) {
+TEST_F(repair, a_gap_longer_than_the_log_is_filled_by_sending_all_registrations_of_the_origin) {
   net_.settings.log_operations_max = 10;
   net_.start_all(2);
   add_silently("A", 0, 50);
@@ -193,7 +195,7 @@ TEST_F(in_chunks, an_origin_that_changes_during_the_transfer_appears_consistentl
   net_.join_all();
   for (int i = 0; i < 40; ++i) {
     net_.run(std::chrono::microseconds{500});
-    // Replace one registration, so that each turn ends with 3000.
+    // Replace one registration, so that every update leaves A with 3000.
     ASSERT_TRUE(net_.gossip("A").remove(fmt::format("key-{}", i), some_entry("/user/a")));
     ASSERT_TRUE(net_.gossip("A").add(fmt::format("late-{}", i), some_entry("/user/a")));
     net_.pump(net_.at("A"));
@@ -287,7 +289,7 @@ TEST_F(in_chunks, a_receiver_ahead_of_the_old_snapshot_gets_a_new_one) {
   EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{30}));
 }
 
-TEST_F(in_chunks, chunks_that_do_not_match_their_mark_are_dropped_and_fetched_again) {
+TEST_F(in_chunks, chunks_with_a_wrong_count_or_checksum_are_dropped_and_fetched_again) {
   net_.start("A");
   add_silently("A", 0, 300);
   net_.start("B");
@@ -408,7 +410,8 @@ TEST_F(repair, a_digest_is_answered_with_missing_updates_and_a_request_for_newer
   net_.inject("A", net_.at("B").id, digest{place{0}, last, {{net_.at("B").id, version{1}, false}}});
   EXPECT_EQ(answers, (std::vector{std::pair{true, net_.at("A").id}, std::pair{false, net_.at("B").id}}));
   answers.clear();
-  // An origin is not sent if the digest lists it as forgotten or does not cover its place.
+  // A does not send an origin's registrations if the digest lists that origin as forgotten, or if the hash of the
+  // origin's name (its `place`) is outside the digest's range.
   net_.inject("A", net_.at("B").id, digest{place{0}, last, {{net_.at("A").id, version{}, true}}});
   net_.inject("A", net_.at("B").id, digest{place{0}, place{0}, {}});
   EXPECT_TRUE(answers.empty());

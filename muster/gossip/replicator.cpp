@@ -17,7 +17,7 @@ replicator::state::state(const options& options, origin_id self, prng& random, i
       frozen_{options_},
       assemblies_{options_} {
   table_.open(self_);
-  // A random offset keeps nodes that start together from comparing at the same time.
+  // A random offset keeps nodes that start together from comparing their registrations with peers at the same time.
   next_comparison_ =
       now +
       duration{static_cast<duration::rep>(random_.below(static_cast<std::uint64_t>(options_.gossip_interval.count())))};
@@ -73,7 +73,8 @@ result<void> replicator::state::reincarnate(incarnation next) {
   self_.life = next;
   own_news_.clear();
   forgotten_self_.reset();
-  // Otherwise a node that removed all others during a long split would force each of them to rejoin too.
+  // Stop refusing the incarnations that this node has removed. During a long split it may have removed all other nodes,
+  // and refusing them would force each of them to rejoin too.
   members_.clear_forgotten();
   refused_members_.clear();
   origin_record& own = table_.open(self_);
@@ -159,8 +160,9 @@ void replicator::state::drop_member(const origin_id& origin) {
 void replicator::state::handle_message(const origin_id& from, const message& content, instant now) {
   ++counters_.messages_received;
   if (!members_.contains(from)) {
-    // Accept `forgotten` even from a non-member, because two nodes may have forgotten each other. Answering it with
-    // another `forgotten` would loop, and ignoring it would keep the nodes apart.
+    // A `forgotten` message says that its sender has removed this node's incarnation. Accept it even from a non-member,
+    // because two nodes may have removed each other. Answering it with another `forgotten` would loop, and ignoring it
+    // would keep the nodes apart.
     if (const auto* const refused = std::get_if<forgotten>(&content)) {
       handle(from, *refused, now);
       return;
@@ -211,7 +213,8 @@ instant replicator::state::next_deadline() const { return std::min(next_comparis
 ready replicator::state::poll_ready() {
   ready out;
   out.changes = table_.changes().take();
-  // Send updates before greetings, so that a greeting triggers no needless request.
+  // Send updates before greetings. A greeting states this node's version, so a peer that got it first would request the
+  // updates that are already on their way.
   push_own(out);
   relay(out);
   std::ranges::move(std::exchange(sent_, {}), std::back_inserter(out.messages));

@@ -82,7 +82,7 @@ TEST(failure, a_broken_connection_to_a_living_process_changes_nothing) {
   EXPECT_EQ(net.at("n00").participant->status().counters.suspicions, 0U);
 }
 
-TEST(failure, a_refusal_seen_by_only_one_process_does_not_make_a_member_unreachable) {
+TEST(failure, a_connection_refused_to_only_one_process_does_not_make_a_member_unreachable) {
   formed_cluster net{5};
   net.at("n00").participant->handle_connection_refused(network::address_of("n01"), net.now());
   net.pump(net.at("n00"));
@@ -207,7 +207,7 @@ TEST(failure, a_process_with_another_name_immediately_replaces_a_dead_one_at_its
   EXPECT_EQ(net.count("n00", event_kind::removed, "n01"), 1U);
 }
 
-TEST(failure, a_clock_set_back_before_a_restart_costs_one_more_attempt) {
+TEST(failure, a_clock_set_back_before_a_restart_costs_one_more_attempt_to_join) {
   formed_cluster net{3};
   net.crash("n01", true);
   options settings = network::defaults("n01", {"n00"});
@@ -217,8 +217,9 @@ TEST(failure, a_clock_set_back_before_a_restart_costs_one_more_attempt) {
   EXPECT_EQ(net.at("n01").rejoins, 1U);
 }
 
-// The notice must name the holder of the address. If it named the process's own earlier incarnation, the process would
-// rejoin in a loop.
+// The process is sent a `removed_notice`, which names the incarnation that it must exceed to rejoin. That must be the
+// incarnation of the dead process at its address. If the notice named the process's own earlier incarnation, the
+// process would rejoin in a loop.
 TEST(failure, a_process_rejoins_only_once_at_the_address_of_a_dead_one_whose_clock_was_ahead) {
   network net;
   net.start("n00", {"n00"});
@@ -381,7 +382,7 @@ TEST(pause, longer_than_the_removal_timeout_makes_the_process_rejoin) {
   EXPECT_EQ(net.at("n00").rejoins + net.at("n02").rejoins + net.at("n03").rejoins, 0U);
 }
 
-TEST(pause, longer_than_the_horizon_ends_the_incarnation_without_a_notice) {
+TEST(pause, longer_than_removed_members_are_remembered_makes_the_process_rejoin_without_being_told) {
   formed_cluster net{3};
   net.pause("n01");
   net.run(std::chrono::hours{3});
@@ -438,7 +439,7 @@ TEST(loss, of_a_fifth_of_all_messages_with_long_delays_does_not_let_members_flap
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{5}));
 }
 
-TEST(slow, a_process_that_receives_nothing_raises_its_own_awareness_score) {
+TEST(slow, a_process_that_receives_nothing_suspects_that_it_is_slow_itself) {
   formed_cluster net{8};
   for (const auto& other : net.all) {
     if (other != "n03") net.cut_one_way(other, "n03");

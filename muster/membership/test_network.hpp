@@ -34,7 +34,7 @@ class network {
   struct process {
     std::string name;  ///< the name in its options, or the alias passed to `start`
     options settings;
-    // Per run:
+    // For each run of the process, from its start to its end:
     std::unique_ptr<prng> random;
     std::unique_ptr<membership::participant> participant;
     std::uint64_t life{0};  ///< counts the runs; events for an earlier run are dropped
@@ -57,7 +57,7 @@ class network {
     bool left{false};
     // With keep_majority:
     bool serves{true};
-    bool just_resumed{false};  ///< resumed, but has not had a turn yet
+    bool just_resumed{false};  ///< resumed, but its participant has not been polled yet
     std::set<std::pair<std::string, incarnation>> silenced;
   };
 
@@ -195,7 +195,8 @@ class network {
     }
   }
   void heal() { cuts_.clear(); }
-  /// From now on this address leads every process to itself, as 172.17.0.1 does on hosts with containers.
+  /// From now on, a message to this address returns to its sender. That happens with 172.17.0.1, which every host with
+  /// containers has as its own address.
   void loop_back(const std::string& address) { looped_back_.insert(address); }
   [[nodiscard]] bool is_cut(const std::string& from, const std::string& to) const { return cuts_.contains({from, to}); }
 
@@ -398,7 +399,8 @@ class network {
     }
   }
 
-  /// No serving member may be silenced by another serving member.
+  /// A member *serves* while it may do work that only one side of a split may do. No serving member may have reported
+  /// that another one has stopped serving (`ready::silenced`) while that one still serves.
   void check_serving() {
     const auto may_act = [](const process& process) {
       return process.participant && !process.paused && !process.just_resumed && process.serves;
@@ -471,7 +473,7 @@ class network {
   void check(process& process, const event& happened) {
     const auto key = std::pair{happened.member->name, happened.member->incarnation};
     const auto before = process.history.find(key);
-    // After a split longer than the horizon, a removed member may reappear.
+    // After a split longer than `removed_horizon`, a removed member may reappear.
     const bool begins =
         before == process.history.end() ||
         (is_last(before->second.last) && now_ - before->second.when >= process.settings.removed_horizon);
@@ -495,7 +497,7 @@ class network {
 
   static bool is_last(event_kind kind) { return kind == event_kind::left || kind == event_kind::removed; }
 
-  /// The list must match the events, and names and addresses must be unique.
+  /// The process's member list must match the events that it has reported, and names and addresses must be unique.
   void check_members(process& process) {
     std::set<std::string> addresses;
     std::map<std::pair<std::string, incarnation>, bool> listed;

@@ -50,7 +50,7 @@ TEST(update_between, turns_any_version_into_any_other) {
   }
 }
 
-TEST(update_between, leaves_out_equal_entries) {
+TEST(update_between, leaves_out_what_is_equal_in_both_versions) {
   IceGrid::ApplicationUpdateDescriptor empty;
   empty.name = "app";
   EXPECT_EQ(descriptor::encode(update_between(sample::rich_application("app"), sample::rich_application("app"))),

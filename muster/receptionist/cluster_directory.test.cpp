@@ -59,7 +59,7 @@ TEST_P(receptionists_of, list_an_actor_registered_while_alive_until_it_stops) {
   EXPECT_TRUE(r.c.run_until([&] { return r.everywhere(0); }, r.hop()));
 }
 
-TEST_P(receptionists_of, send_one_listing_for_all_registrations_of_a_turn) {
+TEST_P(receptionists_of, send_one_listing_for_registrations_that_are_made_together) {
   receptionists r;
   r.start_all(GetParam());
   (void)r.told("B");
@@ -263,8 +263,8 @@ TEST(a_node_that_comes_back_under_a_new_incarnation, changes_nothing_for_its_own
 
 // --- histories ---
 
-/// Registers and deregisters on all nodes, while the network loses, duplicates and reorders frames and nodes pause. No
-/// subscriber may see a removed entry return, and all must converge.
+/// Registers and deregisters on all nodes, while the network loses, duplicates and reorders frames. No subscriber may
+/// see a removed entry return, and in the end all subscribers must see the same entries.
 TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     receptionists r{seed};
@@ -413,7 +413,7 @@ TEST(a_system_that_shuts_down_without_leaving_first, has_its_registrations_remov
 
 // --- the gossip interval ---
 
-TEST(the_gossip_interval, of_the_receptionist_is_the_one_of_the_node) {
+TEST(the_gossip_interval, that_is_given_to_the_receptionist_is_used_by_its_node) {
   receptionists r;
   r.start("A", {}, options{}.gossip_interval(milliseconds{100}));
   r.start("B", {"A"}, options{}.configuration({{"cluster.receptionist.gossip-interval", "100ms"}}));
@@ -431,7 +431,7 @@ TEST(the_gossip_interval, of_the_receptionist_is_the_one_of_the_node) {
   EXPECT_NEAR(static_cast<double>(comparisons("C") - c), 10, 2);
 }
 
-TEST(the_gossip_interval, that_contradicts_the_node_is_refused) {
+TEST(the_gossip_interval, that_differs_from_the_one_given_to_the_node_is_refused) {
   test_cluster c;
   c.settings.gossip.gossip_interval = milliseconds{250};
   c.start("A");

@@ -65,7 +65,7 @@ struct listing {
   listing() noexcept = default;
   listing(const any_key& of, const receptionist::roster_ptr& rows)
       : key{of}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
-    // Log type mismatches even if the listing is never read.
+    // Actors that are registered with a type other than T are left out. Log that even if the listing is never read.
     if (rows && (rows->is_mixed() || rows->front().type.view() != message_name<T>)) {
       receptionist::typed_rows<T>::note_left_out(*rows);
     }

@@ -42,8 +42,9 @@ enum class refusal : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(refusal why) noexcept;
 
-/// The registration failed. If `reply_to` does not accept this type, an `ask` fails with an error instead. If
-/// `reply_to` is an actor, this answer becomes a dead letter.
+/// The registration failed. If the request's `reply_to` does not accept this type, there are two cases. If it belongs
+/// to an `ask`, the `ask` fails with an error. If it is an actor, this answer becomes a dead letter and an error is
+/// logged.
 struct register_refused {
   any_key key;
   any_ref ref;

@@ -17,7 +17,7 @@ constexpr std::string_view receptionist_path = "/system/cluster/receptionist";
 constexpr std::string_view name = "cluster/receptionist";
 
 /// The receptionists of this process, so that a second `start` returns the running receptionist. An expired entry
-/// belongs to a destroyed system, whose address may have been reused.
+/// belongs to a destroyed system, whose memory address may have been reused.
 using running_map = std::map<const actor_kernel::kernel_state*, std::weak_ptr<shared_state>>;
 
 actor_kernel::guarded<running_map>& running_receptionists() {
@@ -45,7 +45,7 @@ result<handle> start_new(actor_system& system, std::shared_ptr<directory> regist
   state->settings = requested;
   state->is_local = registrations == nullptr;
   if (state->is_local) {
-    // Apply a cluster's checks to the interval, even without a cluster.
+    // Even without a cluster, validate the gossip interval as a cluster would.
     gossip::options bounds;
     bounds.gossip_interval = requested.gossip_interval;
     bounds.forgotten_horizon = std::max(bounds.forgotten_horizon, 10 * requested.gossip_interval);

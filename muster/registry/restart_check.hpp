@@ -8,8 +8,8 @@
 
 namespace muster::registry {
 
-/// Whether a sync or update of this application leaves all its servers running. `conflict` names the servers that it
-/// would stop. Other errors are those of `catalog::apply`.
+/// Checks that `change`, a sync or update of this application, stops none of its servers. Otherwise it fails with
+/// `conflict`, and the message names those servers. Other errors are those of `catalog::apply`.
 ///
 /// As in Ice 3.7, a change that needs a restart is refused even for an inactive server, and a server may be removed
 /// only if its node reports it as stopped.

@@ -85,8 +85,9 @@ void shipping::handle_snapshot_received(peer_id from, const snapshot_received& r
 
 void shipping::start_snapshot(slave_session& slave, instant now) {
   std::vector<log_entry> recent;
-  // The log always reaches back to the acknowledged serial (journal::begin_changes). The copy needs all changes after
-  // it, without a size limit. The queue of proposals limits their number, and the log shares their bytes.
+  // The snapshot is sent with all changes after the acknowledged serial. The log always has them (see
+  // `journal::begin_changes`). No size limit is needed here: the queue of proposals limits their number, and their
+  // bytes are shared with the log, not copied.
   shared_.journal.log().copy_after(shared_.position().acknowledged, std::numeric_limits<std::size_t>::max(), recent);
   slave.snapshot = std::make_unique<snapshot_sender>(shared_.machine.capture(), shared_.position(), std::move(recent),
                                                      shared_.options);
@@ -168,7 +169,8 @@ void shipping::forget_delivered_commits() {
 
 void shipping::handle_overdue(slave_session& slave, instant now) {
   if (slave.stage == session_stage::joining) {
-    // This slave has delayed callers and must not do so again soon. It becomes active once it holds every change.
+    // Callers have waited for this slave in vain, and must not wait for it again soon. Until `join_from`, it becomes
+    // active only if it holds every change.
     slave.stage = session_stage::reading;
     slave.join_from = now + shared_.options.join_retry_delay;
     return;
@@ -240,9 +242,9 @@ void shipping::send_append(slave_session& slave, std::vector<log_entry> entries,
 }
 
 bool shipping::may_be_active(const slave_session& slave, instant now) const {
-  // A slave that recently failed to keep up must hold every change, even those that still wait for other slaves.
-  // Otherwise these changes would immediately wait for it too. A few such slaves could then take turns and make callers
-  // wait forever.
+  // Normally a slave needs only the changes whose callers have been answered. A slave that recently failed to keep up
+  // must also hold the changes whose callers still wait for other slaves. Otherwise these callers would immediately
+  // wait for this slave too. A few such slaves could then take turns and make callers wait forever.
   const serial answered = shared_.journal.acknowledged_soon();
   return slave.matched >= (now < slave.join_from ? std::max(answered, shared_.position().last) : answered);
 }
@@ -266,7 +268,7 @@ void shipping::refresh_roster(instant now) {
   serving.insert(serving.begin(), {shared_.options.name, shared_.options.endpoints});
   shared_.set_replicas(true, std::move(serving));
   for (auto& [id, slave] : sessions_) {
-    // A slave with a message in flight gets the roster with the next message.
+    // A slave with a message in flight gets the new list of replicas with the next message.
     if (slave.reads_log() && !slave.sent_through && slave.roster_known < shared_.roster.version) {
       send_append(slave, {}, now);
     }

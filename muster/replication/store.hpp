@@ -28,7 +28,7 @@ struct log_entry {
   friend bool operator==(const log_entry&, const log_entry&) = default;
 };
 
-/// One step of the store.
+/// One atomic write to the store, called a step.
 ///
 /// The store holds a *present copy* (rows, log, meta). While a snapshot arrives, it also holds a *replacement* (only
 /// rows). After a crash at any instant, the present copy is as it was before or after a whole step, and an unfinished
@@ -66,8 +66,8 @@ class load_visitor {
   [[nodiscard]] virtual result<void> log(serial number, byte_view change) = 0;
 };
 
-/// Port: the durable storage of a replica. Implemented by `os::lmdb_store`, the simulated disk and the tests. Called on
-/// the strand.
+/// The interface to the durable storage of a replica. Implemented by `os::lmdb_store`, the simulated disk and the
+/// tests. Called on the replica's strand.
 class store {
  public:
   virtual ~store() = default;

@@ -51,7 +51,8 @@ std::map<std::string, row> documented() {
   return out;
 }
 
-/// The names that the error for an unknown property lists.
+/// The error for an unknown property lists the known names after the text `before`. Returns these names, each with
+/// `prefix` in front.
 std::set<std::string> names_in_error(const std::string& error_text, std::string_view before,
                                      const std::string& prefix) {
   std::set<std::string> out;

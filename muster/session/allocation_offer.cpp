@@ -1,4 +1,5 @@
-// The part of `allocation_table` that handles a new offer (offer.hpp).
+// The part of `allocation_table` that handles a new `offer`: the list of servers and objects that sessions can
+// allocate.
 
 #include <algorithm>
 

@@ -17,7 +17,7 @@ namespace muster::sim::peers {
 /// reordered. Broken and refused connections are reported late or never.
 class frames {
  public:
-  /// Receives the input of running processes.
+  /// Receives the frames and connection events that arrive at running processes.
   class receiver {
    public:
     virtual ~receiver() = default;
@@ -29,7 +29,7 @@ class frames {
   struct options {
     std::size_t nodes{0};
     /// If true, a channel behaves like TCP: frames keep their order and are lost with the connection. Otherwise frames
-    /// are independent, and may reach the next process on the same machine.
+    /// are independent, and a frame sent before its receiver restarted may reach the new process.
     bool keeps_order{false};
     std::uint32_t ends_noticed_percent{100};  ///< how often a broken or refused connection is reported
   };

@@ -25,7 +25,7 @@ replication::commit replacement_of(std::uint64_t key, bool begins) {
   return step;
 }
 
-TEST(disk, a_settled_step_survives_the_loss_of_power) {
+TEST(disk, a_commit_that_was_made_durable_survives_the_loss_of_power) {
   disk storage;
   prng random{1};
   ASSERT_TRUE(storage.commit(step_of(1, 7)));
@@ -36,7 +36,7 @@ TEST(disk, a_settled_step_survives_the_loss_of_power) {
   EXPECT_EQ(storage.durable().log.size(), 1U);
 }
 
-TEST(disk, an_unsettled_step_survives_completely_or_not_at_all) {
+TEST(disk, a_commit_that_is_not_yet_durable_survives_the_loss_of_power_completely_or_not_at_all) {
   std::set<bool> seen;
   for (std::uint64_t seed = 0; seed < 40; ++seed) {
     disk storage;
@@ -84,7 +84,7 @@ TEST(disk, a_replacement_has_no_effect_until_it_is_swapped_in) {
   EXPECT_EQ(storage.broken_contract(), "");
 }
 
-TEST(disk, a_gap_in_the_log_breaks_the_contract) {
+TEST(disk, a_commit_that_leaves_a_gap_in_the_log_is_reported_as_misuse_of_the_store) {
   disk storage;
   ASSERT_TRUE(storage.commit(step_of(1, 7)));
   storage.settle();

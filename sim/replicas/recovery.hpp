@@ -7,9 +7,10 @@
 
 namespace muster::sim::replicas {
 
-/// The liveness phase. All faults end. The operator chooses one master, restarts the replicas that run in another role,
-/// and waits. A slave that is rightly refused, because it has another history, becomes a copy of the master. It is a
-/// violation if a slave is refused without a reason, or is not active in time.
+/// The last phase of a simulated run, which checks liveness. All faults end. A simulated operator chooses one replica
+/// as the master and the others as slaves, restarts those that run in the wrong role, and waits. If the master rightly
+/// refuses a slave, because their histories of changes differ, the slave restarts with a copy of the master's database.
+/// It is a violation if a slave is refused without a reason, or is not active in time.
 class recovery {
  public:
   explicit recovery(cluster& on) : cluster_{on} {}
@@ -25,11 +26,11 @@ class recovery {
   /// Runs events until `holds` returns true, for at most `bound`. Calls `holds` every 20 ms.
   template <typename Condition>
   bool wait_until(Condition holds, duration bound);
-  /// Whether this replica's roster has all replicas, the master first, with their present endpoints.
+  /// Whether this replica's list of replicas has all of them, the master first, with their present endpoints.
   [[nodiscard]] bool knows_all(node_index index);
   [[nodiscard]] bool converged();
-  /// Follows the advice in the refusals: a slave with another history becomes a copy, and the master starts with
-  /// --force.
+  /// Does what the replicas' error messages advise. A rightly refused slave restarts with a copy of the master's
+  /// database. A master that has stepped down restarts with --force.
   void follow_refusal_advice();
   void check_change_goes_through();
   [[nodiscard]] std::string describe_all();

@@ -95,7 +95,7 @@ class AdminObjectTest(FacetTest):
         self.assertEqual([member.stop() for member in (self.node, self.slave, self.master)], [0, 0, 0])
         self.assertEqual(self.master.log().count("event=serving"), 1)
 
-    def test_logs_and_files_pass_a_router_with_filters(self) -> None:
+    def test_logs_and_files_can_be_read_through_a_router_with_filters(self) -> None:
         with Router(self.grid, "AdminSessionManager") as router, \
                 communicator(Ice__Default__Router=router.proxy) as client:
             entrance = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())

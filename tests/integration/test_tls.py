@@ -123,7 +123,7 @@ class TlsTest(unittest.TestCase):
         self.assertEqual((done.returncode, done.stderr), (1, ""), done.stdout)
         self.assertIn("no answer", done.stdout)
 
-    def test_a_tail_that_was_lost_is_applied_again(self):
+    def test_changes_lost_when_a_slave_was_promoted_can_be_applied_again_over_tls(self):
         self.start_both()
         self.slave.stop()
         wait_active_slaves(self.master, 0)
@@ -188,7 +188,7 @@ class TlsTest(unittest.TestCase):
         self.slave.start(wait=False, **self.authority.issue("slave1"))
         self.slave.wait_log("impostor")
         self.master.wait_log("question_refused")
-        # The slave serves its own copy. That may happen before or after the refusal.
+        # The slave serves its own copy of the database. It may begin to do so before or after it refuses the master.
         wait_until(self.slave.answers, "the slave answers")
         with self.client(self.alice, self.slave) as client:
             self.assertTrue(locator_of(client).findObjectById(Ice.stringToIdentity("kept")))
@@ -253,7 +253,7 @@ class MixedTest(unittest.TestCase):
             setattr(forger, name, port)
         return forger
 
-    def test_a_false_master_at_the_client_port_gives_no_secure_slave_a_copy(self):
+    def test_a_slave_with_tls_takes_no_copy_from_a_false_master_at_the_client_port(self):
         slave = self.grid.add("slave1")
         self.master.start(**self.secure(self.master))
         slave.start(**self.secure(slave))

@@ -39,8 +39,8 @@ result<void> read_since(std::string_view text, events_command_line& line) {
     line.since_time = time;
     return {};
   }
-  // A plain number is refused. As a duration it would mean milliseconds, but the user probably means a serial or a
-  // year.
+  // A plain number is refused. As a duration it would mean milliseconds, but the user probably means the serial number
+  // of a change, or a year.
   if (!parse_integer(text)) line.since_age = parse_duration(text);
   if (line.since_age) return {};
   return fail(errc::invalid_argument,

@@ -35,7 +35,7 @@ struct node_settings {
   property_map properties_override;
   bool allows_endpoints_override{};  ///< an active server's adapter may register again with other endpoints
   bool allows_root{};                ///< AllowRunningServersAsRoot
-  std::int32_t processor_sockets{};  ///< 0: the node counts the machine's sockets
+  std::int32_t processor_sockets{};  ///< 0: the node counts the machine's CPU sockets
   std::string user_account_mapper;   ///< a proxy; may be empty
   std::string user_accounts;         ///< a file with lines `account user`; empty if there is a `user_account_mapper`
   std::string servers_ready_token;   ///< PrintServersReady: if not empty, the node prints "<token> ready"

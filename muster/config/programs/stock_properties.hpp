@@ -14,9 +14,9 @@ inline constexpr std::string_view default_instance_name = "IceGrid";
 /// Replaces the plug-in Glacier2CryptPermissionsVerifier and its properties by the registry's own password files.
 void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings);
 
-/// For a master without an instance name, returns the category of its default locator. Returns nullopt in all other
-/// cases, and if the category is the default name. The caller reads the database to choose between this category and
-/// the default name.
+/// For a master whose properties set no instance name, returns the name that Ice.Default.Locator suggests: the category
+/// of the locator's identity. Returns nullopt in all other cases, and if that name is `default_instance_name`. The
+/// caller reads the database to choose between the suggested name and the default name.
 [[nodiscard]] std::optional<std::string> name_suggested_by_locator(const property_map& properties);
 
 /// Sets the instance name. Also rewrites proxies of the form `IceGrid/Null…Verifier` to the built-in verifiers of this

@@ -11,8 +11,8 @@
 namespace muster::ice {
 
 /// A servant that passes requests on to an administrator's own objects, over the connection of the session. Servers
-/// send their logs this way. If the administrator is gone or has more than 16 MiB of unanswered requests, the servers
-/// get `Ice::ObjectNotExistException`, and stop sending.
+/// send their logs this way. If the administrator is gone, or has left more than 16 MiB of these requests unanswered,
+/// the servers get `Ice::ObjectNotExistException`, and stop sending.
 class callback_router final : public Ice::BlobjectArrayAsync, public std::enable_shared_from_this<callback_router> {
  public:
   using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;

@@ -64,7 +64,7 @@ class admin_session_servant final : public IceGrid::AdminSession {
   const std::shared_ptr<admin_access> access_;
 };
 
-/// A client's session. `routed` is null unless a router has made it.
+/// A client's session. `routed` is null unless the session was created through a Glacier2 router.
 class client_session_servant final : public IceGrid::Session,
                                      public std::enable_shared_from_this<client_session_servant> {
  public:
@@ -88,7 +88,8 @@ class client_session_servant final : public IceGrid::Session,
  private:
   [[nodiscard]] std::function<void(const result<bytes>&)> answer_allocation(const Ice::Identity& id,
                                                                             object_reply response, failed exception);
-  /// Answers once the router's filters include the change. Called on the strand.
+  /// Answers a call that has allocated or released the object `id`. If the session has a router, it first waits until
+  /// the router's filters are updated. Called on the strand.
   void confirm(event trace, const Ice::Identity& id, const done& response, const failed& exception) const;
 
   const std::shared_ptr<session_host> host_;

@@ -31,7 +31,7 @@ class object_types {
 
 [[noreturn]] void throw_unreadable(const error& why);
 [[noreturn]] void throw_no_such_operation(const Ice::Current& current);
-/// Logs a reply that is too large for clients with the default limit.
+/// Logs the size of a reply if it may exceed the default `Ice.MessageSizeMax` of clients.
 void check_reply_size(const bytes& reply, const Ice::Current& current);
 
 /// Returns the parameters that were read. If they are unreadable, throws the same exception as Ice's generated
@@ -43,7 +43,7 @@ template <typename Params>
 }
 
 /// Base of servants that answer from memory, and read and write the bytes of requests and replies themselves. They
-/// never wait, so they answer within the dispatch. The run time gets each reply in one buffer.
+/// never wait, so they answer within the dispatch. Ice gets each reply in one buffer.
 class byte_servant : public Ice::BlobjectArray {
  public:
   explicit byte_servant(object_types types) : types_{std::move(types)} {}

@@ -19,8 +19,8 @@ namespace muster::ice {
 [[nodiscard]] config::property_map complete_properties(const config::registry_settings& settings,
                                                        config::property_map properties);
 
-/// Makes the replica's only communicator, with the plug-ins for TLS and discovery if they are configured. The run
-/// time's log messages become the events `ice_*` of `log`, which must outlive the communicator. If Ice refuses the
+/// Makes the replica's only communicator, with the plug-ins for TLS and discovery if they are configured. Ice's own log
+/// messages are written to `log` as events named `ice_*`. `log` must outlive the communicator. If Ice refuses the
 /// properties, the error gives the reason in one line.
 [[nodiscard]] result<Ice::CommunicatorPtr> make_communicator(const config::registry_settings& settings,
                                                              const config::property_map& properties, event_log& log);

@@ -72,7 +72,7 @@ void link_table::add(link_id id, const Ice::ConnectionPtr& connection) {
       const std::lock_guard lock{mutex_};
       by_id_[id] = by_connection_[connection] = added;
     }
-    // Ice's connection management is off, because the session has its own pings and timeout.
+    // Ice's connection management is off, because the session between node and replica has its own pings and timeout.
     connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatOff);
     connection->setCloseCallback([this](const Ice::ConnectionPtr& closed) { forget(closed); });
   } catch (const Ice::CommunicatorDestroyedException&) {

@@ -6,7 +6,8 @@
 #include "muster/ice/replicas/replica_transport.hpp"
 #include "muster/node_protocol/message_codec.hpp"
 
-// Both ends of `Muster::Replica::inspect`.
+// Both ends of `Muster::Replica::inspect`, with which the master calls a slave's admin facets or reads its output
+// files.
 namespace muster::ice {
 namespace {
 

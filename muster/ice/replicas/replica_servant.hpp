@@ -14,7 +14,7 @@ class replica_servant final : public Muster::Replica {
  public:
   explicit replica_servant(std::weak_ptr<replica_transport> transport) : transport_{std::move(transport)} {}
 
-  /// Bytes within the request.
+  /// A range of bytes that points into the request's buffer.
   using array = std::pair<const Ice::Byte*, const Ice::Byte*>;
 
   void deliverAsync(array content, std::function<void()> response, std::function<void(std::exception_ptr)> exception,

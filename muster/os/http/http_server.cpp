@@ -93,7 +93,8 @@ class connection : public std::enable_shared_from_this<connection> {
     const auto& request = parser_->get();
     const std::string_view target{request.target().data(), request.target().size()};
     const auto route = routes_.find(path_of(target));
-    // A request's body is never read, so the start of the next request would be unknown. Close the connection then.
+    // A request's body is never read, so after a body the start of the next request would be unknown. If this request
+    // has a body, close the connection after the response.
     const bool has_body = parser_->chunked() || parser_->content_length().value_or(0) > 0;
     const bool keeps_open = request.keep_alive() && !has_body;
     is_head_ = request.method() == http::verb::head;

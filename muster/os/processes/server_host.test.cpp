@@ -58,7 +58,7 @@ TEST_F(hosted_process, gets_its_configuration_environment_directory_and_output_f
   EXPECT_EQ(text_of(logs / "s.err"), "complaint\ncomplaint\n");
 }
 
-TEST_F(hosted_process, is_found_in_its_own_path) {
+TEST_F(hosted_process, has_its_executable_looked_up_in_the_path_of_its_own_environment) {
   const auto script = scratch.path() / "own-program";
   put_file(script, "echo found");
   auto plan = shell("");
@@ -153,7 +153,7 @@ TEST_F(hosted_process, is_killed_together_with_the_program_that_it_wraps) {
   EXPECT_TRUE(tests::eventually([&] { return wrapped.has_ended(); }));
 }
 
-TEST_F(hosted_process, is_found_and_watched_by_the_next_node) {
+TEST_F(hosted_process, is_found_and_watched_after_its_node_restarts) {
   auto plan = sleeper;
   plan.deactivation_timeout_s = 7;
   const pid_t pid = start(plan).pid;
@@ -168,8 +168,8 @@ TEST_F(hosted_process, is_found_and_watched_by_the_next_node) {
 }
 
 TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
-  // The killed node's servers become children of the test, so the test can detect a server that the next node does not
-  // find.
+  // The killed node's servers become children of the test, so the test can detect a server that the restarted node does
+  // not find.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
   host.reset();
   const pid_t node = ::fork();
@@ -183,7 +183,8 @@ TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
   ::waitpid(node, nullptr, 0);
   ::prctl(PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0);
   ASSERT_TRUE(has_children());
-  // A child holds the lock until it has written its record.
+  // A forked server inherits the node's lock file, and holds the lock until it has written its record in
+  // muster/processes. Wait for that.
   ::flock(file_descriptor{::open((data / "muster/lock").c_str(), O_RDONLY)}.get(), LOCK_EX);
   reopen();
   for (const auto& found : host->found_servers()) {

@@ -22,7 +22,7 @@ using tests::content_reader;
 using tests::scratch_directory;
 using tests::store_content;
 
-/// Creates a database, commits this many steps and closes it.
+/// Creates a database, commits the numbered test steps 1 to `steps`, and closes it.
 void make_database(const std::filesystem::path& directory, std::uint64_t steps) {
   auto taken = data_directory::take(directory);
   ASSERT_TRUE(taken) << taken.error().message;
@@ -138,7 +138,7 @@ TEST(measure, counts_records_pages_and_the_log) {
   EXPECT_GE(report->file_bytes, (report->pages_used + report->pages_free) * report->page_bytes);
 }
 
-TEST(check, passes_every_record_to_its_visitor_and_reports_its_errors) {
+TEST(check, passes_every_record_to_the_visitor_and_reports_the_visitors_errors) {
   class finds_fault final : public replication::load_visitor {
     result<void> meta(byte_view) override { return {}; }
     result<void> row(std::uint8_t table, std::uint64_t key, byte_view) override {

@@ -11,7 +11,7 @@ module MusterTest
 
     sequence<Gate*> Gates;
 
-    // Contains proxies, so Muster writes it member by member.
+    // Contains proxies, so Muster serializes it itself, member by member.
     struct Door
     {
         string name;
@@ -62,7 +62,7 @@ module MusterTest
         string more;
     }
 
-    // Contains class instances, so Ice writes it.
+    // Contains class instances, so Muster lets Ice serialize it.
     struct House
     {
         int number;
