@@ -25,8 +25,8 @@ if(MUSTER_PCH)
 endif()
 
 # RapidCheck tries each property 100 times by default. Sanitizer builds use fewer tries, because each takes ten times as
-# long and the first few find the errors. ThreadSanitizer gets the fewest: it is the slowest, and a core runs on one
-# thread anyway.
+# long and the first few find the errors. ThreadSanitizer gets the fewest: it is the slowest, and the code that these
+# properties test runs on one thread anyway.
 set(MUSTER_TEST_ENVIRONMENT "")
 if(MUSTER_SANITIZE MATCHES "thread")
   set(MUSTER_TEST_ENVIRONMENT ENVIRONMENT "RC_PARAMS=max_success=10")

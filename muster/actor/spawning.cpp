@@ -53,7 +53,7 @@ result<cell::init_args> prepare(const place& where, const spawn_options& options
       .kernel = where.kernel,
       .parent = where.parent,
       .at = where.at,
-      // A user's name cannot contain '$', so it never collides with a generated name.
+      // A name that the caller chooses cannot contain '$', so it never collides with a generated name.
       .path = options.name.empty() ? fmt::format("{}/${}", prefix_of(where), incarnation.value())
                                    : fmt::format("{}/{}", prefix_of(where), options.name),
       .incarnation = incarnation,

@@ -108,7 +108,8 @@ result<void> node::set_gossip_interval(duration wanted) const {
         "in only one place",
         ms(wanted), self().name, ms(given));
   }
-  // With a longer interval, gossip would still refuse an incarnation that membership accepts again.
+  // Gossip may refuse a removed incarnation for ten intervals. With too long an interval, it would still refuse an
+  // incarnation that the membership protocol already accepts again.
   if (wanted > state()->gossip_interval_max) {
     return fail(errc::invalid_argument,
                 "cluster.receptionist.gossip-interval is {}; allowed is 1ms to {} (a twelfth of "
@@ -175,7 +176,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
   parts.core = *std::move(core);
   state->bounds = parts.core->gossip_options();
   state->gossip_interval.store(state->bounds.gossip_interval.count(), std::memory_order_relaxed);
-  // Set the name before the node's first turn.
+  // Tell the system its node's name and incarnation before the node actor first runs.
   const auto members = parts.core->members();
   const actor_node before = system.node();
   system.set_node(members->self);

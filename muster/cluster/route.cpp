@@ -11,7 +11,7 @@ namespace {
 /// A frame of this size holds only a few changes, so the transport's thread may handle it directly.
 constexpr std::size_t small_gossip_bytes = 1024;
 
-/// Charged per input, so that empty inputs count towards the limit too.
+/// Added to the size of each queued urgent input, so that empty inputs count towards the queue's byte limit too.
 constexpr std::size_t urgent_overhead_bytes = sizeof(node_input::urgent);
 
 }  // namespace
@@ -62,7 +62,8 @@ void route::begin_leave(std::function<void()> then) {
 // --- input ---
 
 bool node_state::tell_urgent(node_input::urgent&& input, std::size_t size_bytes) {
-  // Reserve an eighth of the room for membership, so that a flooded node is not declared dead.
+  // Urgent inputs (membership frames and broken connections) have an eighth of `arrived_bytes_max` to themselves, so
+  // that a node flooded with other frames is not declared dead.
   const std::size_t most = arrived_bytes_max / 8;
   const bool has_room = urgent.with([&](urgent_inputs& waiting) {
     if (waiting.bytes + size_bytes > most) return false;
@@ -93,8 +94,9 @@ void frame_inlet::handle_frame(bytes frame, std::string_view authenticated_name)
     is_taken = true;
     counted_bytes waits{state_->arrived_bytes, size};
     std::string name{authenticated_name};
-    // Pending urgent inputs must be handled first, because one of them may introduce this sender. Only a turn on the
-    // pool handles them.
+    // This thread may handle a `gossip_received` directly, but it would not handle the pending urgent inputs. They must
+    // come first, because one of them may introduce this sender. So while any are pending, send `frame_received`, which
+    // a thread of the pool handles.
     if (size > 1 && size <= small_gossip_bytes && frame[1] == static_cast<std::uint8_t>(channel::gossip) &&
         !state_->has_urgent.load(std::memory_order_acquire)) {
       (void)state_->tell(node_input::gossip_received{std::move(frame), std::move(name), std::move(waits)});

@@ -19,13 +19,14 @@ struct confirmation {
   std::vector<std::string> failures{};
 };
 
-/// Sends each subscribed node its servers: first all of them, and later the servers whose plans change.
+/// Sends each subscribed node its servers: first all of them, and later those whose `server_plan` (how the node runs
+/// the server) changes. Each such message is an *assignment*.
 ///
-/// A server that moves is withheld from its new node while it is among `picture::leaving_servers`.
+/// A server that moves is withheld from its new node while it still runs on its old one (`picture::leaving_servers`).
 ///
-/// A removal makes a node delete data. It is held until `release_removals` or `cancel_removals`, so that a failed
-/// update deletes nothing. Removals stay in memory until their node confirms them, so a node that was away gets them
-/// unless the master has restarted.
+/// A *removal* tells a node to delete the data of a removed server or service. It is held back until `release_removals`
+/// or `cancel_removals`, so that a failed update deletes nothing. Removals stay in memory until their node confirms
+/// them, so a node that was away gets them unless the master has restarted.
 class assignments {
  public:
   assignments(shared_state& shared, node_sessions& sessions, const picture_builder& pictures)
@@ -44,7 +45,7 @@ class assignments {
   void forget_removals() noexcept { removals_.clear(); }
   /// Returns false if the node is known to have nothing to do for these changes.
   [[nodiscard]] bool handle_changes(const std::string& node, const std::vector<server_change>& changes);
-  /// Sends the server again if its plan depends on its owner.
+  /// Call it when a session allocates or releases the server. Sends the server again if it has `activation="session"`.
   void handle_owner_changed(const std::string& server);
   /// Returns nothing if the node was not expected to confirm this assignment.
   [[nodiscard]] std::optional<confirmation> handle_applied(const std::string& node,

@@ -26,7 +26,7 @@ namespace {
   return out;
 }
 
-TEST(plan, gives_a_server_its_process_and_its_configuration) {
+TEST(plan, holds_the_executable_environment_and_properties_of_a_server) {
   const auto server = sample::server("s", {sample::adapter("a", "g")});
   server->exe = "${application.distrib}/${node.os}";
   server->envs = {"X=$HOME/$${node.os}"};
@@ -53,7 +53,7 @@ Dir=/data/servers/s/data
 )");
 }
 
-TEST(plan, expects_a_process_unless_the_descriptor_turns_administration_off) {
+TEST(plan, expects_the_server_to_register_its_process_object_unless_ice_admin_is_off) {
   const auto registers = [](const char* name, const char* value) {
     const auto server = sample::server("s");
     server->propertySet.properties.push_back({name, value});

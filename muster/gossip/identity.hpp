@@ -32,10 +32,12 @@ class node_id {
 
 /// Distinguishes the runs of a node: a later run has a higher number. Zero means none.
 using incarnation = strong<struct origin_incarnation_tag, std::uint64_t>;
-/// How many operations an origin has made; operation n leads from version n-1 to version n.
+/// How many operations (additions and removals of registrations) a node has made in one run. Operation n leads from
+/// version n-1 to version n.
 using version = strong<struct version_tag, std::uint64_t>;
 
-/// One incarnation of a node. Only the origin changes its registrations. Messages are addressed to origins.
+/// An *origin* is one incarnation of a node. Each registration belongs to one origin, and only that origin changes it.
+/// Messages are addressed to origins.
 struct origin_id {
   node_id node;
   incarnation life;

@@ -107,7 +107,8 @@ class registration_reader {
 void put(byte_writer& out, const origin_update& part) {
   put(out, part.origin);
   out.u8(part.is_whole ? 1 : 0);
-  // Operations are numbered without a gap, so the version after the last needs no bytes.
+  // Each operation raises the version by one. So unless `is_whole` is set, only `base` is written: the reader gets
+  // `after.at` by adding the number of operations.
   out.size(part.is_whole ? part.after.at.value() : part.base.value());
   out.size(part.after.count);
   out.u64(part.after.checksum);
@@ -181,7 +182,8 @@ void put(byte_writer& out, const digest& digest) {
   out.size(digest.lines.size());
   for (const digest_line& line : digest.lines) {
     put(out, line.origin);
-    // 0 means forgotten. An origin at version 0 has no line, so this is unambiguous.
+    // `is_forgotten` is written as version 0. This is unambiguous, because a digest has no line for a node whose
+    // version really is 0.
     out.size(line.is_forgotten ? 0 : line.at.value());
   }
 }

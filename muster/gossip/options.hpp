@@ -9,10 +9,10 @@
 
 namespace muster::gossip {
 
-/// The sources from which a node's registrations are accepted.
+/// From whom this node accepts another node's registrations. The node that made a registration is its *origin*.
 enum class news_source : std::uint8_t {
   any_member,   ///< members relay each other's registrations, so any peer can repair a loss
-  origin_only,  ///< only the node itself; news from other members only triggers a request to that node
+  origin_only,  ///< only from the origin; news from other members only triggers a request to the origin
 };
 
 /// The timing and limits of gossip on one node. Size limits should be equal on all nodes; docs/protocols/gossip.md
@@ -20,19 +20,19 @@ enum class news_source : std::uint8_t {
 struct options {
   // Timing.
   duration gossip_interval{std::chrono::seconds{1}};  ///< the time between comparisons with a random peer
-  /// How long a forgotten incarnation is refused. Must exceed the lifetime of stale messages and state, which includes
-  /// process pauses and partitions.
+  /// After an incarnation (one run of a node) has been removed, news about it is refused for this long. Must exceed the
+  /// lifetime of stale messages and state, which includes process pauses and partitions.
   duration forgotten_horizon{std::chrono::hours{24}};
   duration want_timeout{std::chrono::milliseconds{500}};  ///< time until an unanswered request is repeated
   duration transfer_timeout{std::chrono::seconds{1}};     ///< time until a stalled transfer retries (3 times)
-  duration frozen_timeout{std::chrono::seconds{10}};      ///< time until an unused snapshot is dropped
+  duration frozen_timeout{std::chrono::seconds{10}};      ///< time until a sender drops an idle transfer's snapshot
 
   /// May differ between nodes. With authenticated nodes the cluster chooses `origin_only`, so that no node can forge
   /// another's registrations.
   news_source taken_from{news_source::any_member};
 
   // Dissemination.
-  std::size_t push_peers_max{64};  ///< with more peers up, changes spread epidemically (peers relay them)
+  std::size_t push_peers_max{64};  ///< if more peers than this are up, changes spread epidemically: peers relay them
   std::size_t push_fan_out{8};     ///< epidemic: peers to which the origin sends a change
   std::size_t relay_fan_out{4};    ///< epidemic: peers to which a receiver relays it, once
 
@@ -46,11 +46,11 @@ struct options {
   std::size_t node_bytes_max{255};
   std::size_t message_bytes_max{std::size_t{64} * 1024};      ///< 8 KiB at least
   std::size_t reply_bytes_max{std::size_t{4} * 1024 * 1024};  ///< in total, for all answers to one message
-  std::size_t log_operations_max{16'384};                     ///< kept for peers that missed some
+  std::size_t log_operations_max{16'384};                     ///< recent changes, kept for peers that missed them
   std::size_t log_bytes_max{std::size_t{4} * 1024 * 1024};
   std::size_t transfer_window_chunks{4};  ///< chunks in flight per transfer
   std::size_t transfers_max{8};           ///< concurrent chunked transfers, in each direction
-  std::size_t forgotten_max{100'000};     ///< when exceeded, the oldest refusal ends early
+  std::size_t forgotten_max{100'000};     ///< removed incarnations to refuse; beyond this the oldest is dropped
 
   /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values.
   [[nodiscard]] result<void> check() const;

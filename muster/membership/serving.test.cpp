@@ -1,4 +1,6 @@
-// With keep_majority: two sides of a split never serve at the same time.
+// With keep_majority, a member *serves* (may do its work) only while a majority answers it. One member *silences*
+// another when it is sure that the other has stopped serving, and may then take over its work. These tests check that
+// two sides of a split never serve at the same time.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -105,7 +107,7 @@ TEST(serving, is_resumed_by_more_than_half_of_the_members_after_all_had_to_leave
   EXPECT_TRUE(net.run_until([&] { return net.serving() == 3; }, seconds{30}));
 }
 
-TEST(serving, is_not_done_on_both_sides_when_one_gains_members_that_the_other_never_saw) {
+TEST(serving, never_happens_on_both_sides_even_if_one_gains_members_that_the_other_never_saw) {
   majority_cluster net{4};
   net.split({"x0", "x1"});
   for (const auto* name : {"x0", "x1"}) net.start(keeps_majority(name, {"x0", "n03"}));
@@ -130,7 +132,7 @@ TEST(serving, continues_without_a_gap_while_members_join_and_a_dead_host_is_remo
   EXPECT_EQ(net.at("n01").rejoins, 0U);
 }
 
-TEST(serving, is_taken_over_when_the_lost_members_do_not_fit_into_one_ping) {
+TEST(serving, is_taken_over_even_if_the_list_of_unreachable_members_does_not_fit_into_one_ping) {
   network net;
   std::vector<std::string> all = names(13);
   for (auto& name : all) {
@@ -232,7 +234,7 @@ class random_faults {
   std::uint64_t seed_;
 };
 
-TEST(serving, is_never_done_on_two_sides_of_a_split) {
+TEST(serving, never_happens_on_two_sides_of_a_split) {
   const char* const one_seed = std::getenv("MUSTER_SEED");
   const char* const seed_count = std::getenv("MUSTER_SEEDS");
   const std::uint64_t first = one_seed != nullptr ? std::stoull(one_seed) : 1;

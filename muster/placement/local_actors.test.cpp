@@ -7,7 +7,8 @@
 namespace muster::placement {
 namespace {
 
-/// Counts the turns of its timer, of its child's timer and of an ask that times out.
+/// Starts a timer, a child with its own timer, and an ask that times out. Adds one to `turns` for each message that it
+/// or its child handles, for the ask's result, and for `on_stop`.
 class busy_parent final : public actor<int> {
  public:
   explicit busy_parent(int& turns) : turns_{turns} {}
@@ -28,7 +29,7 @@ class busy_parent final : public actor<int> {
   int& turns_;
 };
 
-TEST(an_expired_lease, stops_children_timers_and_answers_without_a_stop_request) {
+TEST(an_expired_lease, stops_an_actor_and_its_child_before_any_timer_or_ask_callback_runs) {
   int turns = 0;
   muster::testing::test_system process;
   region_setup setup;

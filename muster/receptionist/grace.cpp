@@ -18,7 +18,8 @@ void grace::sweep() {
   }
   for (int pass = 0; pass < 2; ++pass) {
     const std::size_t present = column_.load(std::memory_order_relaxed) & 1U;
-    // Check the column that gets no new readers. Once it is empty, switch columns and check the other.
+    // Readers count themselves in one of two columns of counters, and new readers use `present`. Check the other column
+    // first. Once it is empty, send new readers there, so that `present` can become empty too.
     const std::size_t former = present ^ 1U;
     if (!seen_empty_[former]) {
       if (!is_empty(former)) return;

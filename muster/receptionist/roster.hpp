@@ -20,7 +20,7 @@ namespace muster::receptionist {
 
 class row_resolver;
 
-/// One incarnation of a node, shared by all its rows.
+/// An *origin*: one incarnation of a node. All `row`s of that incarnation share this record.
 struct origin_record : boost::intrusive_ref_counter<origin_record> {
   origin_record(gossip::origin_id origin, bool is_this_node, std::shared_ptr<row_resolver> shared_resolver)
       : id{std::move(origin)}, is_own{is_this_node}, resolver{std::move(shared_resolver)} {}
@@ -32,8 +32,8 @@ struct origin_record : boost::intrusive_ref_counter<origin_record> {
 };
 using origin_ptr = boost::intrusive_ptr<const origin_record>;
 
-/// One registration under a key. Rows are sorted by node and then path, so the order is the same on all nodes. If a
-/// removed node rejoins, the rows of its old and new record do not interleave.
+/// One registration under a key. Rows are sorted by node and then path, so the order is the same on all nodes. A
+/// removed node that rejoins gets a new `origin_record`. Its rows do not interleave with those of the old record.
 struct row {
   origin_ptr origin;
   gossip::shared_text path;
@@ -203,14 +203,16 @@ class roster final : public counted_array<roster, chunk_ptr> {
 };
 using roster_ptr = roster::pointer;
 
-/// True if `now` changes the reachability of any row, or hides one.
+/// True if replacing the roster's set of unreachable origins with `now` would change the reachability of any row, or
+/// hide one.
 [[nodiscard]] bool reach_differs(const roster& of, const unreachable_origins* now) noexcept;
-/// Returns the roster with `now` applied, or the same roster if that changes nothing.
+/// Returns a roster whose set of unreachable origins is `now`, or the same roster if that changes nothing.
 [[nodiscard]] roster_ptr seen_with(const roster_ptr& rows, const unreachable_ptr& now);
 
 /// True if both have the same registrations and reachability. Shared chunks are skipped.
 [[nodiscard]] bool same_content(const roster_ptr& a, const roster_ptr& b) noexcept;
-/// Given two rosters that differ, returns whether their rows of one type differ. Shared chunks are skipped.
+/// Returns whether the two rosters differ in their rows of the message type `type`. Call it only for rosters that are
+/// known to differ. Shared chunks are skipped.
 [[nodiscard]] bool differs_for(const roster_ptr& a, const roster_ptr& b, std::string_view type) noexcept;
 
 }  // namespace muster::receptionist

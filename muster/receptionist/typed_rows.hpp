@@ -15,7 +15,7 @@
 
 namespace muster::receptionist {
 
-/// The refs to those actors of a roster that accept messages of type T.
+/// The refs to those actors of a `roster` (the registrations under one key, one row each) that accept a T.
 template <typename T>
 class typed_rows final : public roster_view {
  public:
@@ -51,7 +51,7 @@ class typed_rows final : public roster_view {
  private:
   static constexpr char kind{0};  // its address identifies the type T
 
-  /// Reports rows that a listing of T leaves out. Adjacent rows of one type are reported once.
+  /// Logs rows that are left out because their actors do not accept T. Adjacent rows of one type are reported once.
   class left_out {
    public:
     explicit left_out(const roster& of) noexcept : of_{of} {}
@@ -66,7 +66,7 @@ class typed_rows final : public roster_view {
     const row* last_{nullptr};
   };
 
-  /// True if the row has the type T. An unnamed type matches only in rows of this node.
+  /// True if the row's message type is T. If T has no `message_name`, only rows of this node can match.
   [[nodiscard]] static bool has_type(const row& listed) noexcept {
     return listed.type.view() == message_name<T> && (listed.origin->is_own || !listed.type.empty());
   }

@@ -19,8 +19,8 @@
 
 namespace muster::registry {
 
-/// Owns the replication core and the catalog. It performs the core's effects through the ports, and answers the callers
-/// that wait for their changes. Owned by the strand.
+/// Owns the replication core (`replication::replica`, which does no I/O) and the catalog. It performs the I/O that the
+/// core asks for through `ports`, and answers the callers that wait for their changes. Use it only on the strand.
 class replication_driver {
  public:
   struct ports {
@@ -32,7 +32,7 @@ class replication_driver {
     replica_figures& figures;
   };
 
-  /// Each observer is called before any caller learns the outcome of a change of the same step.
+  /// The observers hear of a change before the caller that proposed it gets its answer.
   struct observers {
     catalog_machine::observer on_state;
     std::function<void(std::shared_ptr<const replication::roster>)> on_roster;
@@ -69,7 +69,7 @@ class replication_driver {
   void answer_only();
 
  private:
-  /// The caller of one proposal or barrier.
+  /// A caller that waits for the outcome of `propose` or `settle`.
   struct waiting {
     change_done done;
     instant since{};

@@ -64,7 +64,8 @@ std::string objection(const self_description& self, const durable_meta& known, c
     if (theirs == own) return running_master_sentence(other);
   }
   const bool is_older = theirs.number < own.number;
-  // This replica's term has a change or a slave already, so the decision to replace the older master is final.
+  // `terms_before` is cleared once this replica's term has a change or a slave. From then on the decision to replace
+  // the master of the older term is final.
   const bool is_settled = is_older && !known.terms_before;
   if (is_older && !is_settled && is_serving_master(other)) return running_master_sentence(other);
   if (is_older && known.last_role == role::master && known.given_up && theirs.number <= known.given_up->term &&

@@ -15,17 +15,18 @@
 
 namespace muster::replication {
 
-/// The caller's number for a proposal or barrier; the completion repeats it.
+/// The number that the caller gives to `replica::handle_proposal` or `replica::handle_barrier`. The `completion`
+/// carries the same number.
 using ticket = strong<struct ticket_tag, std::uint64_t>;
 
-/// A message to send, to be encoded in `version`.
+/// A message to send. `version` is the protocol version in which to encode it.
 struct outgoing {
   peer_id to;
   std::uint8_t version{0};
   message content;
 };
 
-/// The answer to one proposal or barrier.
+/// The answer to a proposed change, or to a barrier (a request to wait for all earlier proposals).
 struct completion {
   ticket id;
   /// The serial of the change; for a barrier, the serial that it waited for. Errors:
@@ -37,7 +38,7 @@ struct completion {
 };
 
 /// Asks the driver to send `question` to every replica that it can reach: those of the default locator, those that
-/// multicast discovery finds, and `recorded`.
+/// multicast discovery finds, and those in `recorded`, which this replica has met before.
 struct discover {
   describe question;
   std::vector<replica_info> recorded;
@@ -55,12 +56,12 @@ enum class event_kind : std::uint8_t {
   master_serving,      ///< this replica serves as master; serial = its last change
   term_begun,          ///< a new term begins, after a promotion, with a new database or because of --force
   startup_unanswered,  ///< a known replica did not answer the starting master's question
-  start_forced,        ///< --force overrode the objection in the sentence
+  start_forced,        ///< the master starts only because of --force; the sentence gives the objection
   start_refused,       ///< the process must end; the sentence says why and what to do
   stepped_down,        ///< this master accepts no more changes
   other_master_seen,   ///< a master of another database or of another term answers
   slave_opened,        ///< a slave has a session; the sentence says how it catches up
-  slave_active,        ///< a slave is active
+  slave_active,        ///< a slave has caught up; the master waits for its acknowledgements
   slave_dropped,       ///< the session of a slave has ended; `reason` is set unless its connection broke
   snapshot_sent,       ///< another replica has received a whole snapshot; serial = the snapshot's
   slave_refused,       ///< a slave got no session
@@ -100,8 +101,8 @@ struct ready {
   std::vector<event> events;
   /// The replicas that serve now, if the list has changed. The registry's well-known objects are built from it.
   std::shared_ptr<const roster> replicas;
-  /// Call `handle_discovery_complete` once all replicas have answered or failed. Otherwise the round ends only after
-  /// its timeout.
+  /// Call `handle_discovery_complete` once all replicas have answered the question or failed. Otherwise this replica
+  /// waits for more answers until a timeout.
   std::optional<discover> ask;
   /// Report the outcome to `handle_tail_saved`. The next `tail` comes only after that.
   std::optional<save_tail> tail;

@@ -7,8 +7,8 @@
 namespace muster::routing {
 namespace {
 
-/// The address of the node actor, which every member has. If a watch on it ends early, the member runs an older build
-/// that does not support `any_incarnation`.
+/// The address of the node actor, which runs as long as its node is a member. So if a watch on it ends while the node
+/// is still a member, the node runs an older build that does not support `any_incarnation`.
 actor_address node_actor_of(const actor_node& node) { return {node, std::string{cluster::node_path}, any_incarnation}; }
 
 }  // namespace
@@ -46,8 +46,9 @@ void routee_table::handle_members(const cluster::member_news& news) {
 void routee_table::handle_answer(const actor_address& answer) {
   const auto found = candidates_.find(answer.node);
   if (found == candidates_.end() || !is_awaited(answer.node, found->second)) return;
-  // A watch also ends when the member refuses it. The member then repeats its answer. Ignore that until the next retry,
-  // or questions and watches would alternate in a tight loop.
+  // Normally a watch ends because the member's answer has changed. But it also ends if the member refuses the watch,
+  // and then the next question gets the same answer. Ignore that answer until the next retry, or questions and watches
+  // would alternate in a tight loop.
   if (found->second.last_answer == answer.incarnation) return;
   found->second = {stage::answered, answer.incarnation};
   out_.watches.push_back({watched_answer(answer.node, answer.incarnation), true});

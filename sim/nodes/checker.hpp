@@ -5,10 +5,10 @@
 namespace muster::sim::nodes {
 
 /// Checks the properties that must hold once faults and calls have ended. The error names the first violation.
-/// - Each node has exactly the servers that the administrator wants there, with their present files.
-/// - Each process belongs to an active server, and has its present program and properties.
-/// - Each enabled `always` server runs, and a server is enabled exactly if its directory says so.
-/// - Each replica's picture equals the nodes' own state.
+/// - Each node has exactly the servers that the administrator wants there, with up-to-date files.
+/// - Each process belongs to an active server, and runs with that server's current program and properties.
+/// - Each enabled `always` server runs, and a server's enabled flag equals the one stored in its directory.
+/// - What each replica knows about the servers (`deployment::picture`) equals their state on the nodes.
 /// - No call or request is unanswered.
 [[nodiscard]] result<void> check_quiet(const grid& all);
 

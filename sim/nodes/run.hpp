@@ -10,7 +10,7 @@ namespace muster::sim::nodes {
 
 struct run_options {
   sabotage defect{sabotage::none};
-  bool is_long{false};        ///< the faults last six times as long
+  bool is_long{false};        ///< the phase with faults is six times as long
   std::FILE* trace{nullptr};  ///< the file for the trace; null for none
 };
 

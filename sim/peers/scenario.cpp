@@ -28,7 +28,7 @@ T one_of(prng& random, const std::array<T, N>& values) {
   return values[random.below(N)];
 }
 
-/// Usually a few nodes, but sometimes enough to need epidemic spreading and bucket digests.
+/// Usually a few nodes, but sometimes so many that gossip relays changes through peers and compares hashes by bucket.
 std::size_t draw_nodes(prng& random) {
   const auto percentile = random.below(100);
   if (percentile < 80) return 3 + random.below(5);
@@ -155,7 +155,8 @@ scenario scenario::of_seed(prng& random, bool is_long) {
     out.subscribers = {.subscribers_per_key_max = 1 + random.below(3), .subscribers_total_max = 1 + random.below(12)};
   }
   if (random.chance(1, 3)) out.node_options.gossip.taken_from = gossip::news_source::origin_only;
-  // Some seeds do not greet. A message introduces its sender, and that could hide a defect of the membership protocol.
+  // In some runs a node sends no message to a newly listed node. Such a message introduces its sender, and that could
+  // hide a defect of the membership protocol.
   out.greets_newcomers = random.chance(2, 3);
   return out;
 }

@@ -48,7 +48,7 @@ class site final : private frames::receiver {
   /// Starts the machine's process after `delay`, unless one is running by then.
   void start_later(node_index index, duration delay);
 
-  /// Runs the next event. False if a promise is broken, or if there are no more events.
+  /// Runs the next event. False if the checker has found a violation, or if there are no more events.
   bool step();
 
  private:
@@ -65,7 +65,7 @@ class site final : private frames::receiver {
   environment env_;
   duration restart_after_max_;
   std::vector<std::unique_ptr<node>> nodes_;
-  std::vector<std::optional<node_index>> residents_;  ///< the machine on each host
+  std::vector<std::optional<node_index>> residents_;  ///< the machine at each address
 };
 
 }  // namespace muster::sim::peers

@@ -21,9 +21,9 @@ struct disk_image {
   void write(const replication::row_write& row);
 };
 
-/// A disk that guarantees only what the contract of `store` says. A step is durable once `settle` is called after
-/// `commit`, like an LMDB transaction once its fdatasync has returned. A power failure between the two leaves the old
-/// or the new content, never a mixture, and removes an unfinished replacement.
+/// A disk that guarantees only what the contract of `store` says. A *step* is the argument of one `commit` call. It is
+/// durable once `settle` is called, like an LMDB transaction once its fdatasync has returned. A power failure between
+/// `commit` and `settle` leaves the old or the new content, never a mixture, and removes a partly received snapshot.
 ///
 /// The simulated process calls `commit` and waits for the duration of the write, during which it can be killed. It then
 /// calls `settle`, and only after that reports to its replica. A disk outlives the processes that use it.

@@ -14,9 +14,9 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 namespace {
-// A slave waits at most retry_delay_max between two attempts, and notices a silent master after master_silence_timeout.
-// So one round of `refusal_patience` is enough for a cluster that converges without help. After each round the operator
-// follows the advice in the refusals.
+// A slave notices a silent master after master_silence_timeout, and waits at most retry_delay_max between two attempts
+// to connect. `refusal_patience` is longer than both together, so it is enough for a cluster that needs no help. Each
+// time it passes without convergence (one round), the simulated operator does what the replicas' error messages advise.
 constexpr duration refusal_patience = seconds{15};
 constexpr int rounds_max = 4;
 constexpr duration change_bound = seconds{10};

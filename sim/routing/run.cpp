@@ -56,7 +56,8 @@ class routing_workload final : public programs::workload {
 
   static bool has_role(const process& host) { return host.name != "C"; }
 
-  /// Starts the receiver of a slot, or retires it.
+  /// Starts an actor in `slots[slot]` (the worker or a subscriber). If there is one already, stops or unsubscribes it
+  /// instead.
   void toggle(process& host, std::size_t slot) {
     program& own = programs_.at(&host);
     const bool is_worker = slot == 0;

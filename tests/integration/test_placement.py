@@ -58,7 +58,8 @@ class FaultTest(PlacementTest):
         serve(members, 200)
         whole_since = time.monotonic()
 
-        # Until all members have been reachable for the majority delay, a majority needs the votes of all members.
+        # A new cluster cannot be relied on to survive the loss of a member until all members have been reachable for
+        # the majority delay.
         def is_established() -> bool:
             nonlocal whole_since
             if any(member.do("reachable") != once_each(members) for member in members):

@@ -74,7 +74,7 @@ class LifeTest(unittest.TestCase):
             self.direct("3.8-inspecting").getAdmin().getRegistryAdmin("Master").ice_facet("Properties").ice_ping,
             self.direct("3.8-locating").ice_getCommunicator().getDefaultLocator().getRegistry)
 
-    def test_the_stock_registry_keeps_older_clients_but_not_a_busy_one_of_ice_3_8(self) -> None:
+    def test_the_stock_registry_keeps_the_sessions_of_older_clients_but_not_of_a_busy_ice_3_8_client(self) -> None:
         self.grid = self.enterContext(NodeGrid(is_stock=True))
         self.master = self.grid.add("Master", IceGrid__Registry__SessionTimeout=TIMEOUT_S).start()
         calling, beating = self.direct("3.6"), self.direct("3.7", Heartbeat.HeartbeatAlways)
@@ -111,8 +111,8 @@ class LifeTest(unittest.TestCase):
         self.start()
         idle = [self.routed(self.router(**properties)) for properties in (
             {}, NO_CONTROL, {**NO_CONTROL, "Ice.ACM.Client.Timeout": "1"})]
-        # Like a router of Ice 3.8, this router reports a timeout and never pings the session. Its client calls only
-        # other objects.
+        # Like a router of Ice 3.8, this router reports a timeout and never pings the session. Its client never calls
+        # the session either; it calls only the locator.
         client = self.routed(self.router(**{"Glacier2.SessionTimeout": str(TIMEOUT_S)})).ice_getCommunicator()
         self.outlive_silent_sessions(client.stringToProxy(self.grid.locator).ice_ping)
         for session in idle:
@@ -120,7 +120,8 @@ class LifeTest(unittest.TestCase):
 
     def test_a_routed_session_that_only_reads_a_file_survives_a_broken_connection(self) -> None:
         self.start(**{"Ice.StdOut": "output"})
-        # Like a router without a session control, this client calls the session manager itself.
+        # This client calls the session manager directly, and acts like a router that passes no
+        # `Glacier2::SessionControl`.
         locator = self.enterContext(communicator(self.grid.locator)).getDefaultLocator()
         manager = locator.findObjectById(Ice.Identity("AdminSessionManager", locator.ice_getIdentity().category))
         session = Glacier2.SessionManagerPrx.uncheckedCast(manager).create("reader", None)

@@ -91,7 +91,8 @@ bool connection_watch::renew(const Ice::ConnectionPtr& connection) {
     if (found == connections_.end()) return false;
     const auto now = sessions_.strand().now();
     if (now < found->second.next_renewal) return false;
-    // A session's grace period is longer than this interval, so skipping renewals within the interval does no harm.
+    // Renew at most once per interval. That does no harm: a session ends only after 1.5 times `timeout_`, and the
+    // interval is shorter than that extra half.
     found->second.next_renewal =
         now + (timeout_ == duration::zero() ? renewal_interval_max : std::min(timeout_ / 8, renewal_interval_max));
     for (const auto& [id, callback] : found->second.on_closed) alive.push_back(id);

@@ -43,7 +43,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   /// A callback that calls `on_failed`. With `Trace.Session` it first logs that the user gets no session, and why.
   [[nodiscard]] failed traced(session::session_kind kind, const std::string& user, failed on_failed);
 
-  /// A servant that counts each request to `servant` as a sign of life of the sessions on its connection.
+  /// Wraps `servant`, so that each request to it keeps alive the sessions of the connection on which the request came.
   [[nodiscard]] std::shared_ptr<Ice::Object> watched(std::shared_ptr<Ice::Object> servant) const;
 
   [[nodiscard]] const std::shared_ptr<connection_watch>& connections() const noexcept { return watch_; }

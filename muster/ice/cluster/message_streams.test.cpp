@@ -109,7 +109,7 @@ class messages_with_ice_types : public ::testing::Test {
   [[nodiscard]] std::optional<T> sent(const T& message) const {
     return read<T>(content_of(message));
   }
-  /// Decodes a block with Ice alone.
+  /// Decodes the Ice-encoded part of a message with a plain `Ice::InputStream`, as an Ice program would.
   template <typename T>
   [[nodiscard]] T as_ice_reads(const bytes& content) const {
     reader from{content};
@@ -358,7 +358,7 @@ bytes chain_of(std::size_t count) {
     inner.size(1);
     inner.string({});
     inner.size(i == 0 ? 0 : 1);
-    if (i != 0) inner.size(i + 2);  // 1 says that an instance follows, 2 is the top
+    if (i != 0) inner.size(i + 2);  // the previous room's id; "top" has id 2 and the first room id 3
     inner.raw(bytes{0, 0});
   }
   inner.raw(bytes{0, 0});

@@ -93,7 +93,8 @@ TEST(actor_threads, blocking_turns_run_in_parallel_up_to_the_pools_limit) {
         .tell(1);
   }
   EXPECT_TRUE(eventually([&] { return inside == most; }));
-  // Other actors still run. Meanwhile another blocking turn would have had time to start.
+  // Other actors still run. The 10,000 messages also give a seventh blocking turn time to start, if the pool wrongly
+  // allowed one.
   std::promise<void> counted;
   const auto other = system.spawn<int>(
       "other", [&](auto& self, int left) { left == 0 ? counted.set_value() : self.self().tell(left - 1); });
