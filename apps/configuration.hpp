@@ -29,8 +29,8 @@ struct configuration {
                                                               config::daemon_kind kind,
                                                               const config::start_options& start);
 
-/// Loads the properties of a tool, and prints a warning for each line that has no effect. Tools share files with other
-/// programs, so any name is allowed.
+/// Loads the properties of a tool, and prints a warning for each line of a configuration file that has no effect. Tools
+/// share these files with other programs, so any property name is allowed.
 [[nodiscard]] result<config::property_map> load_tool_properties(std::string_view program,
                                                                 const property_arguments& arguments);
 

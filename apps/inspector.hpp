@@ -17,9 +17,10 @@ class inspector {
  public:
   explicit inspector(event_log& log) : log_{log} {}
 
-  /// The log that the facet `Logger` shows. The communicator must be made with it.
+  /// The log that the facet `Logger` shows. Create the communicator that you pass to `open` with this log.
   [[nodiscard]] event_log& log() noexcept { return log_; }
-  /// Call it once, before the first inspection. `on_shutdown` ends the process.
+  /// Call it once, before the first inspection. `on_shutdown` must end the process; it is called when an administrator
+  /// calls `shutdown` on the facet `Process`.
   void open(Ice::CommunicatorPtr communicator, std::function<void()> on_shutdown);
   /// Releases Ice's logger, which must not outlive the communicator, and destroys the communicator. Then waits for file
   /// reads in progress.

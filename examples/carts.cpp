@@ -72,8 +72,8 @@ class cart : public muster::actor<add_item> {
         items_{store_.query("SELECT name FROM items WHERE cart = ? ORDER BY position", {key_})} {}
 
   void receive(context& self, add_item message) override {
-    // Store first, then answer. If another actor has added to this cart meanwhile, the insert violates the primary key
-    // and this actor fails.
+    // Store first, then answer. If a second actor for the same cart has stored an item since this actor loaded the
+    // cart, the insert violates the primary key and this actor fails.
     store_.query("INSERT INTO items VALUES (?, ?, ?)", {key_, std::to_string(items_.size()), message.name});
     items_.push_back(std::move(message.name));
     message.reply_to.tell(fmt::format("{} (on {})", fmt::join(items_, ", "), self.self().address().node.name));

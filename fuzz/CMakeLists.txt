@@ -1,6 +1,6 @@
 # Each fuzz/<name>.fuzz.cpp defines LLVMFuzzerTestOneInput. The preset "fuzz" builds it into the libFuzzer program
 # bin/fuzz-<name>. Every build also has bin/replay-<name>, a test that runs each input of fuzz/corpus/<name>/ once.
-# The targets link the libraries that parse external input: the cores and one library of apps/. Only the target "import"
+# The targets link the libraries that parse external input: those in the list `cores` below. Only the target "import"
 # needs Ice's run time.
 set(cores muster_transfer muster_locator muster_session muster_node_protocol muster_replication muster_config muster_placement muster_message muster_cluster muster_console_command muster_descriptor_xml)
 file(GLOB targets CONFIGURE_DEPENDS *.fuzz.cpp)

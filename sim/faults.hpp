@@ -5,7 +5,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/prng.hpp"
 
-/// Fault injection shared by the worlds.
+/// Fault injection shared by the *worlds*, the kinds of simulated system (worlds.hpp).
 namespace muster::sim {
 
 /// The length of a fault: 20 ms plus a random time of up to `extra_max`.
@@ -33,7 +33,8 @@ void do_one_of(const Choices& choices, std::uint64_t total, prng& random, Inject
   }
 }
 
-/// Runs a world until the condition holds, checking every `interval`. Returns false after `bound` or a violation.
+/// Runs a world until the condition holds, checking every `interval`. Returns false if the time `bound` passes first,
+/// or if the world's checker finds a violation.
 template <typename World, typename Condition>
 [[nodiscard]] bool step_until(World& simulation, const Condition& holds, duration bound, duration interval) {
   const instant end = simulation.clock().now() + bound;

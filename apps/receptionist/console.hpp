@@ -28,7 +28,7 @@ struct console_line {
   std::size_t number{0};
   std::string text;
   bool is_too_long{false};
-  std::shared_ptr<const void> held;  ///< the line reader's token; released after the command has run
+  std::shared_ptr<const void> held;  ///< released after the command has run, so that `line_reader` may read on
 };
 /// Leaves the cluster and exits, at the end of the input or on a signal.
 struct end_console {};
@@ -93,7 +93,8 @@ class console final : public actor<console_message> {
     /// The number of unanswered registrations. The console stops the actor if all of its registrations are refused.
     std::size_t asked{0};
     bool has_been_registered{false};
-    /// `register` commands for this name, with their line numbers. They run when the old actor has stopped.
+    /// The `register` commands for this name that arrived while the actor was stopping, with their line numbers. They
+    /// run when it has stopped.
     std::vector<std::pair<std::size_t, register_actor>> waiting;
   };
 
@@ -134,7 +135,7 @@ class console final : public actor<console_message> {
   void run(std::size_t line, const quit_console&);
   void run(std::size_t line, const show_commands&);
 
-  /// Receives the listing, which reflects all earlier commands.
+  /// The callback of `find`. The listing that it gets shows the effects of all earlier commands.
   using found_listing = std::function<void(const any_listing&)>;
   void find(std::size_t line, const std::string& key, found_listing then);
   /// Returns the running actor of that name, or shows an error and returns null.
@@ -147,7 +148,7 @@ class console final : public actor<console_message> {
 
   void show(const console_event& entry);
   void show_error(std::size_t line, std::string_view sentence);
-  /// The fields of `head` go between the key and the refs.
+  /// Prints a listing. The output has the key, then the fields of `head`, then the actor refs.
   void show_listing(const any_listing& found, const boost::json::object& head);
   void show_rejection(const any_subscribe_rejected& answer, const any_ref* subscriber);
   void show_member(std::string_view status, const actor_node& node, std::string_view address);

@@ -115,7 +115,7 @@ TEST(shutdown, is_run_by_the_destructor_of_the_system) {
   EXPECT_EQ(order, (std::vector<std::string>{"/user/api: 1", "/user/api"}));
 }
 
-TEST(shutdown, ends_all_writes_to_the_log) {
+TEST(shutdown, is_followed_by_no_further_write_to_the_log) {
   actor_ref<int> kept;
   test_system t;
   kept = t.system.spawn<int>("kept", [](int) {});

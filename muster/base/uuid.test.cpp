@@ -36,7 +36,7 @@ TEST(uuid, malformed_text_is_refused_and_quoted) {
   }
 }
 
-TEST(uuid, the_default_one_is_none) {
+TEST(uuid, a_default_constructed_one_is_all_zeros_and_counts_as_none) {
   EXPECT_TRUE(uuid{}.is_none());
   EXPECT_EQ(uuid{}.str(), "00000000-0000-0000-0000-000000000000");
 }

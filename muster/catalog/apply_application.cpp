@@ -25,8 +25,8 @@ namespace {
   return ref<application>{new application{std::move(name), std::move(info), std::move(contents), row_key}};
 }
 
-/// Validates an application, and checks that it does not conflict with the state. The application that it replaces is
-/// ignored.
+/// Validates an application, and checks that it does not conflict with the state. If the state has an earlier version
+/// of this application, the names of that version count as free.
 [[nodiscard]] result<void> check_application(const state& current, const application& record) {
   const auto& contents = *record.described;
   if (auto valid = descriptor::validate(contents); !valid) return valid;
@@ -94,8 +94,9 @@ result<void> store_application(state& current, const ref<application>& record, c
   all.push_back(record);
   editor.settle_applications(std::move(all));
   if (origin == change_origin::proposal) {
-    // Entries from templates have the lowest precedence. So an entry with a disputed name can lose that name if the
-    // proposal moves it into a template.
+    // If two stored entries (such as servers or adapters) have the same name, an entry that comes from a template loses
+    // against one that does not; see `decide_ownership`. So a proposal that moves an entry into a template can make the
+    // entry lose its name.
     if (auto whole = descriptor::validate(*next.find_application(record->id())->contents); !whole) return whole;
   }
   current = std::move(next);

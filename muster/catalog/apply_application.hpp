@@ -12,10 +12,11 @@ namespace muster::catalog {
 
 enum class change_origin {
   proposal,  ///< a new change, which must be validated
-  log,       ///< a master has accepted it, perhaps by the rules of an earlier version
+  log,       ///< a change that a master has already accepted, perhaps by the rules of an earlier version of Muster
 };
 
-/// These functions return the application that results from a change. It is expanded but not validated.
+/// These functions return the application that results from a change. The application's templates and variables are
+/// expanded, but it is not validated.
 [[nodiscard]] result<ref<application>> add(const state& current, const add_application& proposed, std::uint64_t serial);
 [[nodiscard]] result<ref<application>> sync(const state& current, const sync_application& proposed);
 
@@ -25,8 +26,8 @@ enum class change_origin {
 
 /// Adds or replaces an application. A failure leaves the state unchanged.
 [[nodiscard]] result<void> store_application(state& current, const ref<application>& record, change_origin origin);
-/// Removes an application, and returns the key of its row. A proposal fails while other applications use its replica
-/// groups.
+/// Removes an application, and returns the key of its row in the database. With `change_origin::proposal`, it fails
+/// while other applications use the application's replica groups.
 [[nodiscard]] result<std::uint64_t> drop_application(state& current, std::string_view name, change_origin origin);
 
 }  // namespace muster::catalog

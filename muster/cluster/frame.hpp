@@ -18,8 +18,8 @@ inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10
 /// The hash of the cluster's name that frames carry.
 [[nodiscard]] std::uint64_t cluster_key(std::string_view name) noexcept;
 
-/// The start of every frame. `about` says how to decode the payload. The sender may use any channel for any frame; the
-/// receiver ignores the channel.
+/// The start of every frame. `about` says how to decode the payload. It need not be the channel on which the frame
+/// travels: the sender may use any channel, and the receiver looks only at `about`.
 struct frame_header {
   channel about{};
   std::uint64_t cluster{0};
@@ -32,8 +32,8 @@ struct frame_view {
   byte_view payload;  ///< points into the frame
 };
 
-/// A frame consists of the version, `about`, the cluster key (8 bytes), the name and the incarnation (LEB128). The
-/// remaining bytes are the payload.
+/// A frame consists of the version, `about`, the cluster key (8 bytes), the sender's name and the sender's incarnation
+/// (LEB128). The remaining bytes are the payload.
 [[nodiscard]] bytes encode_frame(const frame_header& header, byte_view payload);
 /// Fails with `incompatible` for another version, and with `corrupt` for malformed input.
 [[nodiscard]] result<frame_view> decode_frame(byte_view frame);

@@ -47,13 +47,13 @@ class node {
 
   /// Leaves gracefully. The node hands over its singletons and entities, withdraws its registrations and serves
   /// messages until peers stop sending (at most `options::drain_timeout`). It then announces the leave (at most
-  /// `membership::options::leave_timeout`) and calls `when_left` on its turn. If the node has already ended,
+  /// `membership::options::leave_timeout`) and calls `when_left` from the node's actor. If the node has already ended,
   /// `when_left` is called immediately. The actors keep running.
   void leave(std::function<void()> when_left = {}) const;
 
-  /// Runs a function on the node's turn, where it may read, change and observe registrations. The function must not
-  /// block. The future holds any exception that it throws (which is also logged), or `refused` if the node has ended.
-  /// You may ignore the future; never wait for it on an actor's turn.
+  /// Runs a function inside the node's actor, where it may read, change and observe registrations. The function must
+  /// not block. The future holds any exception that it throws (which is also logged), or `refused` if the node has
+  /// ended. You may ignore the future; never wait for it inside an actor.
   std::future<void> post(std::function<void(registrations&)> callback) const;
   /// Like `post`, with read access to the node's whole state.
   std::future<void> inspect(std::function<void(const node_core&)> callback) const;
@@ -61,8 +61,8 @@ class node {
   [[nodiscard]] const gossip::options& bounds() const noexcept;
   /// How often this node compares its registrations with those of a random member.
   [[nodiscard]] duration gossip_interval() const noexcept;
-  /// Takes effect on the node's next turn. Fails with `invalid_argument` if out of bounds, or with `conflict` if the
-  /// node's options set a different interval that is not the default.
+  /// Takes effect when the node's actor next runs. Fails with `invalid_argument` if `wanted` is out of bounds, or with
+  /// `conflict` if the node joined with an interval that is neither `wanted` nor the default.
   [[nodiscard]] result<void> set_gossip_interval(duration wanted) const;
 
  private:

@@ -26,8 +26,8 @@ struct path_answer {
 };
 inline constexpr actor_incarnation vacant{0};
 
-/// An answer can be watched like an actor, by putting this prefix before the path. The watch ends when the answer is
-/// outdated.
+/// To learn when a `path_answer` becomes outdated, watch its address with this prefix before the path. The watch ends
+/// as soon as the node would give a different answer.
 inline constexpr std::string_view answer_prefix = "?";
 
 template <typename Message>

@@ -30,7 +30,8 @@ struct proxy_options {
 };
 
 /// Reads `-f FACET -t -o -O -d -D -s -e ENCODING -p PROTOCOL`, the options of a stringified proxy before its endpoints.
-/// An argument may be in single or double quotes. `invalid_argument` names the first invalid part.
+/// An argument may be in single or double quotes. Fails with `invalid_argument` and a message that names the first
+/// invalid part.
 [[nodiscard]] result<proxy_options> parse_proxy_options(std::string_view text);
 
 }  // namespace muster::descriptor

@@ -13,13 +13,15 @@
 
 namespace muster::gossip {
 
-/// The receiving end of chunked transfers. An origin's registrations become visible only when all chunks have arrived.
-/// All chunks of a transfer must come from one member, because another member may split the registrations differently.
+/// The receiving end of chunked transfers. A transfer carries all registrations of one *origin*, the node incarnation
+/// that made them. They become visible only when all chunks have arrived. All chunks of a transfer must come from one
+/// member, because another member may split the registrations differently.
 class assemblies {
  public:
   explicit assemblies(const options& options) noexcept : options_{options} {}
 
-  /// A completed transfer. `agrees` says whether the content matches the mark.
+  /// A completed transfer. `agrees` says whether the received registrations have the count and checksum that `at`
+  /// states.
   struct whole {
     origin_id origin;
     mark at;
@@ -41,7 +43,8 @@ class assemblies {
   };
 
   /// Adds a chunk of a version that the caller wants. It starts a new transfer if none is running for this origin and
-  /// the limit allows one, or if the same member sends a newer version. Chunks of any other transfer are ignored.
+  /// fewer than `transfers_max` are running in all, or if the sender of the running transfer sends a newer version.
+  /// Chunks of any other transfer are ignored.
   [[nodiscard]] taken add(const origin_id& from, chunk chunk, instant now);
 
   [[nodiscard]] bool is_receiving(const node_id& node) const { return assemblies_.contains(node); }

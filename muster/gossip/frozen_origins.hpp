@@ -13,16 +13,17 @@
 
 namespace muster::gossip {
 
-/// The sending end of chunked transfers. Keeps snapshots of origins, so that all chunks of a transfer have the same
-/// version while the origin changes. One snapshot serves all receivers. Texts are shared with the table, so a
-/// registration costs 32 bytes here.
+/// The sending end of chunked transfers. A transfer carries all registrations of one *origin*, the node incarnation
+/// that made them. This class keeps a snapshot of them, so that all chunks have the same version even if the
+/// registrations change meanwhile. One snapshot serves all receivers. A snapshot shares its strings with the
+/// `origin_table`, so a registration costs 32 bytes here.
 class frozen_origins {
  public:
   explicit frozen_origins(const options& options) noexcept : options_{options} {}
 
   /// Returns the first chunk of a snapshot. An existing snapshot is reused if it has version `at_least` or later and
-  /// the log has all later operations. (The receiver would drop an older snapshot.) At `transfers_max` snapshots, the
-  /// least recently used one is evicted.
+  /// the table's log still has all operations since the snapshot. (The receiver would drop an older snapshot.) At
+  /// `transfers_max` snapshots, the least recently used one is evicted.
   [[nodiscard]] chunk first_chunk(const origin_table& table, const origin_record& origin, version at_least,
                                   instant now);
   /// Empty if there is no snapshot of that version, or if it has no such chunk.
@@ -48,7 +49,7 @@ class frozen_origins {
   std::vector<frozen> frozen_;
 };
 
-/// Estimates the encoded size of the whole origin. Stops counting once it exceeds `enough`.
+/// Estimates the encoded size of all registrations of the origin. Stops counting once it exceeds `enough`.
 [[nodiscard]] std::size_t bytes_of_whole(const origin_table& table, const origin_record& origin, std::size_t enough);
 
 }  // namespace muster::gossip

@@ -165,7 +165,8 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
       (void)admit(origin, operation.registration, hash);
     }
     running = {version{running.at.value() + 1}, origin.held.count, origin.checksum};
-    // An incomplete copy cannot compute the origin's marks, so it logs nothing for peers.
+    // Each log entry holds the count and checksum of the origin's registrations after the operation. If this node lacks
+    // some of the registrations, it cannot compute these values, so it logs nothing for peers.
     if (origin.complete) origin.last_logged = log_.append(operation, running, origin.last_logged);
   }
   move_to(origin, after);

@@ -11,7 +11,7 @@
 
 namespace muster::gossip {
 
-/// A message for each of these members. Encode it once, and keep the order of messages per member.
+/// One message, to be sent to every member in `to`. Encode it once, and keep the order of messages per member.
 struct outgoing {
   std::vector<origin_id> to;
   gossip::message message;
@@ -42,16 +42,17 @@ struct forgotten_self {
   incarnation above;
 };
 
+/// An *origin* is one incarnation of a node, seen as the owner of the registrations that it makes.
 enum class event_kind : std::uint8_t {
   forgotten_self,       ///< see `ready::forgotten_self`
   origin_superseded,    ///< a later incarnation replaced this one, whose entries were dropped
   origin_forgotten,     ///< a removed member's entries were dropped
   forgotten_came_back,  ///< a forgotten incarnation reappeared and was refused
   over_bound,           ///< an origin's registrations exceed a local bound; the excess is left out
-  within_bounds_again,  ///< an origin that exceeded a bound is complete again
-  diverged,             ///< an origin's registrations do not match its mark; they are fetched again
+  within_bounds_again,  ///< this node again holds all registrations of an origin that exceeded a bound
+  diverged,             ///< the copy of an origin's registrations has a wrong count or checksum; it is fetched again
   malformed,            ///< a member sent an invalid message, which was dropped
-  transfer_failed,      ///< a chunked transfer stalled; the next comparison restarts it
+  transfer_failed,      ///< a chunked transfer stalled; it restarts when this node next compares with a peer
 };
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;

@@ -1,4 +1,5 @@
-// With `origin_only`, no member can forge another's registrations, and all changes still reach all nodes.
+// With `news_source::origin_only`, a node accepts registrations only from their *origin*, the node that made them. Then
+// no member can forge another's registrations, and all changes still reach all nodes.
 
 #include <gtest/gtest.h>
 
@@ -28,7 +29,8 @@ class trust : public ::testing::Test {
       passed_on_ += piece->origin != from ? 1U : 0U;
     }
   }
-  /// Registers locally and drops the push. Peers learn it at the next comparison.
+  /// Registers locally and loses the messages that announce it. Peers learn it when they next compare their
+  /// registrations with this node's.
   void add_silently(const std::string& name, int count) {
     for (int i = 0; i < count; ++i) {
       ASSERT_TRUE(net_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
@@ -73,7 +75,7 @@ TEST_F(trust, forged_registrations_are_not_shown) {
   EXPECT_TRUE(net_.all_equal());
 }
 
-TEST_F(trust, forged_registrations_are_accepted_with_any_member) {
+TEST_F(trust, forged_registrations_are_accepted_if_the_news_source_is_any_member) {
   net_.settings.taken_from = news_source::any_member;
   net_.start_all(3);
   const registration forged{shared_text{"forged"}, some_entry("/user/forged")};
@@ -102,7 +104,7 @@ TEST_F(trust, a_lost_change_is_fetched_only_from_its_origin) {
   EXPECT_EQ(passed_on_, 0U);
 }
 
-TEST_F(trust, a_large_origin_comes_in_chunks_from_the_origin_itself) {
+TEST_F(trust, many_registrations_of_one_node_come_in_chunks_and_only_from_that_node) {
   net_.settings.message_bytes_max = 8192;
   net_.settings.log_operations_max = 10;
   net_.start_all(3);
@@ -160,7 +162,7 @@ TEST_F(trust, nodes_with_different_trust_settings_converge) {
   EXPECT_FALSE(net_.inconsistent);
 }
 
-TEST_F(trust, repeated_hints_of_a_false_version_cause_one_request) {
+TEST_F(trust, repeated_false_claims_that_an_origin_has_a_newer_version_cause_at_most_one_request) {
   net_.start_all(3);
   net_.add("A", "true");
   net_.settle();

@@ -8,13 +8,16 @@ namespace muster::grid_node {
 namespace {
 
 constexpr duration retry_delay_first = std::chrono::milliseconds{40};
-/// This must be less than the time for which a restarted replica holds requests for its nodes.
+/// A restarted replica holds back requests for a while, until its nodes have reconnected. This delay must be shorter
+/// than that wait.
 constexpr duration retry_delay_max = std::chrono::seconds{1};
-/// A master announces each active replica, so searches can be rare. They only add slaves that cannot reach the master.
+/// A master tells the node about each active replica. So a node that has a master rarely needs to search for replicas:
+/// a search adds only the slaves that cannot reach the master.
 constexpr duration search_delay_with_master = std::chrono::seconds{15};
 constexpr duration retry_delay_after_refusal = std::chrono::seconds{5};
 constexpr duration handshake_timeout = std::chrono::seconds{5};
-/// At the start a slave may answer before the master does, with servers that are out of date.
+/// How long a starting node waits for the master before it takes its list of servers from a slave. The slave's list may
+/// be out of date.
 constexpr duration wait_for_master = std::chrono::milliseconds{500};
 constexpr duration warn_without_session = std::chrono::seconds{2};
 constexpr std::size_t replicas_max = 1024;
@@ -173,13 +176,14 @@ void replica_sessions::search_if_due() {
       "message", "the node has no session yet and keeps trying; check Ice.Default.Locator and that a registry runs"));
 }
 
-// --- The source ---
+// --- The source: the replica that tells this node which servers to run ---
 
 bool replica_sessions::may_be_source(const replica& peer) const {
   if (!peer.is_open) return false;
   const auto& own = peer.status.at;
   if (peer.status.is_master) {
-    // A master may have a restored or a new database. But a later term shows that another master has replaced it.
+    // Accept a master even if it is behind what this node has applied, because its database may be restored or new. But
+    // if another replica has a later term of the same database, a new master has replaced this one.
     return std::ranges::none_of(replicas_, [&](const auto& entry) {
       const auto& other = entry.second.status.at;
       return other.database == own.database && other.term > own.term;

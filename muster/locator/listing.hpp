@@ -25,7 +25,7 @@ struct object_entry {
 [[nodiscard]] result<object_entry> find_object_entry(const view& from, catalog::identity_view id);
 
 /// `Admin::getObjectInfosByType`. Objects of applications come first, ordered by category and name. The others follow
-/// in the order of their keys (key_order.hpp).
+/// in the order of `key_less` (key_order.hpp), which puts shorter names first.
 [[nodiscard]] std::vector<object_entry> list_objects_of_type(const view& from, std::string_view type);
 
 /// `Admin::getAllObjectInfos`, in the same order: all objects whose identity, written as text, matches the pattern.
@@ -43,7 +43,7 @@ struct adapter_entry {
 [[nodiscard]] result<std::vector<adapter_entry>> find_adapter_entries(const view& from, std::string_view id);
 
 /// `Admin::getAllAdapterIds`: first the adapters and replica groups of applications, then dynamic adapters in the order
-/// of their keys, then dynamic groups.
+/// of `key_less`, then dynamic groups.
 [[nodiscard]] std::vector<std::string_view> list_adapter_ids(const view& from);
 
 }  // namespace muster::locator

@@ -9,8 +9,8 @@
 namespace muster::locator {
 
 /// These functions append a whole reply to `out`, as one encapsulation, in the form that `BlobjectArrayAsync` takes.
-/// Proxies are passed as stored: in 1.1 and well formed. They are rewritten only for a client that speaks 1.0. With a
-/// reused buffer the functions allocate nothing.
+/// Pass proxies as the registry stores them: well formed, and in Ice's encoding 1.1. They are rewritten only for a
+/// client that uses encoding 1.0. With a reused buffer the functions allocate nothing.
 
 /// Replies with one proxy. The null proxy is two zero bytes.
 void append_proxy_reply(encoding version, byte_view proxy, bytes& out);

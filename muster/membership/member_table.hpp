@@ -14,8 +14,10 @@
 
 namespace muster::membership {
 
-/// The current members known to one participant (itself in slot 0), with their digest and probe order. Takes about 45
-/// bytes per member, plus the shared member object. Internal to this folder.
+/// The current members that one participant knows. A *slot* is an index into the table, and slot 0 holds the
+/// participant itself. The table also keeps a digest (hashes of its content, for comparing with peers) and the order in
+/// which the members are pinged. Takes about 45 bytes per member, plus the shared member object. Internal to this
+/// folder.
 ///
 /// Invariants: names and addresses are unique, and the digest matches the content.
 class member_table {
@@ -28,7 +30,7 @@ class member_table {
     member_ptr member;  ///< null if the slot is free
     std::uint32_t counter{0};
     membership::standing standing{standing::alive};
-    bool knows_us{false};  ///< it has answered this incarnation, so it accepts a `ping` without an introduction
+    bool knows_us{false};  ///< the member has answered our incarnation, so it accepts a `ping` without a `hello`
   };
 
   [[nodiscard]] const entry& at(slot index) const { return entries_[index]; }
@@ -43,7 +45,8 @@ class member_table {
   /// Finds exactly this incarnation.
   [[nodiscard]] slot find(std::string_view name, incarnation number) const;
   [[nodiscard]] slot find(const member& member) const { return find(member.name, member.incarnation); }
-  /// Prefetches the entries for these claims before they are looked up. A large table does not fit in the CPU cache.
+  /// Prefetches the entries of the members that these gossiped claims are about, before they are looked up. A large
+  /// table does not fit in the CPU cache.
   void prefetch(std::span<const claim> claims) const;
 
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
@@ -77,8 +80,8 @@ class member_table {
     return none;
   }
 
-  /// Returns every member once in random order, then reshuffles (SWIM, section 4.3). `none` if this participant is
-  /// alone.
+  /// Returns the next member to ping. Successive calls return each of the other members once in random order, and then
+  /// reshuffle (SWIM, section 4.3). `none` if this participant is alone.
   [[nodiscard]] slot next_to_probe(prng& random);
 
   /// The hash of the whole table, the same in every process. A suspected member counts as alive.

@@ -30,8 +30,9 @@ constexpr std::uint32_t encapsulation_bytes_min = 6;
 constexpr std::size_t memory_bytes_per_input_byte = 64;
 /// The memory of one instance, with Ice's bookkeeping. On the wire an instance can be as small as three bytes.
 constexpr std::size_t instance_memory_bytes = 1024;
-/// The most instances in one block. This limits recursion in two places that Ice.ClassGraphDepthMax does not cover:
-/// destroying a long chain of instances, and reading the instances that skipped slices refer to.
+/// The most class instances that one call of `read_graph` reads. This limits recursion in two places that
+/// Ice.ClassGraphDepthMax does not cover: destroying a long chain of instances, and reading the instances that skipped
+/// slices refer to.
 constexpr std::size_t instances_max = 5'000;
 
 struct refused_instance final : std::exception {
@@ -70,9 +71,10 @@ class instance_counter final : public Ice::ValueFactoryManager {
   mutable std::size_t charged_{0};
 };
 
-/// An upper bound on the instances that have an indirection table but no type name. Ice recurses into such an instance
-/// before it asks for a factory, so `instance_counter` would see them too late. Other bytes can match by chance, but
-/// too rarely to affect a real message.
+/// Returns an upper bound on the number of class instances in `content` that have an indirection table but no type
+/// name. Ice recurses into such an instance before it asks for a factory, so `instance_counter` would see them too
+/// late. This function searches for their byte pattern. Other bytes can match the pattern by chance, but too rarely to
+/// affect a real message.
 std::size_t nameless_instances(byte_view content) noexcept {
   constexpr unsigned with_table_and_size = 0x18;
   constexpr unsigned type_id_mask = 3;  // mask for the kind of type id: none, string, index or compact id
@@ -129,8 +131,8 @@ bool skip_proxy(reader& from) {
   return true;
 }
 
-/// Calls `read` with an Ice stream over `content`. Marks the reader as failed if there are no streams or the call
-/// throws.
+/// Calls `read` with an Ice stream over `content`. Marks the reader as failed if it cannot provide such a stream, or if
+/// `read` throws.
 template <typename Reading>
 void read_by_ice(reader& from, byte_view content, Reading&& read) {
   if (from.failed()) return;

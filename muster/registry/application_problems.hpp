@@ -5,8 +5,9 @@
 
 namespace muster::registry {
 
-/// Logs each problem of a stored application once, as `application_invalid`, whether it comes from the database, a
-/// snapshot or an older master's log. Owned by the strand.
+/// Logs each problem of a stored application once, as `application_invalid`, whether the application comes from the
+/// database, from a snapshot, or from the log of a master that runs an older version. Only the replica's strand uses
+/// this object.
 class application_problems {
  public:
   /// O(1) if no application has changed since the last call.

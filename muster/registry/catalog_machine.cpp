@@ -106,7 +106,8 @@ result<void> catalog_machine::stage_proposal(replication::serial number, bytes& 
   if (!decoded) return fail(decoded.error());
   if (catalog::changes_nothing(staged_, *decoded)) return {};
   if (const auto* update = std::get_if<catalog::update_application>(&*decoded)) {
-    // Slaves get the result, because an earlier version would merge the update by other rules.
+    // Send slaves the whole updated descriptor instead of the update, because a slave that runs an earlier version of
+    // Muster would merge the update by other rules.
     auto whole = catalog::as_sync(staged_, *update, catalog::change_origin::proposal);
     if (!whole) return fail(whole.error());
     *decoded = std::move(*whole);

@@ -17,7 +17,7 @@
 namespace muster::registry {
 
 /// The observers of this replica's administrative sessions. It drives `observation::feed`, and drops an observer that
-/// fails or falls behind. Any thread may call `set`; the other functions belong to the strand.
+/// fails or falls behind. Any thread may call `set`; call the other functions only on the replica's strand.
 class observer_registry {
  public:
   struct ports {
@@ -39,10 +39,12 @@ class observer_registry {
   /// Removes all observers of a session.
   void remove(session::session_id session);
 
-  /// Takes a committed state that readers never see, because its batch has further changes.
+  /// Takes the catalog as it was after one change of a committed batch. Readers see only the state after the whole
+  /// batch, but observers are told about each change.
   void handle_step(const catalog::state& contents) { feed_.handle_catalog(contents); }
   void handle_published(const published& state);
-  /// Admits new observers and starts deliveries. No change may be staged: a new observer would miss its step.
+  /// Admits new observers and starts deliveries. Do not call it while a change is applied but not yet committed: a new
+  /// observer might get no `handle_step` for that change.
   void turn();
 
   [[nodiscard]] const observation::feed& feed() const noexcept { return feed_; }

@@ -6,9 +6,10 @@
 
 namespace muster::registry {
 
-/// A node can start a server before a slave has the change that deploys it. So the returned callback does not pass a
-/// refusal to `done` immediately. It first offers the registration to each node that is starting a server, or that runs
-/// a server which the catalog does not place on that node. Any thread may call it.
+/// A node can start a server before a slave has received the change that deploys the server. The slave would then
+/// refuse the server's registration. So these functions wrap `done` in a callback that, after a refusal, offers the
+/// registration to each node that is starting a server, or that runs a server which the catalog does not assign to that
+/// node. `done` gets the refusal only if none of these nodes accepts. Any thread may call the returned callback.
 [[nodiscard]] registration_done or_ask_nodes(const adapter_registration& registration, const publisher& states,
                                              node_registry& nodes, registration_done done);
 [[nodiscard]] registration_done or_ask_nodes(const process_registration& registration, const publisher& states,

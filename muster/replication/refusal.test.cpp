@@ -64,7 +64,7 @@ class refusals : public ::testing::Test {
   prng random_{99};
 };
 
-TEST_F(refusals, another_database_is_refused_on_both_sides_and_nothing_is_overwritten) {
+TEST_F(refusals, a_slave_with_another_database_is_refused_and_keeps_its_data_and_both_sides_log_it) {
   g_.cut("X", "M");
   g_.cut("X", "A");
   begin("X", role::master);
@@ -135,7 +135,7 @@ TEST_F(refusals, the_highest_common_version_is_spoken) {
   EXPECT_EQ(answer_to<opened>(higher)->version, 3);
 }
 
-TEST_F(refusals, without_a_common_version_tell_both_which_replica_to_upgrade) {
+TEST_F(refusals, a_refusal_for_lack_of_a_common_version_names_the_replica_to_upgrade) {
   open lower = open_request("B");
   lower.from.versions = {0, 0};
   const auto low = answer_to<refused>(lower);
@@ -217,8 +217,8 @@ TEST_F(refusals, split_brain_is_resolved_by_following_the_advice_in_the_message)
   begin("A", role::master, true);
   ASSERT_TRUE(g_.run_until([&] { return g_.is("A", phase::serving); }, seconds{10}));
   EXPECT_EQ(g_.at("A").replica->history().terms.current().number, 3U);
-  // M answered its own change while no other replica had it. The operator's decision drops it, but it is saved to a
-  // file.
+  // M confirmed the change "from=m" to its caller while no other replica had it. The operator has chosen A as master,
+  // so M drops that change, but saves it to a file.
   begin("M", role::slave);
   ASSERT_TRUE(active("M"));
   ASSERT_EQ(g_.at("M").tails.size(), 1U);

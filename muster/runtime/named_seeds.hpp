@@ -41,7 +41,7 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
  private:
   struct name_state {
     seed_name name;
-    bool is_member{false};  ///< a member publishes exactly this address, so frames pass through
+    bool is_member{false};  ///< a member publishes exactly this address, so frames go to it without a lookup
     bool is_resolving{false};
     bool has_warned{false};
     std::vector<std::pair<channel, shared_frame>> waiting{};

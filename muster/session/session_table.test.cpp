@@ -100,7 +100,7 @@ TEST(session_table, a_session_is_destroyed_once) {
   EXPECT_TRUE(table.expire(at(100)).empty()) << "a destroyed session does not expire as well";
 }
 
-TEST(session_table, one_kind_at_its_limit_does_not_block_the_other) {
+TEST(session_table, reaching_the_limit_of_client_sessions_does_not_block_admin_sessions) {
   session_table table{{.sessions_max_per_kind = 2}};
   const auto first = table.create(session_kind::client, "a", seconds{10}, at(0));
   ASSERT_TRUE(first);
@@ -116,7 +116,7 @@ TEST(session_table, one_kind_at_its_limit_does_not_block_the_other) {
   EXPECT_TRUE(table.create(session_kind::client, "c", seconds{10}, at(0)));
 }
 
-TEST(session_table, the_longest_overdue_ends_first) {
+TEST(session_table, expire_returns_sessions_in_the_order_of_their_deadlines) {
   session_table table;
   ASSERT_TRUE(table.create(session_kind::client, "slow", seconds{30}, at(0)));
   ASSERT_TRUE(table.create(session_kind::client, "fast", seconds{10}, at(0)));

@@ -20,8 +20,9 @@
 
 namespace muster::sim::peers {
 
-/// Checks each node's state and effects after every turn. An *origin* is a node incarnation that has registrations. The
-/// checker trusts only the version that a node reports for each origin, and verifies these rules:
+/// Checks each node's state and effects after every *turn*, in which the node handles one batch of inputs. An *origin*
+/// is a node incarnation that has registrations. The checker trusts only the version that a node reports for each
+/// origin, and verifies these rules:
 ///
 /// 1. The visible registrations of an origin are exactly those that it had at that version (a subset if a bound is
 ///    exceeded). Versions never decrease, and never exceed the origin's own.
@@ -82,16 +83,16 @@ class checker {
     left,
     removed,
     came_back,        ///< a node rejoined under a new incarnation
-    ended_by_others,  ///< a node stopped because it lacked a majority or had a successor
+    ended_by_others,  ///< a node stopped because it lacked a majority or a later incarnation replaced it
     whole_installed,  ///< a node installed all registrations of an origin in one step
     in_chunks,
     gap,
     left_out,  ///< registrations were omitted because of a bound
     message_delivered,
-    told_by_listing,  ///< a message that must arrive
+    told_by_listing,  ///< a message was sent to an actor listed as reachable, so it must arrive
     actor_ended,      ///< a watched actor has stopped
     actor_lost,       ///< a watched actor's node is gone
-    watch_given_up,   ///< a watched actor's node stayed unknown
+    watch_given_up,   ///< a watch timed out because the actor's node never became known as a member
   };
   static constexpr std::size_t situations = 16;
   void note(situation kind) { ++coverage_[static_cast<std::size_t>(kind)]; }
@@ -116,10 +117,12 @@ class checker {
     std::map<std::string, member_view> members;
     /// The incarnations that have departed since this node's last rejoin.
     std::map<std::string, std::set<std::uint64_t>> gone;
-    /// The members at the last rejoin. They may be dropped and then return.
+    /// The members that this node had when it last rejoined. Despite rule 2, each of them may be dropped once and then
+    /// return.
     std::map<std::string, std::uint64_t> old;
     std::set<actor_node> just_gone;  ///< the members that departed in this turn
-    /// The members that came up in this turn. A watch that waited for one of them may just have timed out.
+    /// The members that came up in this turn. A watch on an actor of such a member may have timed out earlier in the
+    /// turn, while the member was still unknown.
     std::set<actor_node> just_met;
     std::map<gossip::origin_id, origin_view> origins;
     std::uint64_t root{0};
@@ -139,7 +142,8 @@ class checker {
   void check_name(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_members(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void follow(view& state, const cluster::member_event& event);
-  /// Reports the nodes that were declared unreachable or removed. After a fault, such a verdict excuses lost messages.
+  /// Tells `message_checker` which nodes were declared unreachable or removed. If the run has had a fault, it then
+  /// accepts that messages of these nodes are lost.
   void note_verdicts(node_index at, const cluster::node_core& core, const cluster::ready& effects);
   void check_reach(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_changes(view& state, const cluster::node_core& core, const cluster::registration_news& news);

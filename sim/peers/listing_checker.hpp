@@ -20,14 +20,15 @@ using receptionist::subscriber_id;
 
 /// Checks one receptionist against a model that uses plain sets:
 ///
-/// 1. Its listings contain exactly the registrations from its node's news and from its own callers, with the
-///    reachability that its node reported.
+/// 1. Its listings contain exactly the remote registrations that its node has reported and those that local callers
+///    have made, with the reachability that its node reported.
 /// 2. A subscriber gets a listing when it subscribes and whenever the listing changes, and at no other time.
 /// 3. No registration of a departed node is listed.
 /// 4. Subscriptions stay within their bounds, and are rejected only at a bound.
 class listing_checker {
  public:
-  using row_id = std::pair<gossip::origin_id, gossip::entry>;  ///< local rows have incarnation 0
+  /// A *row* is one registration in a listing. In the rows of this node, the node's incarnation is 0.
+  using row_id = std::pair<gossip::origin_id, gossip::entry>;
 
   listing_checker(const scenario& settings, gossip::node_id own, std::function<void(std::string)> on_violation)
       : settings_{settings}, own_{std::move(own), gossip::incarnation{0}}, on_violation_{std::move(on_violation)} {}

@@ -8,7 +8,7 @@
 
 namespace muster::sim::placement {
 
-/// Defects outside the library, which the checker must find.
+/// Deliberate defects in the simulated programs and their environment, to prove that the checker detects them.
 enum class sabotage : std::uint8_t { none, ignores_majority, stops_clocks, sends_twice, drops_messages };
 
 /// The names of the sabotages, in the order of the enumerators.

@@ -18,8 +18,8 @@ enum class sabotage : std::uint8_t {
   acknowledges_unread,     ///< the network acknowledges an `append` that the slave never received
   forgets_erasures,        ///< the disk keeps rows that were erased
   slave_skips_changes,     ///< a slave's state machine accepts a change without applying it
-  tears_commits,           ///< a crash in the middle of a commit leaves its rows without its meta
-  tail_is_not_written,     ///< the file of a diverged tail is reported as saved but does not exist
+  tears_commits,           ///< a crash in the middle of a commit stores its rows but not its metadata
+  tail_is_not_written,     ///< changes that a replica drops are reported as saved to a file, but are not
   clones_a_master,         ///< a slave gets a copy of the master's disk and starts as master
   swallows_heartbeats,     ///< the network never delivers an empty `append`
   loses_completions,       ///< a caller's answer is lost in the driver
@@ -39,7 +39,7 @@ struct fault_weights {
   std::uint32_t disk_full{0};
   std::uint32_t disk_broken{0};
   std::uint32_t disk_slow{0};
-  std::uint32_t stage_fails{0};    ///< the next change does not apply on one slave
+  std::uint32_t stage_fails{0};    ///< one slave fails to apply the next change
   std::uint32_t copy_database{0};  ///< restart with initdb_from_replica
   std::uint32_t new_endpoints{0};
   std::uint32_t restore_backup{0};  ///< `muster db restore` of an older copy
@@ -50,7 +50,7 @@ struct fault_weights {
   }
 };
 
-/// The behaviour of this seed's operator.
+/// How the simulated human operator behaves in this run.
 enum class operator_habit : std::uint8_t {
   /// Promotes only a slave that holds every acknowledged change, and only while the old master is down. Uses --force
   /// only when no acknowledged change can be lost.
@@ -58,8 +58,8 @@ enum class operator_habit : std::uint8_t {
   reckless,  ///< promotes any replica, lets two masters run, and uses --force
 };
 
-/// Everything that a seed decides before the run. It selects a random subset of faults with random weights, so that
-/// rare combinations also occur often enough (Groce and others, "Swarm Testing", ISSTA 2012).
+/// Everything that a seed decides before the run. Each seed selects a random subset of faults with random weights, so
+/// that rare combinations also occur often enough (Groce and others, "Swarm Testing", ISSTA 2012).
 struct scenario {
   std::size_t nodes{2};  ///< the first one starts as master
   operator_habit habit{operator_habit::careful};

@@ -106,7 +106,7 @@ class BadValuesTest(DirectoryTest):
         replica.start(**{"IceGrid.Registry.Trace.Patch": "1"})
         self.assertIn("IceGrid.Registry.Trace.Patch", replica.log())
 
-    def test_a_database_path_without_a_parent_is_refused(self):
+    def test_a_database_path_that_is_unset_or_has_no_parent_directory_is_refused(self):
         self.assert_refused(run(*self.settings(IceGrid__Registry__LMDB__Path=None)), "IceGrid.Registry.LMDB.Path")
         self.assert_refused(run(*self.settings(IceGrid__Registry__LMDB__Path=self.path("no/such/parent"))),
                             "IceGrid.Registry.LMDB.Path", self.path("no/such"))
@@ -160,7 +160,7 @@ class BadValuesTest(DirectoryTest):
                 self.assertFalse(os.path.exists(self.path("db")), "the database was opened too early")
         self.refused("IceSSL.VerifyPeer", "7", "7")
 
-    def test_an_encrypted_key_without_a_password_is_refused_without_a_terminal(self):
+    def test_an_encrypted_key_is_refused_if_there_is_no_password_and_no_terminal_to_ask_for_one(self):
         mine = Authority(self.directory, "ours").issue("Master")
         encrypted_key = os.path.basename(Authority.encrypt(mine["IceSSL.KeyFile"], "right"))
         folder = os.path.dirname(mine["IceSSL.KeyFile"])
@@ -295,7 +295,7 @@ class UserAccountsTest(DirectoryTest):
                     mapper.getUserAccount(user)
         self.assertEqual(slave.log().count("configuration_warning"), 0)
 
-    def test_without_a_file_there_is_no_such_object(self):
+    def test_without_an_account_file_there_is_no_user_account_mapper(self):
         master = self.enterContext(Grid()).add("Master").start()
         client = self.enterContext(communicator(master.grid.locator))
         with self.assertRaises(Ice.NotRegisteredException):
@@ -303,7 +303,7 @@ class UserAccountsTest(DirectoryTest):
 
 
 class TraceReplicaTest(unittest.TestCase):
-    def test_attempts_are_shown_at_2_and_keep_alives_at_3(self):
+    def test_level_2_logs_requests_for_a_session_and_level_3_adds_keep_alives(self):
         grid = self.enterContext(Grid())
         master = grid.add("Master").start(**{"IceGrid.Registry.Trace.Replica": "3"})
         slave = grid.add("slave1").start(**{"IceGrid.Registry.Trace.Replica": "2"})
@@ -468,7 +468,7 @@ class ExitStatusTest(DirectoryTest):
 
 class StockDatabaseTest(DirectoryTest):
     def make_stock_database(self):
-        """Runs a stock registry once. Returns the content of its database file."""
+        """Runs Ice's own icegridregistry once. Returns the content of its database file."""
         os.mkdir(self.path("stock"))
         port = free_port()
         arguments = self.settings(IceGrid__Registry__LMDB__Path=self.path("stock"),

@@ -48,7 +48,7 @@ class HelloTest(ExampleTest):
 
 
 class CachesTest(ExampleTest):
-    def test_clients_share_the_cache_of_a_word_until_one_clears_all_caches(self) -> None:
+    def test_a_result_cached_for_one_client_serves_another_until_a_client_clears_all_caches(self) -> None:
         anna = self.start("caches", "serve", name="anna")
         bert = self.start("caches", "serve", name="bert", seed=anna.address)
         carl, dora = clients = [self.start("caches", "use", name=name, seed=anna.address) for name in ("carl", "dora")]

@@ -186,7 +186,7 @@ disk& instance() {
   return the_disk;
 }
 
-/// Reads the directory before the program starts.
+/// Constructs the disk before `main`, so that it reads the directory's files before the program can change them.
 [[gnu::constructor]] void begin() { instance(); }
 [[gnu::destructor]] void end() { instance().end(); }
 

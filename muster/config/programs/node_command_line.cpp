@@ -71,8 +71,8 @@ result<deploy_request> read_deploy(std::span<const std::string> words) {
 }  // namespace
 
 result<node_command_line> parse_node_command_line(std::string_view program, std::span<const std::string> arguments) {
-  // --deploy is parsed here and not by CLI11. A property ends the list of its values, but properties are removed before
-  // CLI11 sees the arguments.
+  // --deploy is parsed here and not by CLI11. The values of --deploy end at the next option, which may be a property
+  // (--Name=Value). CLI11 would miss that end, because properties are removed before it sees the arguments.
   std::vector<std::string> rest{arguments.begin(), arguments.end()};
   std::optional<deploy_request> deploy;
   if (const auto first = std::ranges::find_if(rest, is_deploy_option); first != rest.end()) {

@@ -31,8 +31,8 @@ struct scope {
   IceGrid::DbEnvDescriptor* database{};
   IceGrid::DistributionDescriptor* distribution{};
   IceGrid::PropertySetDescriptor* property_set{};
-  std::string* description{};  ///< of the nearest element that has one
-  std::string* text{};         ///< of an element whose content is text
+  std::string* description{};  ///< where a `<description>` goes: the nearest element that can have one
+  std::string* text{};         ///< where character data goes, inside an element whose content is text
   std::string_view node_name{};
   std::string_view parent{};  ///< the name of the enclosing element, for messages; targets and includes do not count
 

@@ -148,7 +148,7 @@ TEST_F(admin_servers, get_commands_through_their_node) {
   started.get();
 }
 
-TEST_F(admin_servers, fail_with_the_exception_of_the_operation) {
+TEST_F(admin_servers, report_a_failed_command_with_the_exception_that_the_admin_operation_declares) {
   for (const auto& reason :
        {refusal<IceGrid::ServerStartException, protocol::start_server>(admin_->startServerAsync("up"), errc::conflict),
         refusal<IceGrid::ServerStopException, protocol::stop_server>(admin_->stopServerAsync("down"), errc::conflict),
@@ -209,7 +209,7 @@ TEST_F(admin_servers, are_removed_without_a_restart_only_if_they_are_known_to_be
 }
 
 TEST_F(admin_servers, are_not_restarted_by_a_change_without_restart_that_races_with_another) {
-  // The test blocks the strand, so that it gets both changes before it commits the first.
+  // The test blocks the strand, so that the replica receives both changes before it commits the first.
   std::promise<void> sent;
   at_.replica.service().describe(
       [released = sent.get_future().share()](const replication::status&) { released.wait(); });

@@ -10,8 +10,9 @@
 
 namespace muster::ice {
 
-/// Starts the call to an IceGrid observer that corresponds to a notification. Converting a `first_picture` may take a
-/// while, but this function never waits for the observer. Exactly one of the two callbacks is called.
+/// Starts the call to an IceGrid observer that corresponds to a notification. Converting a `first_picture` (the whole
+/// state, which a new observer gets first) to Ice's types may take a while, but this function never waits for the
+/// observer. Exactly one of the two callbacks is called.
 void call_observer(const std::shared_ptr<Ice::ObjectPrx>& observer, const observation::notification& notification,
                    const std::function<void()>& on_returned, const std::function<void(std::exception_ptr)>& on_failed);
 

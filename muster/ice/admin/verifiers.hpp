@@ -27,7 +27,7 @@ struct verifier_sources {
 
 /// Makes the verifiers that the settings name. `<instance>/NullPermissionsVerifier` and `NullSSLPermissionsVerifier`
 /// accept every user. Any other proxy names an object that is called with a timeout. Without a proxy, a password file
-/// is used if there is one. `invalid_argument` names the property whose proxy cannot be read.
+/// is used if there is one. If a proxy cannot be parsed, the call fails with `invalid_argument` and names the property.
 [[nodiscard]] result<permissions_verifiers> make_verifiers(const Ice::CommunicatorPtr& communicator,
                                                            const config::registry_settings& settings,
                                                            const verifier_sources& sources);

@@ -13,8 +13,9 @@
 namespace muster::ice {
 namespace {
 
-// The transport inherits only properties with these prefixes. The others configure the adapters, thread pools and logs
-// of the program's own communicator. Opening these a second time would cause conflicts.
+// The transport has a communicator of its own, which inherits only those of the program's properties that have these
+// prefixes. The others configure the program's adapters, thread pools and logs, and opening those a second time would
+// cause conflicts.
 constexpr std::array<std::string_view, 14> inherited_by_transport{"Ice.Default.Host",
                                                                   "Ice.Default.SourceAddress",
                                                                   "Ice.Default.Timeout",
@@ -117,7 +118,8 @@ result<config::property_map> cluster_properties(const cluster_transport_options&
   out["Ice.PrintProcessId"] = "0";
   out["Ice.PrintAdapterReady"] = "0";
   if (config::value_of(out, "Ice.Warn.Dispatch").empty()) out["Ice.Warn.Dispatch"] = "0";
-  // In KiB. Twice the frame limit, so that a slightly oversized frame is counted without breaking the connection.
+  // In KiB. Twice the frame limit, so that Ice does not close the connection over a slightly oversized frame. The
+  // receiver drops and counts such a frame.
   out["Ice.MessageSizeMax"] = fmt::to_string(2 * options.frame_bytes_max / 1024 + 1);
   out[adapter + ".Endpoints"] = options.listen;
   out[adapter + ".AdapterId"] = "";

@@ -73,7 +73,7 @@ class deployed_adapter : public ::testing::Test {
   Ice::CommunicatorHolder client_{Ice::InitializationData{}};
 };
 
-TEST_F(deployed_adapter, is_located_once_active_and_its_wait_delays_no_other_request) {
+TEST_F(deployed_adapter, is_located_when_it_becomes_active_and_other_requests_are_answered_meanwhile) {
   auto waiting = locator_of(grid_)->findAdapterByIdAsync("A");
   EXPECT_EQ(std::get<node_protocol::activate_adapter>(grid_.requests.first().content).adapter, "A");
   EXPECT_THROW(locator_of(grid_)->findAdapterById("unknown"), Ice::AdapterNotFoundException);

@@ -14,9 +14,9 @@
 namespace muster::ice {
 
 /// Finds the internal endpoints of replicas for a node. It asks each endpoint of the default locator separately, so a
-/// stopped replica does not hide the others. It also remembers the locators that replicas report, because a replica may
-/// restart with other internal endpoints while all configured ones are down. Any thread may call it. It must outlive
-/// the communicator.
+/// stopped replica does not hide the others. It also asks the locator endpoints that replicas have reported. That way
+/// it finds a replica that restarts with other internal endpoints while all replicas in the default locator are down.
+/// Any thread may call it. It must outlive the communicator.
 class replica_search {
  public:
   using found = std::function<void(catalog::encoded_proxy internal)>;

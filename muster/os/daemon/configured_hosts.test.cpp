@@ -49,7 +49,7 @@ TEST(configured_hosts, that_are_addresses_of_other_machines_are_refused_before_a
             "allowed is an address or a name of this machine");
 }
 
-TEST(configured_hosts, of_discovery_are_checked_as_well) {
+TEST(configured_hosts, in_the_discovery_address_and_endpoints_are_checked) {
   auto wrong = settings();
   for (const char* address : {"not an address", "localhost", "239.255.0.1:4061", "239.255.0"}) {
     wrong.discovery.address = address;

@@ -48,8 +48,9 @@ result<void> become_reader(const std::filesystem::path& directory) {
                 "user and a writable mount",
                 name.string(), system_message(errno));
   }
-  // Keep id 1 free for a replica that starts meanwhile. If the id still clashes after the last attempt, LMDB reports
-  // it.
+  // LMDB identifies readers by process id, so fork until no other reader has this process's id. Avoid id 1, which a
+  // replica may get if it starts meanwhile in another container. If the id still clashes after the last attempt, LMDB
+  // reports the clash.
   constexpr int attempts = 16;
   for (int i = 0; i < attempts && (::getpid() == 1 || is_byte_locked(locks, ::getpid())); ++i) {
     if (auto forked = continue_in_child(); !forked) return forked;
