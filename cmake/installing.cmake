@@ -1,5 +1,5 @@
 # cmake --install, the CMake package and pkg-config file of the library, and cpack's Debian packages.
-# Component "runtime" is the program with its manual, examples and units; "dev" is the library.
+# Component "runtime" is the program with its manual, examples and systemd units; "dev" is the library.
 
 include(CMakePackageConfigHelpers)
 
@@ -89,7 +89,8 @@ set(CPACK_DEBIAN_RUNTIME_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SUGGESTS zeroc-ice-utils)
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libmuster-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
-# A program with actors needs the first list; the libraries of the registry also need the second.
+# A program with actors needs the packages in dev_depends. A program that links the registry's libraries also needs
+# those in dev_recommends.
 set(dev_depends pkg-config libzeroc-ice-dev libfmt-dev libexpected-dev "libboost1.81-dev | libboost1.83-dev")
 set(dev_recommends
     libspdlog-dev liblmdb-dev libexpat1-dev libcrypt-dev libssl-dev libsystemd-dev

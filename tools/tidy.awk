@@ -63,7 +63,8 @@ BEGIN {
     arrow("ice/nodes", "ice/locate grid_node")
     # The entry point of the actor library, through which a program joins a cluster.
     arrow("runtime", "config actor membership gossip cluster message receptionist placement routing ice/cluster os/base")
-    # Folders outside muster/. The simulator may include only cores. Programs and tests may include everything.
+    # Folders outside muster/. The simulator may include only code without threads, clocks or I/O. Programs and tests
+    # may include everything.
     arrow("sim", "registry grid_node cluster receptionist placement routing")
     words("apps bench fuzz tests examples", wiring)
 
@@ -71,7 +72,7 @@ BEGIN {
     words("os apps bench fuzz tests examples", system_folders)
     words("os ice runtime metrics apps bench fuzz tests", lock_folders)
     words("ice apps bench fuzz tests", runtime_folders)
-    # The registry's model is Slice-generated data; other folders do not use Ice.
+    # These folders may include Ice's headers, mostly because the registry's data types are generated from Slice.
     words("descriptor catalog transfer locator session deployment observation registry sim ice apps bench fuzz tests message", slice_folders)
     words("metrics os apps bench fuzz tests", metric_folders)
     words("os ice apps bench fuzz tests", crypto_folders)
@@ -134,7 +135,7 @@ FNR == 1 {
 
 /^#pragma once/ { has_pragma = 1 }
 
-# An exception gives its reason, on the same line or the one above: "// tidy: allow, because ...".
+# A line is exempt from the rules if it, or the line above, has the comment "// tidy: allow, because ...".
 /\/\/ tidy: allow, because [^ ]/ { held_exception = $0; held_line = FNR }
 held_exception != "" && held_line < FNR - 1 { held_exception = "" }
 

@@ -59,7 +59,7 @@ class acknowledged {
   actor_system& system_;
 };
 
-/// Registers and deregisters repeatedly, under `outstanding` keys at a time.
+/// Registers and deregisters one actor `count` times in total. It does so under `outstanding` keys in parallel.
 class churner final : public actor<std::variant<registered, deregistered>> {
  public:
   churner(receptionist::handle services, actor_ref<work> actor, std::size_t count, std::size_t outstanding,

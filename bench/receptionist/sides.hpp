@@ -25,7 +25,7 @@ enum class side : std::uint8_t { pg, muster };
   return contender == side::pg ? line.stock : line.muster;
 }
 
-/// The compiled module and a private port mapper for the Erlang nodes. The mapper ends with the run.
+/// What the Erlang nodes need: the compiled pg_peer.erl, and a private port mapper (epmd) that ends with the benchmark.
 class pg_environment {
  public:
   pg_environment(work_directory& folder, const std::filesystem::path& source);
@@ -53,7 +53,7 @@ struct receptionist_context {
   [[nodiscard]] std::size_t scaled(std::size_t count) const noexcept { return quick ? count / 10 : count; }
 };
 
-/// A cluster of one product, with one process per node, named a, b, c.
+/// A cluster of either Erlang or Muster nodes. Each node is a process, and they are named a, b, c.
 class peer_group {
  public:
   peer_group(receptionist_context& env, side contender, std::size_t count = 3,

@@ -80,8 +80,8 @@ void node_actor::on_start(context& self) {
 }
 
 void node_actor::receive(context& self, node_message message) {
-  // Urgent inputs may call user code, so they never run on a sender's thread. Their `wake_up` message causes a turn on
-  // the pool.
+  // `handle_urgent` may call user code, so skip it while this actor runs inside `tell`, on the sender's thread. Urgent
+  // inputs come with a `wake_up` message, which this actor handles on a thread of the pool.
   if (!self.is_at_teller()) handle_urgent(self);
   std::visit([&](auto& item) { handle(self, item); }, message);
   if (!std::holds_alternative<node_input::wake_up>(message)) self.call_when_drained();
@@ -90,7 +90,7 @@ void node_actor::receive(context& self, node_message message) {
 void node_actor::on_stop(context& self) {
   tenancy_.end();
   finish_drain(self);
-  // Announce the leave once, without waiting. Peers that miss it find out by probing.
+  // Announce the leave once, without waiting. Peers that miss it find out through failure detection.
   core_->handle_leave(self.now());
   take(self, core_->poll_ready(self.now()));
   state_->actor.with([](auto& ref) { ref = {}; });
@@ -376,7 +376,8 @@ void node_actor::publish(context& self, ready& effects) {
     }
   }
   for (const member_event& event : effects.events) {
-    // The routes are already closed, so a repeated ask fails at once.
+    // Fail the pending asks to this member. `update_routes` has already marked it as unreachable or removed it, so an
+    // actor that asks again gets an error at once.
     if (event.kind != member_event_kind::up && event.kind != member_event_kind::reachable) {
       system_.kernel()->handle_unreachable(event.node);
     }
@@ -449,9 +450,10 @@ void node_actor::update_routes(const member_snapshot& now) {
 
 void node_actor::lose(const lost_letter& letter) const {
   if (tenancy_.handle_lost(letter)) return;
-  // An asker of an older build rejects this internal notice. That is not a dead letter.
+  // This internal notice tells an asking actor that no answer will come. A node of an older version of Muster rejects
+  // it, which is not a dead letter.
   if (letter.name == actor_kernel::unanswered_name) return;
-  // Path questions and answers are repeated while they are needed, so their loss is not reported.
+  // A `path_question` is repeated while its answer is needed, so the loss of either message is not reported.
   if (letter.name == path_question::message_name || letter.name == path_answer::message_name) return;
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), letter.to}};
   const actor_kernel::message_type type{interned_name(letter.name), {}};

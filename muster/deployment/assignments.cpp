@@ -9,7 +9,8 @@
 namespace muster::deployment {
 namespace {
 
-// Beyond this limit the oldest entries are dropped. That is safe, because a later confirmation covers them.
+// The most unconfirmed assignments that are remembered for one node. Beyond it the oldest are forgotten. That is safe,
+// because a node that confirms an assignment confirms all earlier ones too.
 constexpr std::size_t unconfirmed_max = 1024;
 
 }  // namespace
@@ -134,8 +135,9 @@ void assignments::review() {
 
 void assignments::add(draft& next, const descriptor::server_entry& server, const descriptor::server_entry* former) {
   const auto& known = pictures_.current();
-  // Never withhold a server from a node that has not reported yet. That node may already have the server, and would
-  // drop it if the assignment lacked it.
+  // A server that moves is withheld from its new node until it has stopped on its old node. But never withhold it from
+  // a node that has not reported its servers yet. That node may already have the server, and would drop it if the
+  // assignment lacked it.
   const bool is_new =
       former == nullptr && known.nodes.find(server.node) != nullptr && known.servers.find(server.id) == nullptr;
   if (is_new && known.leaving_servers.find(server.id) != nullptr) {

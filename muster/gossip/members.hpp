@@ -18,8 +18,10 @@
 
 namespace muster::gossip {
 
-/// The members, their reachability and the forgotten incarnations, as reported by the driver. At most one incarnation
-/// of a node is a member. Takes 16 bytes per member, plus five in an index.
+/// The cluster's members and their reachability, as reported to the `replicator`. An `origin_id` names one incarnation
+/// of a node, and at most one incarnation of a node is a member. The class also lists the *forgotten* incarnations:
+/// those that were removed from the cluster and are refused for a time. Takes 16 bytes per member, plus five in an
+/// index.
 class members {
  public:
   members() = default;

@@ -18,6 +18,9 @@ namespace muster::gossip {
 
 /// The state and logic behind `replicator`. Inputs change the tables immediately and queue their output; `poll_ready`
 /// turns the queues into messages.
+///
+/// An *origin* is one incarnation of a node, as the owner of its registrations. Its *version* counts its *operations*,
+/// each of which adds or removes one registration.
 class replicator::state {
  public:
   state(const options& options, origin_id self, prng& random, instant now);
@@ -54,7 +57,7 @@ class replicator::state {
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
   void push_own(ready& out);
   void relay(ready& out);
-  /// The hop count for epidemic spreading. Also caps the hop counts of incoming updates.
+  /// How many times an update must be relayed to reach all members. Incoming updates are relayed no more often.
   [[nodiscard]] std::uint8_t hops_needed() const;
 
   // repair.cpp: comparing, asking, answering
@@ -70,14 +73,14 @@ class replicator::state {
   void ask(const origin_id& from, const origin_id& origin, version have, instant now);
   /// `from` knows this version of the origin. If it is newer than ours, requests it from a trusted source.
   void request_if_newer(const origin_id& from, const origin_id& origin, version at, instant now);
-  /// Sends `to` the operations that it lacks, within the budget. With `origin_only`, if the origin is another node, it
-  /// sends only the version.
+  /// Sends `to` the operations that it lacks, within the budget. With `news_source::origin_only` a node may not pass on
+  /// the operations of other nodes, so for those it sends only the version.
   void offer(const origin_id& to, const origin_record& origin, version have, std::size_t& budget_bytes, instant now);
-  /// Sends the operations after `have`, or the whole origin, within the budget.
+  /// Sends the operations after `have`, or else all registrations of the origin, within the budget.
   void send_missing(const origin_id& to, const origin_record& origin, version have, std::size_t& budget_bytes,
                     instant now);
   void answer(const origin_id& to, origin_update part, std::size_t part_bytes);
-  /// Requests incomplete origins again if they would fit now.
+  /// If this node's copy of an origin's registrations is incomplete, requests them again once they fit into its limits.
   void heal(instant now);
 
   // admission.cpp: which updates are accepted
@@ -91,7 +94,7 @@ class replicator::state {
   /// A peer mentioned this node's name. Reports `forgotten_self` if this incarnation can no longer be used.
   void check_own_identity(const origin_id& from, const origin_id& mentioned, version at, bool is_forgotten);
   void supersede(const origin_id& older, const origin_id& by, instant now);
-  /// Repeats `forgotten` to refused members, and accepts those whose horizon has passed.
+  /// Sends `forgotten` again to `refused_members_`. Accepts a member once `options::forgotten_horizon` has passed.
   void remind_refused_members(instant now);
   /// Stops the reminders to a refused member that is no longer up.
   void stop_reminding(const origin_id& origin);
@@ -117,8 +120,9 @@ class replicator::state {
   gossip::counters counters_;
   incarnation refused_above_{};  ///< this node's next incarnation must exceed it
   instant next_comparison_;
-  /// Members that are up but forgotten here. They get another `forgotten` message at each comparison interval, because
-  /// the first may be lost and two nodes that forgot each other exchange nothing else.
+  /// Members that are reported as up, although this node still refuses their incarnation after `forget`. They get
+  /// another `forgotten` message at each gossip interval, because the first may be lost and two nodes that forgot each
+  /// other exchange nothing else.
   std::map<node_id, incarnation> refused_members_;
   /// The expiry of the pending request for each origin.
   std::map<node_id, instant> asked_;

@@ -32,7 +32,7 @@ TEST(scale, very_many_entries_under_one_key_are_added_and_removed_one_by_one) {
   EXPECT_EQ(g.gossip("B").key_count(), 0U);
 }
 
-TEST(scale, very_many_changes_of_one_turn_that_cancel_each_other_are_no_change) {
+TEST(scale, very_many_entries_that_are_added_and_removed_between_two_polls_are_not_reported) {
   network g;
   g.start_all(2);
   for (int i = 0; i < entry_count; ++i) {

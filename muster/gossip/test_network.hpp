@@ -26,9 +26,9 @@ namespace muster::gossip::testing {
   return {shared_text{path}, life, shared_text{type}};
 }
 
-/// One visible registration, to be compared with others.
-using seen =
-    std::tuple<std::string, std::string, std::uint64_t>;  // key, origin, actor incarnation (paths follow the key)
+/// One visible registration, to be compared with others: its key, the node that made it, and the actor's incarnation.
+/// The actor's path is left out, because `entry_for` derives it from the key.
+using seen = std::tuple<std::string, std::string, std::uint64_t>;
 
 /// Runs replicators in virtual time on a network with injectable faults. Messages are encoded and decoded. The test
 /// plays the membership layer. The same seed and calls give the same run.
@@ -40,7 +40,7 @@ class network {
     std::unique_ptr<replicator> gossip;
     bool paused{false};
     std::vector<std::pair<origin_id, bytes>> missed;  // messages received while paused
-    /// The sum of the reported changes. Must equal the replicator's state.
+    /// The result of applying all changes that the replicator has reported. Must equal the replicator's registrations.
     std::set<std::tuple<std::string, origin_id, entry>> shown;
     std::vector<event> events;
     std::optional<gossip::forgotten_self> forgotten_self;
@@ -125,7 +125,8 @@ class network {
     return some_entry(fmt::format("/user/{}", key), life);
   }
 
-  /// Carries out the node's effects. This class calls it after each input; call it yourself after direct inputs.
+  /// Carries out the effects from the node's `poll_ready`, such as sending messages. This class calls it after each
+  /// input. Call it yourself after you have called a replicator directly.
   void pump(node& node) {
     if (node.paused) return;
     ready effects = node.gossip->poll_ready();
@@ -220,7 +221,7 @@ class network {
 
   std::function<void(const origin_id& from, const origin_id& to, const message&)> on_send;
   std::function<void(node&)> after_turn;
-  bool inconsistent{false};  ///< a node reported an impossible change
+  bool inconsistent{false};  ///< a node reported adding a present entry, or removing an absent one
   bool undecodable{false};   ///< a node sent an undecodable message
 
  private:

@@ -152,7 +152,7 @@ TEST(gossip_codec, refuses_inconsistent_fields) {
 }
 
 TEST(gossip_codec, does_not_allocate_for_a_count_that_exceeds_the_input) {
-  // An update that says it has 2^40 parts, and one part that says it has 2^40 operations.
+  // The first update claims 2^40 parts. The second has one part, which claims 2^40 operations.
   EXPECT_FALSE(decode(bytes{1, 0, 0, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20}));
   EXPECT_FALSE(decode(bytes{1, 0, 0, 1, 0, 1, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20}));
 }

@@ -90,7 +90,7 @@ TEST(activation, a_failed_server_is_disabled_and_the_error_says_for_how_long) {
   EXPECT_TRUE(grid.reported().is_enabled);
 }
 
-TEST(registration, a_second_process_cannot_take_an_active_adapter_but_a_retry_succeeds) {
+TEST(registration, an_active_adapter_refuses_other_endpoints_but_accepts_the_same_ones_again) {
   test_node grid;
   grid.run(test_plan());
   EXPECT_THAT(grid.outcome(grid.ask(register_adapter{"s", "a", proxy_at(9)})), HasSubstr("already registered"));
@@ -120,7 +120,7 @@ TEST(registration, that_arrives_after_a_manual_server_was_stopped_leaves_no_dead
   EXPECT_EQ(grid.reported().adapters.size(), 1U);
 }
 
-TEST(registration, of_a_process_that_is_run_by_hand_need_not_wait_after_the_stop_of_an_active_server) {
+TEST(registration, of_a_process_started_by_hand_is_accepted_at_once_if_the_server_was_active_before_its_stop) {
   test_node grid;
   grid.run(test_plan(activation_mode::manual));
   grid.ask(stop_server{"s"});
@@ -139,7 +139,7 @@ TEST(deactivation, a_stop_after_the_server_has_deactivated_an_adapter_does_not_b
   EXPECT_EQ(grid.steps(), "shutdown SIGKILL");
 }
 
-TEST(deactivation, the_process_object_gets_the_whole_timeout) {
+TEST(deactivation, after_a_successful_shutdown_call_the_server_gets_the_whole_timeout_before_sigkill) {
   test_node grid;
   grid.run(test_plan());
   const auto stop = grid.ask(stop_server{"s"});
@@ -154,7 +154,7 @@ TEST(deactivation, the_process_object_gets_the_whole_timeout) {
   EXPECT_EQ(grid.outcome(stop), "done");
 }
 
-TEST(deactivation, a_failed_call_leads_to_sigterm_but_never_for_the_next_process) {
+TEST(deactivation, a_failed_shutdown_call_leads_to_sigterm_unless_the_server_has_restarted_meanwhile) {
   test_node grid;
   grid.run(test_plan());
   grid.ask(stop_server{"s"});
@@ -194,7 +194,7 @@ TEST(deactivation, a_client_of_a_server_that_is_shutting_itself_down_gets_the_ne
   EXPECT_EQ(grid.outcome(client), "done");
 }
 
-TEST(deactivation, the_process_of_an_earlier_node_ends_before_the_server_starts) {
+TEST(deactivation, a_process_left_over_from_before_the_node_restarted_is_ended_before_the_server_starts) {
   test_node grid{{}, {{.id = "s", .pid = 7}}};
   grid.assign(test_plan(activation_mode::always));
   EXPECT_EQ(grid.steps(), "SIGTERM");
@@ -285,7 +285,7 @@ TEST(data, is_reported_as_kept_only_if_the_announced_removal_is_cancelled) {
   }
 }
 
-TEST(registration, of_a_dead_process_does_not_outlast_the_time_for_which_its_server_is_disabled) {
+TEST(registration, that_arrives_after_a_crash_is_dropped_when_the_disabled_server_is_enabled_again) {
   test_node grid{{.disable_on_failure = 30s}};
   grid.run(test_plan());
   grid.end_process(3);

@@ -12,7 +12,7 @@ namespace muster::locator {
 /// with the version of the whole proxy. Endpoints of tcp, ssl, ws, wss and udp are rewritten. Endpoints of other types
 /// are copied unchanged, as the Ice run time does with types that it does not know. A null proxy stays null.
 ///
-/// `corrupt` if the bytes are not a proxy; `out` is then unchanged.
+/// Fails with `corrupt` if the bytes are not a proxy; `out` is then unchanged.
 [[nodiscard]] result<void> transcode_proxy(ice_reader& in, encoding from, encoding to, bytes& out);
 
 }  // namespace muster::locator

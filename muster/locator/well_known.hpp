@@ -23,11 +23,13 @@ struct own_object {
 };
 
 /// The well-known objects of the registry itself, the same as in Ice 3.7, for one set of active replicas. Immutable; a
-/// new one is made when the replicas change. These objects are not part of the catalog and take precedence over it. The
-/// category that equals the instance name is reserved for them, including the objects of inactive replicas.
+/// new one is made when the replicas change. These objects are not part of the catalog and take precedence over it.
+/// Their category is the instance name. That whole category is reserved, so the identities of an inactive replica's
+/// objects stay free.
 ///
-///     Locator, Query, LocatorRegistry         with the endpoints of all replicas: the master's, then by name
-///     Registry                                of the master. If no master is active, it is not listed and has the last
+///     Locator, Query, LocatorRegistry         with the endpoints of all replicas: the master first, then slaves by
+///     name Registry                                of the master. If no master is active, it is not listed and has the
+///     last
 ///                                             master's endpoints, because icegridadmin tries a slave only after the
 ///                                             master has failed to answer
 ///     Registry-<replica>                      of a slave
@@ -41,8 +43,9 @@ class well_known {
   /// No objects: the instance has no active replica yet.
   well_known() = default;
 
-  /// `self` is the name of the answering replica. Its endpoints come first in the proxies that clients keep. If it is
-  /// not among `replicas`, its local proxies are null. `last_master` is used only if none of `replicas` is the master.
+  /// `self` is the name of the answering replica. Its endpoints come first in `locator()` and `locator_registry()`. If
+  /// it is not among `replicas`, `local_registry()` and `local_query()` are null. `last_master` is used only if none of
+  /// `replicas` is the master.
   [[nodiscard]] static std::shared_ptr<const well_known> make(std::string instance_name, std::string_view self,
                                                               std::span<const active_replica> replicas,
                                                               const active_replica* last_master = nullptr);

@@ -175,7 +175,7 @@ TEST(malformed_content, with_random_bytes_is_read_safely) {
     if (random.below(4) == 0) content.resize(random.below(content.size()));
     const auto read = message_of<sample>(content);
     accepted += read ? 1U : 0U;
-    // An accepted message must behave like any other.
+    // If a message is accepted, it must be possible to write it and read it again.
     ASSERT_TRUE(!read || message_of<sample>(content_of(*read)).has_value());
   }
   EXPECT_GT(accepted, 0U);

@@ -19,14 +19,14 @@ class observer_feed : public ::testing::Test {
         uuid, {}, std::make_shared<const IceGrid::ApplicationDescriptor>(descriptor::sample::application(name))};
   }
 
-  /// Applies the changes as one step.
+  /// Applies all changes, and then shows the feed the new catalog once.
   void commit(std::initializer_list<catalog::change> changes) {
     std::vector<catalog::row> rows;
     for (const auto& change : changes) ASSERT_TRUE(catalog::apply(contents_, change, ++serial_, rows));
     feed_.handle_catalog(contents_);
   }
 
-  /// Subscribes, and starts the delivery of the first picture.
+  /// Subscribes, and starts to deliver the initial state. The observer stays busy until `next_delivery`.
   subscription_id busy_observer(topic subject) {
     const auto id = feed_.subscribe(subject);
     EXPECT_EQ(feed_.poll_ready().deliveries.size(), 1U);
@@ -44,7 +44,7 @@ class observer_feed : public ::testing::Test {
   std::uint64_t serial_{0};
 };
 
-TEST_F(observer_feed, shows_a_change_either_in_the_first_picture_or_after_it) {
+TEST_F(observer_feed, shows_a_change_either_in_the_initial_state_or_in_a_later_notification) {
   commit({new_object("early")});
   (void)feed_.subscribe(topic::objects);
   commit({new_object("late")});
@@ -69,13 +69,13 @@ TEST_F(observer_feed, drops_only_the_observer_whose_queue_is_full) {
   EXPECT_FALSE(feed_.is_observed(topic::objects));
 }
 
-TEST_F(observer_feed, accepts_one_step_that_is_larger_than_the_queue) {
+TEST_F(observer_feed, accepts_one_commit_with_more_changes_than_the_queue_holds) {
   const auto id = busy_observer(topic::objects);
   commit({new_object("a"), new_object("b"), new_object("c"), new_object("d"), new_object("e")});
   EXPECT_EQ(next_delivery(id).size(), 5U);
 }
 
-TEST_F(observer_feed, queues_fewer_applications_than_objects) {
+TEST_F(observer_feed, overflows_sooner_with_changes_of_applications_than_with_changes_of_objects) {
   (void)busy_observer(topic::applications);
   commit({new_application("a")});
   commit({new_application("b")});

@@ -24,7 +24,7 @@ void for_each_unshared(const catalog::trie_node<Record>* node, const catalog::tr
   if (node == nullptr || node == other) return;
   std::uint32_t bits = node->bitmap();
   for (std::size_t i = 0; i != node->slots(); ++i) {
-    const std::uint32_t bit = bits & (~bits + 1);  // the lowest set bit; zero in a node of equal hashes
+    const std::uint32_t bit = bits & (~bits + 1);  // the lowest set bit; zero in a node for hash collisions
     bits &= ~bit;
     const auto slot = node->at(i);
     const bool has_twin = other != nullptr && (other->bitmap() & bit) != 0;
@@ -39,8 +39,9 @@ void for_each_unshared(const catalog::trie_node<Record>* node, const catalog::tr
 
 }  // namespace detail
 
-/// Calls `visit(old_record, new_record)` for each key whose record the two maps do not share; a missing record is null.
-/// Removed keys come first. If one map was made from the other, this costs O(log n) for each change.
+/// Calls `visit(old_record, new_record)` for each key for which the two maps do not point to the same record object; a
+/// missing record is null. Removed keys come first. If one map was made from the other, this costs O(log n) for each
+/// change.
 template <typename Index, typename Visitor>
 void for_each_difference(const catalog::persistent_map<Index>& before, const catalog::persistent_map<Index>& after,
                          const Visitor& visit) {

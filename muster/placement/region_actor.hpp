@@ -15,8 +15,9 @@ enum class region_timer : std::uint8_t { retry, sweep, restart, handover, foundi
 using region_message =
     std::variant<cluster::tenant_news, cluster::tenant_absent, status, host_request, actor_ended, region_timer>;
 
-/// Drives the `ownership` of one region, and applies its effects to the dispatcher. Users' messages do not pass through
-/// this actor. Internal to this folder.
+/// The actor behind a `region`. It passes its input to an `ownership`, which decides which of the region's actors run
+/// on this node, and applies those decisions to the `dispatcher`. Users' messages do not pass through this actor.
+/// Internal to this folder.
 class region_actor final : public actor<region_message> {
  public:
   explicit region_actor(std::shared_ptr<dispatcher> shared);
@@ -48,13 +49,13 @@ class region_actor final : public actor<region_message> {
   std::function<void(const any_ref&)> on_singleton_start_;
   duration stalled_for_{0};
   bool has_news_{false};
-  bool has_quorum_{true};  // the reachable members are more than half the number of seeds
+  bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds
   bool has_factory_{false};
   bool has_just_started_singleton_{false};
   bool is_leaving_{false};
   std::shared_ptr<void> leave_guard_;
   timer_id handover_timer_;
-  std::optional<timer_id> founding_timer_;  // set while the node has a lease and enough members
+  std::optional<timer_id> founding_timer_;  // set while the node has `lease_` and reaches enough members
 };
 
 }  // namespace muster::placement

@@ -7,7 +7,7 @@
 namespace muster::registry {
 namespace {
 
-TEST(change_queue, holds_a_change_that_reads_the_state_until_earlier_ones_are_decided) {
+TEST(change_queue, starts_a_change_that_reads_the_state_only_after_earlier_changes_have_finished) {
   change_queue queue;
   std::string started;
   for (const char name : std::string{"abRcR"}) {

@@ -31,14 +31,14 @@ TEST(registration, a_new_adapter_is_accepted_while_dynamic_registration_is_on) {
   EXPECT_TRUE(may_register(state{}, of("hello"), true));
 }
 
-TEST(registration, a_new_adapter_is_unknown_while_dynamic_registration_is_off_and_the_reason_names_the_property) {
+TEST(registration, a_new_adapter_is_refused_while_dynamic_registration_is_off_and_the_reason_names_the_property) {
   const auto outcome = may_register(state{}, of("hello"), false);
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().failure, registration_failure::adapter_unknown);
   EXPECT_NE(outcome.error().reason.find("IceGrid.Registry.DynamicRegistration"), std::string::npos);
 }
 
-TEST(registration, a_registered_adapter_is_unknown_once_dynamic_registration_is_switched_off) {
+TEST(registration, a_registered_adapter_cannot_register_again_once_dynamic_registration_is_switched_off) {
   const auto outcome = may_register(with_adapter("hello"), of("hello"), false);
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().failure, registration_failure::adapter_unknown);

@@ -17,7 +17,7 @@ change_log filled(std::uint64_t from, std::uint64_t to) {
   return out;
 }
 
-TEST(change_log, is_read_from_entries_without_a_gap_up_to_the_last_change) {
+TEST(change_log, accepts_only_entries_that_have_no_gap_and_end_at_the_last_change) {
   EXPECT_TRUE(change_log::from_entries({entry(4), entry(5)}, serial{5}));
   EXPECT_FALSE(change_log::from_entries({entry(4), entry(5)}, serial{6}));
   EXPECT_FALSE(change_log::from_entries({entry(4), entry(6)}, serial{6}));
@@ -25,7 +25,7 @@ TEST(change_log, is_read_from_entries_without_a_gap_up_to_the_last_change) {
   EXPECT_EQ(change_log::from_entries({}, serial{9})->first(), serial{10});
 }
 
-TEST(change_log, reaches_back_to_just_before_its_first_change) {
+TEST(change_log, reaches_back_to_a_serial_if_it_holds_all_later_changes) {
   const auto log = filled(5, 9);
   EXPECT_TRUE(log.reaches_back_to(serial{4}));
   EXPECT_FALSE(log.reaches_back_to(serial{3}));

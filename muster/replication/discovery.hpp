@@ -11,7 +11,7 @@
 namespace muster::replication {
 
 /// Asks all reachable replicas to describe themselves, in rounds with a time limit. Used by a starting master, by a
-/// searching slave, and by a master that looks for other masters.
+/// slave that looks for its master, and by a running master that looks for other masters.
 class discovery {
  public:
   struct answer {

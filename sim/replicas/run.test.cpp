@@ -32,7 +32,7 @@ TEST(simulation, most_seeds_commit_changes_despite_faults) {
   EXPECT_GT(answered, 500U) << "a simulation in which nothing happens proves nothing";
 }
 
-TEST(simulation, covers_every_event_of_the_core) {
+TEST(simulation, produces_every_kind_of_replication_event) {
   std::vector<std::uint64_t> seen(static_cast<std::size_t>(replication::event_kind::storage_failed) + 1);
   // The rarest event occurs only once in a few hundred seeds.
   for (std::uint64_t seed = 1; seed <= 2000 && std::ranges::count(seen, 0U) != 0; ++seed) {

@@ -39,7 +39,7 @@ class IceStormTest(NodeTest):
 
         publish("before", publisher)
         master.kill()
-        nodes[2].kill_with_servers()  # IceStorm elects the highest number as its coordinator
+        nodes[2].kill_with_servers()  # this kills IceStorm's coordinator, the replica with the highest number
         publish("meanwhile", publisher)
         nodes[2].start()
         self.wait_new_process("Storm-3")

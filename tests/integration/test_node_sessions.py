@@ -13,14 +13,14 @@ from support.ports import free_port
 
 
 class FindingTest(NodeTest):
-    def test_one_replica_in_the_locator_leads_to_all(self) -> None:
+    def test_a_node_finds_all_replicas_if_its_locator_proxy_names_only_one(self) -> None:
         replicas = [self.grid.add(name).start() for name in ("Master", "slave1", "slave2")]
         for name, known in (("node1", replicas[0]), ("node2", replicas[1])):
             self.grid.add_node(name).start(Ice__Default__Locator=self.grid.locator_of(known))
         self.deploy(server("a"), node2=[server("b")])
         self.assertEqual([self.ask(f"{name}.Hello", replicas[2]) for name in "ab"], ["a", "b"])
 
-    def test_without_a_master_one_slave_leads_to_the_other(self) -> None:
+    def test_without_a_master_a_node_finds_the_second_slave_through_the_first(self) -> None:
         master, first, second = (self.grid.add(name).start() for name in ("Master", "slave1", "slave2"))
         self.deploy(server("a"))
         master.kill()
@@ -45,7 +45,7 @@ class FindingTest(NodeTest):
             master.start()
             node.wait_up()
 
-    def test_a_new_slave_activates_at_its_first_request(self) -> None:
+    def test_a_new_slave_activates_a_server_for_its_first_locate_request(self) -> None:
         self.start_grid()
         self.deploy(server("a"))
         slave = self.grid.add("slave1").start()

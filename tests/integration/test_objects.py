@@ -33,7 +33,7 @@ class ObjectsTest(unittest.TestCase):
         with administration(self.slave) as (_, admin):
             self.assertEqual(admin.getObjectInfo(Ice.stringToIdentity("asked")).type, "::Demo::Hello")
 
-    def test_targets_that_do_not_answer_time_out_and_delay_no_others(self):
+    def test_adding_objects_that_do_not_answer_times_out_and_delays_no_other_calls(self):
         # The server accepts connections, but never dispatches requests.
         silent = self.server(active=False)
         waiting = [self.admin.addObjectAsync(silent.ice_identity(Ice.Identity(name=f"silent{number}")))
@@ -49,7 +49,7 @@ class ObjectsTest(unittest.TestCase):
                 self.assertIn("silent", refused.exception.reason)
         self.assertLess(duration_s(all_refused), 2 * PROBE_TIMEOUT_MS / 1000)
 
-    def test_an_unreachable_target_is_refused_with_the_cause(self):
+    def test_adding_an_unreachable_object_fails_and_the_error_names_the_cause(self):
         with self.assertRaises(IceGrid.DeploymentException) as refused:
             self.admin.addObject(self.client.stringToProxy("nobody:tcp -h 127.0.0.1 -p 1"))
         self.assertIn("nobody", refused.exception.reason)

@@ -12,9 +12,9 @@ from support.receptionists import QUICK, Cluster, members_of, shown, wait_equal,
 
 # The time limit for steps that take tens of milliseconds. Sanitizers and a busy machine slow everything down.
 IMMEDIATE_S = 10 if os.environ.get("MUSTER_SANITIZED") else 1
-# Nodes notice a kill -9 within milliseconds, because the connections close. With the default timings, probes need more
-# than a second: a direct probe, indirect probes, and the suspicion time. So a result below 300 ms shows that the nodes
-# reacted to the closed connections.
+# Nodes notice a kill -9 within milliseconds, because the connections close. With the default timings, the failure
+# detector needs more than a second: it pings the node, asks other nodes to ping it, and then waits for the suspicion
+# time. So a result below 300 ms shows that the nodes reacted to the closed connections.
 KILLED_WITHIN_MS = 10_000 if os.environ.get("MUSTER_SANITIZED") else 300
 
 
@@ -26,8 +26,8 @@ def microseconds():
 def kill_three_times(test, survivors, victim):
     """Kills the victim with SIGKILL three times, and restarts it in between.
 
-    Each time, the victim's actor must leave `refs` of all survivors immediately, but stay in `all_refs`. The survivors'
-    listings must be equal, including the incarnations and the order.
+    Each time, all survivors must immediately drop the victim's actor from `refs` (the reachable actors) of their
+    listings, but keep it in `all_refs`. The listings must be equal, including the incarnations and the order.
     """
     alive = [f"{node.name}/user/of-{node.name}" for node in survivors]
     all_actors = [*alive, f"{victim.name}/user/of-{victim.name}"]
@@ -321,7 +321,8 @@ class MembersTest(unittest.TestCase):
         a.wait_event("listing", lambda event: event.get("subscriber", {}).get("path") == "/user/three")
 
     def test_the_limit_per_key_applies_to_each_node_separately(self):
-        # A node's console counts as one subscriber of a key, even if it subscribes twice.
+        # The console, which runs the commands from standard input, counts as one subscriber of a key even if it
+        # subscribes twice.
         self.cluster.properties["cluster.receptionist.max-subscribers-per-key"] = "1"
         a, b = self.cluster.start("A", "B")
         for node in (a, b):

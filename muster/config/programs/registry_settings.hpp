@@ -31,7 +31,7 @@ struct database_settings {
   std::string path;  ///< as configured: it may be relative, and the directory may not exist yet
   std::uint64_t map_bytes{};
   std::uint64_t map_bytes_max{};        ///< the map grows automatically up to this size; at least `map_bytes`
-  unsigned map_warn_percent{};          ///< a warning is logged when this much of the map is used
+  unsigned map_warn_percent{};          ///< warn when this share of `map_bytes_max` or of the disk is used
   std::uint64_t event_log_bytes_max{};  ///< zero: no event log
   friend bool operator==(const database_settings&, const database_settings&) = default;
 };
@@ -41,7 +41,7 @@ struct session_settings {
   std::chrono::seconds node_session_timeout{};          ///< zero: sessions end only with their connection
   std::chrono::seconds replica_session_timeout{};
   std::size_t sessions_max{};
-  bool filters_clients{};  ///< set filters for client sessions at their Glacier2 routers
+  bool filters_clients{};  ///< set Glacier2's filters, which limit the objects that a client session may call
   bool filters_administrators{};
   std::size_t observer_queue_max{};
   std::chrono::milliseconds observer_timeout{};
@@ -89,14 +89,15 @@ struct locator_settings {
 };
 
 struct replication_settings {
-  std::chrono::milliseconds acknowledge_timeout{};  ///< a slave that takes longer becomes inactive
+  /// The master waits this long for a slave to acknowledge a change. A slave that takes longer becomes inactive.
+  std::chrono::milliseconds acknowledge_timeout{};
   std::chrono::milliseconds heartbeat_interval{};
   /// A slave searches for another master when its master is silent for this time. At most ReplicaSessionTimeout.
   std::chrono::milliseconds master_silence_timeout{};
   std::chrono::milliseconds discovery_timeout{};  ///< how long a replica waits for the answers of the others
   std::size_t active_slaves_min{};                ///< the master refuses changes while fewer slaves are active
   std::size_t slaves_max{};
-  std::uint64_t log_changes_max{};  ///< changes kept for catch-up
+  std::uint64_t log_changes_max{};  ///< changes kept so that slaves can catch up
   std::uint64_t log_bytes_max{};
   std::uint64_t snapshot_chunk_bytes{};
   std::uint64_t in_flight_bytes_max{};  ///< bytes that may wait to be sent to one peer
@@ -108,7 +109,7 @@ struct request_settings {
   std::chrono::milliseconds probe_timeout{};     ///< for addObject, which asks the object for its type
   std::chrono::milliseconds verifier_timeout{};  ///< for permissions verifiers that are Ice objects
   std::chrono::milliseconds forward_timeout{};   ///< for registrations that a slave forwards to the master
-  std::size_t changes_waiting_max{};             ///< the registry refuses further changes immediately
+  std::size_t changes_waiting_max{};             ///< while this many changes wait, the master refuses more
   friend bool operator==(const request_settings&, const request_settings&) = default;
 };
 
@@ -179,8 +180,8 @@ struct settings_with_warnings {
   std::vector<std::string> warnings;
 };
 
-/// Reads the log settings, such as Muster.Log.Level and Ice.LogFile, for any verb. An invalid value gives the same
-/// error as in `read_registry_settings`.
+/// Reads the log settings, such as Muster.Log.Level and Ice.LogFile, for any subcommand of `muster`. An invalid value
+/// gives the same error as in `read_registry_settings`.
 [[nodiscard]] result<log_settings> read_log_settings(const property_map& properties);
 
 /// Validates all properties of the registry before anything is opened.

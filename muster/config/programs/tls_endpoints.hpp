@@ -11,8 +11,9 @@ namespace muster::config {
 /// Whether the text has at least one endpoint, and all of its endpoints use TLS.
 [[nodiscard]] bool has_only_tls(const property_map& properties, std::string_view endpoints);
 
-/// Looks for a registry's endpoints on which every TLS handshake must fail. Fails with `invalid_argument` if an adapter
-/// has only such endpoints. Otherwise returns a warning about them, or an empty string if there are none.
+/// Checks whether a registry has TLS endpoints on which no handshake can succeed, for example because it has no
+/// certificate. Fails with `invalid_argument` if an adapter has only such endpoints. Otherwise returns a warning about
+/// them, or an empty string if there are none.
 [[nodiscard]] result<std::string> check_tls_endpoints(const property_map& properties);
 
 }  // namespace muster::config

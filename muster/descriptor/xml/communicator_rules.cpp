@@ -22,7 +22,7 @@ Ice::Identity parse_identity(element_reader& reader, const std::string& text) {
   }
 }
 
-/// If the element has the attribute `property`, sets the property with that name to `value`.
+/// If the element has the attribute `property="NAME"`, sets the property NAME to `value`.
 void imply_property(element_reader& reader, const scope& inside, const std::string& value) {
   if (reader.has("property")) inside.implied_properties->push_back({reader.required("property"), value});
 }
@@ -101,7 +101,8 @@ void property(element_reader& reader, scope inside) {
 void property_set(element_reader& reader, scope inside) {
   if (inside.property_set) return read_reference(reader, inside);
   auto& whole = destination_set(reader, inside);
-  // Collect into a separate set, because references must come before properties only within one element.
+  // `read_reference` refuses a reference that follows a property. That rule applies within one element only, so collect
+  // this element's content in a separate set.
   IceGrid::PropertySetDescriptor part;
   inside.property_set = &part;
   reader.read_children(inside);

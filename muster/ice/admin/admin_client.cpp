@@ -59,8 +59,8 @@ result<void> request_change(const IceGrid::AdminPrx& admin, const Call& call) {
   }
 }
 
-/// The registry object of a replica that answers; null if the locator does not know the replica. An empty name means
-/// the master.
+/// Finds the `Registry` object of a replica and pings it; throws if it does not answer. Returns null if the locator
+/// does not know the replica. An empty name means the master.
 std::shared_ptr<IceGrid::RegistryPrx> find_registry_object(IceGrid::LocatorPrx& locator, const std::string& replica) {
   const std::string name = replica.empty() || replica == "Master" ? "Registry" : "Registry-" + replica;
   try {
@@ -142,7 +142,7 @@ admin_client::~admin_client() {
   try {
     if (session_) session_->ice_invocationTimeout(logout_timeout_ms)->destroy();
   } catch (const Ice::Exception&) {
-    // The session ends with its connection.
+    // No harm: the session also ends when its connection closes.
   }
 }
 

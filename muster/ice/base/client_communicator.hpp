@@ -10,9 +10,9 @@
 namespace muster::ice {
 
 /// Makes the communicator of a program that sends a few requests to a grid and ends. It loads the plug-in for TLS if a
-/// property or an endpoint of `locator` needs it. It does not repeat failed requests unless a property says so.
-/// `properties` may be those of a replica; the replica's adapters are not opened. If Ice refuses the properties, the
-/// function fails with `invalid_argument` and a one-line reason.
+/// property or an endpoint of `locator` needs it. It does not repeat failed requests unless Ice.RetryIntervals is set.
+/// You may pass the configuration of a replica as `properties`: the communicator opens none of the adapters in it. If
+/// Ice refuses the properties, the function fails with `invalid_argument` and a one-line reason.
 [[nodiscard]] result<Ice::CommunicatorPtr> make_client_communicator(config::property_map properties,
                                                                     std::string_view locator);
 

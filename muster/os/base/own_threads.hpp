@@ -12,10 +12,10 @@
 
 namespace muster::os {
 
-/// Dedicated threads, one for each admitted runnable. Thread-safe.
+/// Dedicated threads, one for each runnable that was passed to `admit`. Thread-safe.
 class own_threads {
  public:
-  /// `pool` identifies the owner to `turn_chain`.
+  /// `pool` is the address of the pool that owns these threads. `turn_chain` uses it only to tell pools apart.
   own_threads(std::string name, const void* pool) : pool_{pool}, threads_{std::move(name)} {}
   own_threads(const own_threads&) = delete;
   own_threads& operator=(const own_threads&) = delete;
@@ -23,7 +23,7 @@ class own_threads {
 
   /// Starts the thread, or fails with `limit_exceeded`.
   [[nodiscard]] result<void> admit(const runnable& owner);
-  /// Ends the thread after its running or scheduled turn.
+  /// Ends the thread of `owner`. A call of `owner.run()` that is in progress or scheduled finishes first.
   void dismiss(const runnable& owner);
   void execute(runnable& owner);
   /// Dismisses all runnables and waits for their threads.

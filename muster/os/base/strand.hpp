@@ -21,13 +21,13 @@
 namespace muster::os {
 
 /// One thread with a queue. Functions posted from any thread run on it one at a time, in the order in which they were
-/// posted. A core lives on a strand and needs no lock.
+/// posted. So an object that only these functions use needs no lock.
 ///
 /// The thread works in *turns*. A turn runs the due timers, then the functions that were queued when it began (at most
 /// `turn_tasks_max`), then the `at_turn_end` hook. Work that arrives while a turn waits for the disk is handled
 /// together in the next turn. This gives group commit without delaying a change that arrives alone.
 ///
-/// Functions must not throw (the process would end) and must not block on anything but the store.
+/// Functions must not throw (the process would end) and must not block on anything but the replica's database.
 class strand final : public executor {
  public:
   struct options {
@@ -79,7 +79,7 @@ class strand final : public executor {
   /// Replaces the hook that runs at the end of each turn. Call it on the strand or before the first `post`.
   void at_turn_end(task hook) override;
 
-  /// Schedules a turn no later than `when`, replacing any earlier request. Call it on the strand.
+  /// Schedules a turn no later than `when`. It replaces the previous call of `wake_at`. Call it on the strand.
   void wake_at(instant when) override;
 
   /// Refuses new functions, runs the queued ones and the hook, drops the timers and joins the thread. It may be called

@@ -19,7 +19,7 @@ namespace muster::os {
 /// block on that lock.
 class thread_sleep {
  public:
-  /// Call `prepare` and `let_go_on` under the owner's lock.
+  /// Call `prepare` and `let_go_on` under the lock that guards the condition for which the thread waits.
   void prepare() noexcept { may_go_on_.store(0, std::memory_order_relaxed); }
   void let_go_on() noexcept { may_go_on_.store(1, std::memory_order_release); }
   [[nodiscard]] bool may_go_on() const noexcept { return may_go_on_.load(std::memory_order_acquire) != 0; }

@@ -9,7 +9,8 @@
 
 namespace muster::os {
 
-/// A FIFO queue of turns. It is intrusive, so scheduling allocates nothing and cannot fail.
+/// A FIFO queue of turns. A turn is one call of `runnable::run`. The queue is intrusive, so scheduling allocates
+/// nothing and cannot fail.
 class turn_queue {
  public:
   [[nodiscard]] bool empty() const noexcept { return size_ == 0; }
@@ -41,9 +42,10 @@ class turn_queue {
 /// Decides which turn runs next in a pool, and how many threads are needed. It has no threads itself; `turn_threads`
 /// calls it under a lock.
 ///
-/// A user turn needs a *slot*. There is a fixed number of shared slots, and of slots for blocking turns. A user turn
-/// also starts only if another thread stays free, so system turns never wait for user code. A turn that runs too long
-/// can be made to lend its slot to the next turn.
+/// A turn that runs user code needs a *slot*. Turns of the kind `turn_kind::blocking` have a fixed number of slots, and
+/// the other user turns have a fixed number of *shared* slots. Besides, a user turn starts only if another thread stays
+/// free, so system turns never wait for user code. If a turn holds a shared slot for too long, `turn_threads` can
+/// *lend* the slot to a waiting turn; the long turn continues on its thread.
 class turn_schedule {
  public:
   /// The slot that a thread holds during a turn.
@@ -61,7 +63,7 @@ class turn_schedule {
   /// Returns the next turn for the calling thread and sets `at` to its slot. Returns null if no turn can start.
   [[nodiscard]] runnable* begin(slot& at) noexcept;
   void end(slot at) noexcept;
-  /// Frees the slot of a running `shared` turn, which must later end as `lent`.
+  /// Frees the slot of a running `shared` turn. When that turn ends, pass `slot::lent` to `end`.
   void lend() noexcept;
 
   void add_thread() noexcept { ++threads_; }

@@ -22,7 +22,8 @@ bool has_terminal() {
   return static_cast<bool>(terminal);
 }
 
-// RFC 7468, section 11, and the older form of RFC 1421, section 4.6.1.1.
+// Looks for the markers of an encrypted key: that of RFC 7468, section 11, and the older one of RFC 1421, section
+// 4.6.1.1.
 bool is_encrypted(std::string_view pem) {
   return pem.find("-----BEGIN ENCRYPTED PRIVATE KEY-----") != std::string_view::npos ||
          pem.find("Proc-Type: 4,ENCRYPTED") != std::string_view::npos;

@@ -22,7 +22,7 @@ result<void> remove_entry(const directory& parent, const std::string& name, cons
   if (::unlinkat(parent.fd(), name.c_str(), 0) == 0 || errno == ENOENT) return {};
   if (errno != EISDIR) return parent.failure("delete", name);
   if (::unlinkat(parent.fd(), name.c_str(), AT_REMOVEDIR) == 0) return {};
-  // A mount point gives EBUSY.
+  // Stop at any error but "not empty". A mount point gives EBUSY, so its content is not deleted.
   if (errno != ENOTEMPTY && errno != EEXIST) return parent.failure("delete", name);
 
   // The server may have made the directory read-only.

@@ -111,7 +111,7 @@ TEST(lmdb_store, keeps_committed_data_over_a_restart) {
   EXPECT_EQ(db.content(), expected);
 }
 
-TEST(lmdb_store, recognises_a_copy_of_its_file_until_it_is_adopted) {
+TEST(lmdb_store, reports_a_copied_file_as_a_copy_until_commit_and_adopt_is_called) {
   const scratch_directory scratch;
   const auto copy = scratch.path() / "copy";
   const auto open = [](const std::filesystem::path& path, const auto& then) {
@@ -161,7 +161,7 @@ TEST(lmdb_store, drops_an_unfinished_replacement_when_it_is_opened) {
   database db;
   ASSERT_TRUE(db->commit(change(1, {{1, 1, of("old")}})));
   ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, of("new")}})));
-  // A change between the steps makes the rows so far durable, but not visible.
+  // An ordinary change makes the rows written so far for the replacement durable, but not visible.
   ASSERT_TRUE(db->commit(change(2, {{1, 2, of("between")}})));
   const store_content before = db.content();
   db.reopen();
@@ -172,7 +172,7 @@ TEST(lmdb_store, drops_an_unfinished_replacement_when_it_is_opened) {
   EXPECT_EQ(db.content(), before);
 }
 
-TEST(lmdb_store, keeps_the_rows_of_a_replacement_over_a_change_between_its_steps) {
+TEST(lmdb_store, keeps_the_rows_of_a_replacement_if_an_ordinary_change_comes_between_its_steps) {
   database db;
   ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, of("new")}})));
   ASSERT_TRUE(db->commit(change(1, {{1, 1, of("between")}})));
@@ -182,7 +182,7 @@ TEST(lmdb_store, keeps_the_rows_of_a_replacement_over_a_change_between_its_steps
   EXPECT_TRUE(found.log.empty());
 }
 
-TEST(lmdb_store, restarts_a_replacement_without_the_old_rows) {
+TEST(lmdb_store, drops_the_rows_of_the_first_attempt_when_a_replacement_begins_again) {
   database db;
   ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, true, {{1, 5, of("first try")}})));
   ASSERT_TRUE(db->commit(change(1, {})));
@@ -307,7 +307,7 @@ TEST(lmdb_store, fits_thousands_of_small_records_into_a_small_map_in_one_step) {
   EXPECT_EQ(outcome(db->commit(std::move(step))), "done") << "replacing each record with a slightly larger one";
 }
 
-TEST(lmdb_store, keeps_the_log_that_is_needed_when_deletions_in_a_full_map_shorten_it) {
+TEST(lmdb_store, keeps_the_needed_log_entries_when_it_trims_the_log_to_delete_rows_in_a_full_map) {
   database db{{.map_bytes = mebibyte / 2, .map_limit_bytes = mebibyte}};
   std::uint64_t number = 0;
   result<void> done;
