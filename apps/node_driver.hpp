@@ -25,8 +25,8 @@ class node_driver {
 
   /// Locks the data directory.
   [[nodiscard]] result<void> open();
-  /// The communicator must have a default locator, which the servers also get. `collocated` is the locator of the
-  /// collocated registry, or null.
+  /// The communicator must have a default locator. The node gives the same locator to the servers that it starts.
+  /// `collocated` is the locator of the collocated registry, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated,
              ice::server_calls::accounts users);
   /// Blocks until all servers have stopped.
@@ -37,7 +37,7 @@ class node_driver {
 
  private:
   /// Returns a callback that any thread may call. The callback posts to the strand, and there calls the core's member
-  /// function `handle` with its own arguments and the current time.
+  /// function `handle` with the callback's arguments and the current time.
   template <typename Handle>
   auto input(Handle handle);
   [[nodiscard]] grid_node::options core_options(const Ice::CommunicatorPtr& communicator) const;

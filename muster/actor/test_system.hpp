@@ -20,8 +20,9 @@
 
 namespace muster::testing {
 
-/// An executor for tests. It runs turns on the calling thread, only on request, in virtual time. With a seed it picks
-/// the next turn at random, so a test can try many orders and reproduce each.
+/// An executor for tests. A *turn* is one call of `runnable::run`, in which an actor handles messages. The executor
+/// runs turns on the calling thread, only on request, in virtual time. With a seed it picks the next turn at random, so
+/// a test can try many orders and reproduce each.
 class manual_executor final : public actor_executor {
  public:
   explicit manual_executor(std::optional<std::uint64_t> seed = std::nullopt) {

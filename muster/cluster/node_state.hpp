@@ -22,7 +22,8 @@ namespace muster::cluster {
 
 class node;
 
-/// A node's observers, subscribers and tenants. They move to the next node if the system joins again.
+/// A node's observers, subscribers and tenants (the actors that run singletons and entities; see tenant.hpp). If the
+/// actor system joins a cluster again, its new node takes them over.
 struct node_followers {
   std::vector<std::shared_ptr<registration_observer>> observers;
   std::vector<actor_ref<member_news>> subscribers;
@@ -31,7 +32,7 @@ struct node_followers {
 
 /// The state that a node shares with other threads. Internal to this folder.
 struct node_state {
-  /// Where messages for a member go, and how many bytes of them wait for this node's turn.
+  /// Where messages for a member go, and how many bytes of them are queued until this node's actor sends them.
   struct peer_route {
     node_incarnation incarnation;
     std::string address;
@@ -41,7 +42,7 @@ struct node_state {
 
   std::string address;
   std::shared_ptr<transport> over;
-  gossip::options bounds;                         ///< the options at the time of joining
+  gossip::options bounds;                         ///< the gossip options at the time of joining
   std::atomic<duration::rep> gossip_interval{0};  ///< the current value
   duration gossip_interval_max{0};                ///< the limit for `node::set_gossip_interval`
   std::size_t frame_bytes_max{0};
@@ -64,7 +65,9 @@ struct node_state {
   actor_kernel::guarded<node_followers> followers;  ///< stored here when the node stops
   std::weak_ptr<node> handle;                       ///< written before other threads can see it
   const std::shared_ptr<std::atomic<std::size_t>> arrived_bytes{std::make_shared<std::atomic<std::size_t>>(0)};
-  std::atomic<std::size_t> size_to_remember{0};  ///< after a forced leave: the next node's `former_size`
+  /// Set if this node was forced to leave: the size of the cluster. If the actor system joins again, its new node gets
+  /// this value as `membership::options::former_size`.
+  std::atomic<std::size_t> size_to_remember{0};
   std::atomic<std::uint64_t> dropped_frames{0};  ///< arrived while the queue was full
 
   /// Queues an input ahead of the mailbox and wakes the node. Returns false if there is no room.

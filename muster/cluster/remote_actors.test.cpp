@@ -431,7 +431,7 @@ TEST(remote_watch, of_an_actor_on_an_unknown_node_ends_when_the_watching_node_le
   EXPECT_EQ(w.heard().size(), 1U);
 }
 
-TEST(remote_watch, of_an_actor_on_a_node_that_was_not_met_again_ends_after_a_while) {
+TEST(remote_watch, ends_if_the_watching_node_rejoins_and_does_not_find_the_other_node_again) {
   test_cluster c;
   c.start_all(2);
   const probe<word> target{c.system("B")};
@@ -463,7 +463,7 @@ void run_briefly_and_heal(test_cluster& c) {
   c.network.heal("at-A", "at-B");
 }
 
-TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_round) {
+TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   test_cluster c;
   c.start_all(2);
   const probe<word> target{c.system("B")};
@@ -483,7 +483,7 @@ TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_round) {
   EXPECT_TRUE(before.heard().empty());
 }
 
-TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_round) {
+TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   test_cluster c;
   c.start_all(2);
   const probe<word> target{c.system("B")};

@@ -11,7 +11,8 @@
 
 namespace muster::cluster {
 
-/// Each channel has its own connection, so that a large table does not delay a probe.
+/// Each channel has its own connection, so that a large table of members does not delay a probe, the ping that checks
+/// whether a member is alive.
 enum class channel : std::uint8_t {
   membership,  ///< probes and news of members: small, urgent
   gossip,      ///< registrations, tables of members: bulk
@@ -28,9 +29,9 @@ enum class send_outcome : std::uint8_t {
   refused,   ///< the in-flight limit for this peer and channel is reached; nothing was sent
 };
 
-/// Receives a transport's input. Calls may come from several threads concurrently, and never block. A call may run a
-/// short turn that sends, so the caller must hold no lock that `send` takes. The frames of one connection must be
-/// passed in order.
+/// Receives a transport's input. Calls may come from several threads concurrently, and never block. A call may run the
+/// node's actor on the calling thread, and that actor may call `transport::send`. So the caller must hold no lock that
+/// `send` takes. The frames of one connection must be passed in order.
 class transport_receiver {
  public:
   transport_receiver() = default;
@@ -52,8 +53,8 @@ class transport_receiver {
   }
 };
 
-/// Port: carries frames between nodes. Frames may be silently lost, duplicated or reordered. Addresses are opaque
-/// outside the transport, and each has one canonical spelling.
+/// The interface that carries frames between the nodes of a cluster. Frames may be silently lost, duplicated or
+/// reordered. Addresses are opaque outside the transport, and each has one canonical spelling.
 class transport {
  public:
   transport() = default;

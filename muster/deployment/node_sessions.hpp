@@ -24,7 +24,8 @@ struct applicant {
   }
 };
 
-/// Admits nodes, pings them, and ends their sessions. A name has at most one session.
+/// A replica's sessions with the grid's nodes, the daemons that start servers. It admits nodes, pings them, and ends
+/// their sessions. There is at most one session for each node name.
 class node_sessions {
  public:
   /// The observer's functions may send messages, but must not open or end a session.

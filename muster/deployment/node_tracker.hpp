@@ -9,18 +9,21 @@
 
 namespace muster::deployment {
 
-/// A replica's side of the node protocol (docs/protocols/nodes.md): sessions, the picture of the nodes, assignments,
-/// requests and activations. Sans-IO, owned by one strand.
+/// A replica's side of the node protocol (docs/protocols/nodes.md). It keeps sessions with the nodes, collects their
+/// reports in a `picture`, assigns servers to them, forwards requests, and activates servers. Sans-IO, owned by one
+/// strand.
 ///
-/// Call `poll_ready` after any number of inputs, and at `next_deadline`. Each ticket gets exactly one answer.
+/// Call `poll_ready` after any number of inputs, and at `next_deadline`. Each call that takes a `ticket` gets exactly
+/// one answer with that ticket.
 class node_tracker final : private node_sessions::observer {
  public:
   explicit node_tracker(options settings) : shared_{std::move(settings)} {}
   node_tracker(const node_tracker&) = delete;
   node_tracker& operator=(const node_tracker&) = delete;
 
-  /// Takes the replica's present state. This is cheap unless applications have changed. A change counts as this
-  /// master's own only if the replica accepted changes before and after it, in the same term.
+  /// Takes the replica's present state. This is cheap unless applications have changed. The tracker assumes that this
+  /// replica has committed a change itself only if, in both the previous and the present state, the replica is a master
+  /// that accepts changes, and the term is the same.
   void handle_replica(replica_state present, instant now);
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);
@@ -34,7 +37,7 @@ class node_tracker final : private node_sessions::observer {
   /// Answered in `ready::rollouts`. The change with this serial must already have been passed to `handle_replica`.
   void handle_await_applied(ticket caller, std::uint64_t serial, instant now);
 
-  /// Ends all sessions, and fails present and later calls. The last picture stays valid for requests in progress.
+  /// Ends all sessions, and fails present and later calls. The last `picture` stays valid for requests in progress.
   void handle_stop(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);

@@ -166,7 +166,8 @@ void descriptor_scope::define_property_sets(const IceGrid::PropertySetDescriptor
 void descriptor_scope::flatten(const IceGrid::PropertySetDescriptor& set, IceGrid::PropertyDescriptorSeq& out) const {
   for (const auto& reference : set.references) {
     std::vector<std::string_view> path;
-    // Try the reference as it is written first, because Ice expands neither this reference nor the id of a set.
+    // First look the reference up without expanding its variables, because Ice expands neither this reference nor the
+    // id of a set.
     append_property_set(find_property_set(reference) != nullptr ? reference : text(reference, "refid"), path, out);
   }
   for (auto& entry : properties(set.properties)) out.push_back(std::move(entry));

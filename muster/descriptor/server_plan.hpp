@@ -89,8 +89,9 @@ struct server_plan {
   friend bool operator==(const server_plan&, const server_plan&) = default;
 };
 
-/// Whether a running server must stop for this change. Changed properties are delivered to the running server, except
-/// for the endpoints of its adapters and the entry points of its services, which Ice reads only once.
+/// Whether a running server must stop for this change. Only properties can change without a restart: the node delivers
+/// them to the running server. But the endpoints of its adapters and the entry points of its services need a restart,
+/// because Ice reads these properties only once.
 [[nodiscard]] bool needs_restart(const server_plan& before, const server_plan& after);
 
 }  // namespace muster::descriptor

@@ -47,7 +47,8 @@ class entry_merge {
     merge_sequence(node.serverInstances, update.serverInstances, is_unwanted);
   }
 
-  /// Call it last. Ice's tools refer to a group by its unexpanded id, so both the unexpanded and the expanded id match.
+  /// Call it after all calls of `merge_servers`. Ice's tools refer to a group by its unexpanded id, so both the
+  /// unexpanded and the expanded id match.
   void merge_groups(IceGrid::ApplicationDescriptor& after, const IceGrid::ApplicationUpdateDescriptor& update) {
     const auto& scope = new_scope_.emplace(after, new_findings_);
     std::set<std::string> unwanted{update.removeReplicaGroups.begin(), update.removeReplicaGroups.end()};
@@ -57,8 +58,9 @@ class entry_merge {
     });
   }
 
-  /// Fails only if a server's id would change or the budget is used up. The validation of the result reports all other
-  /// problems, because the update may remove their cause.
+  /// Fails only if a server's id would change or the expanded ids exceed `application_bytes_max`. Other problems are
+  /// ignored here, because the update may remove their cause. If they remain, the validation of the merged descriptor
+  /// reports them.
   [[nodiscard]] result<void> outcome() const {
     if (!old_findings_.is_abandoned && !new_findings_.is_abandoned) return outcome_;
     return fail(errc::invalid_argument, "application {}: its ids expand to more than {} MiB",

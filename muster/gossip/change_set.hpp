@@ -18,7 +18,7 @@ class change_set {
   change_set(const change_set&) = delete;
   change_set& operator=(const change_set&) = delete;
 
-  /// `hash` is `hash_of` the registration.
+  /// `hash` is the result of `hash_of` for the changed registration.
   void note(change change, std::uint64_t hash);
 
   [[nodiscard]] bool empty() const noexcept { return noted_.empty(); }
@@ -52,7 +52,8 @@ class change_set {
 
   std::vector<noted> noted_;
   std::size_t vanished_{0};
-  /// The index is built on demand, because most turns only add registrations.
+  /// The index is built only when a change may cancel another. Between two calls of `take`, there are usually only
+  /// additions.
   bool is_indexed_{false};
   boost::unordered_flat_set<std::uint32_t, number_hash, number_equal> index_{0, number_hash{&noted_},
                                                                              number_equal{&noted_}};

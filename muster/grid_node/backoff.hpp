@@ -8,8 +8,8 @@
 
 namespace muster::grid_node {
 
-/// Exponential backoff with jitter. Each delay is twice the previous one, shortened at random by up to a quarter. So
-/// attempts that failed together are not retried together.
+/// Exponential backoff with jitter. The delay doubles each time, up to `longest`. `next` shortens its result at random
+/// by up to a quarter, so attempts that failed together are not retried together.
 class backoff {
  public:
   explicit backoff(duration first) noexcept : first_{first} {}

@@ -17,8 +17,8 @@ enum class prospect : std::uint8_t {
   startable,  ///< its server starts on demand
   starting,   ///< its server is being activated
   awaited,    ///< its node is expected to report soon
-  doubtful,   ///< a last resort: its server has just failed or is not reported yet, or its node is silent
-  none,       ///< its server is disabled, starts only manually or runs without the adapter, or its node is down
+  doubtful,   ///< tried last: its server has just failed, or its node has not reported the server or misses pings
+  none,       ///< its node is down, or its server is disabled, does not start on demand or runs without the adapter
 };
 
 enum class node_presence : std::uint8_t {

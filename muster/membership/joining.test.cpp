@@ -49,7 +49,7 @@ TEST(joining, nodes_that_start_at_once_with_the_same_seeds_form_one_cluster) {
   }
 }
 
-TEST(joining, two_nodes_in_each_others_lists_form_one_cluster) {
+TEST(joining, two_nodes_that_have_each_other_as_seed_form_one_cluster) {
   network net;
   net.start("a", {"b"});
   net.start("b", {"a"});
@@ -123,8 +123,8 @@ TEST(joining, retries_are_spread_and_become_rarer) {
 }
 
 TEST(joining, two_clusters_become_one_when_a_member_of_one_joins_the_other) {
-  // The joiner contacts both clusters while it is alone, so they exchange no tables yet. It compares tables within 1.5
-  // sync intervals, and the news then spreads in less than two seconds.
+  // Node d asks both clusters while it knows no members, so it tells neither cluster about the other. Within 1.5 sync
+  // intervals it compares its member table with a member's, and the news then spreads in less than two seconds.
   const duration bound = 3 * options{}.sync_interval / 2 + seconds{2};
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     network net{seed};
@@ -204,7 +204,7 @@ TEST(joining, a_snapshot_of_the_members_is_shared_until_something_changes) {
   EXPECT_EQ(after->members.size(), 3U);
 }
 
-TEST(idle, an_equal_table_costs_the_same_few_bytes_however_many_members_there_are) {
+TEST(idle, a_member_sends_about_the_same_few_bytes_however_many_members_there_are) {
   const auto bytes_per_second = [](std::size_t count) {
     network net;
     net.start_all(names(count));

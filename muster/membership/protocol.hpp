@@ -26,7 +26,9 @@ namespace muster::membership {
 /// receiving.cpp (dispatch by sender), claims.cpp (merging claims), probing.cpp, tables.cpp (joining, comparing,
 /// healing), endings.cpp (leaving, removal, majority), serving.cpp (votes during a split).
 ///
-/// Internal time excludes pauses of the process, so no deadline expires during a pause (see `advance`).
+/// A *claim* says that a member is alive, suspect, unreachable or gone. A *slot* is the index of a member in `table_`.
+/// The clock of this class (`now_`) excludes pauses of the process, so no deadline expires during a pause (see
+/// `advance`).
 class participant::protocol {
  public:
   protocol(options options, prng& random, instant now);
@@ -61,7 +63,7 @@ class participant::protocol {
     first_hand,  ///< from the member that it is about
     news,        ///< from gossip, so it is recent
     table,       ///< from an exchange of tables, so it may be as old as the start of a split
-    own_join,    ///< the table received on joining; the other members know it already
+    own_join,    ///< from the table received on joining, so the other members know the claim already
   };
 
   enum class timer_kind : std::uint8_t { probe_indirectly, probe_ends, relay_ends, suspicion_ends, removal };
@@ -87,7 +89,7 @@ class participant::protocol {
     bool introduced{false};    ///< the probe is a `hello`, which carries no claim
     bool challenge{false};     ///< the probe carries a suspicion for the target to refute
     bool asked{false};         ///< indirect probes were requested
-    bool refused{false};       ///< our own attempt was refused
+    bool refused{false};       ///< our own connection to the target was refused
     std::uint8_t repeated{0};  ///< resends after a broken connection
     std::vector<relay> relays;
   };
@@ -124,7 +126,7 @@ class participant::protocol {
   [[nodiscard]] introduction introduce() const noexcept;
   [[nodiscard]] std::size_t news_bytes_max() const noexcept;
   void post(member_ptr to, std::string address, traffic kind, bytes content);
-  /// Sends to a member, with as much news as fits. `first` and then `more` precede the queued news.
+  /// Sends to a member, with as much news as fits. The message carries `first`, then `more`, and then the queued news.
   void send(const member_ptr& to, body content, traffic kind, const std::optional<claim>& first = {},
             std::span<const claim> more = {});
   /// Sends a message that strangers accept; it carries no news. If `to` is null, it goes to `address`.
@@ -158,7 +160,8 @@ class participant::protocol {
   void remove(slot index, standing state);
   void announce(slot index, incarnation accuser = {});
   void announce_departure(const member_ptr& member, standing state);
-  /// Asks a member to refute another table's accusation. The member is alive in the local table.
+  /// Asks a member to prove that it is alive. The local table lists it as alive, but a table received from another
+  /// member lists it as suspect or unreachable.
   void challenge(const member_ptr& member);
   void refute(std::uint32_t counter);
   /// The claim that refutes a suspicion of this participant.
@@ -170,8 +173,9 @@ class participant::protocol {
 
   // --- probing.cpp ---
   void probe_next();
-  /// Each participant watches (regularly probes) the next reachable member on a ring. This member becomes the watched
-  /// one if it is reachable and closer on the ring.
+  /// Each participant watches (regularly probes) the next reachable member on a ring, which is ordered by
+  /// `member::key`. The member at `index` replaces the watched one if it is reachable and comes sooner after this
+  /// participant.
   void consider_watching(slot index);
   [[nodiscard]] slot watched();
   void start_probe(slot index, bool urgent, bool challenge = false);
@@ -216,10 +220,11 @@ class participant::protocol {
   [[nodiscard]] claim claim_of(const vote_ledger::statement& stated) const;
   [[nodiscard]] claim final_claim(const member& member, standing state) const;
   void ask_for_vote(slot index);
-  /// Notes which members the sender knows, and returns corrections of its outdated claims. The answer to the ping
-  /// implicitly confirms all claims that it does not correct.
+  /// Notes which members the sender knows, and returns corrections of the sender's outdated claims. The answer to the
+  /// ping implicitly confirms all claims that it does not correct.
   [[nodiscard]] std::vector<claim> review_ping(const member& from, std::span<const claim> news);
-  /// Returns the claim with which an answer denies support to `asker`. Empty if this participant may support it.
+  /// With keep_majority, the answer to a ping counts as a vote that `asker` may keep serving. Returns the claim that
+  /// the answer must carry to deny this vote, or nothing if this participant may give the vote.
   [[nodiscard]] std::optional<claim> refusal_of_support(const member& asker) const;
   void update_lease();
 
@@ -264,7 +269,7 @@ class participant::protocol {
   duration join_delay_;
   std::uint32_t join_rounds_{0};
   std::unordered_map<std::uint64_t, question> questions_;
-  std::vector<member_ptr> former_;  // removed members, whose addresses are retried
+  std::vector<member_ptr> former_;  // removed members; `try_to_heal` keeps contacting their addresses
 
   std::vector<member_ptr> leave_unconfirmed_;  // members that have not yet confirmed our leave
   std::uint64_t first_leave_sequence_{0};      // the sequence number of the first leave ping

@@ -1,4 +1,5 @@
-// Which messages a participant accepts from which senders.
+// Which messages a member of a cluster accepts from which senders. A *stranger* is a sender that it does not know as a
+// member.
 #include <gtest/gtest.h>
 
 #include "muster/membership/message_codec.hpp"
@@ -198,7 +199,7 @@ TEST(refutation, is_sent_to_a_member_that_passes_on_an_old_suspicion) {
   EXPECT_EQ(net.at("a").participant->status().counters.refutations, 1U) << "the first refutation is reused";
 }
 
-TEST(refutation, with_an_exhausted_counter_makes_the_member_rejoin) {
+TEST(refutation, is_replaced_by_a_rejoin_if_the_counter_is_at_its_maximum) {
   network net;
   net.auto_rejoin = false;
   net.start_all({"a", "b"});

@@ -32,7 +32,8 @@ class writer {
   /// Appends bytes without a length prefix.
   void raw(byte_view content);
 
-  /// Prefixes everything written during its lifetime with the length, so that a reader can skip unknown parts.
+  /// Collects the bytes that are written while this object exists, and puts their length before them, so that a reader
+  /// can skip unknown parts.
   class block {
    public:
     explicit block(writer& into);

@@ -80,12 +80,12 @@ TEST_F(a_claim, waits_while_a_peer_knows_more_members) {
   EXPECT_TRUE(succeeds());
 }
 
-TEST_F(a_claim, is_not_confirmed_by_a_peer_that_has_silenced_the_claimer) {
+TEST_F(a_claim, is_not_confirmed_by_a_peer_that_may_take_over_the_work_of_the_claimer) {
   set_members(b_, 1, 2, {five_nodes[0]});
   EXPECT_FALSE(succeeds());
 }
 
-TEST_F(a_claim, under_a_new_lease_asks_an_absent_member_again) {
+TEST_F(a_claim, under_a_new_lease_asks_a_member_again_that_did_not_have_the_singleton) {
   a_.handle_absent(five_nodes[1]);
   ASSERT_TRUE(a_.poll_effects().local.any());
   a_.handle_lease(true);

@@ -80,8 +80,8 @@ template <typename T>
 
 using paths = std::vector<std::string>;
 
-/// Stops an actor and returns the number of turns that this takes. Each watcher adds a turn, so a test can detect a
-/// leftover watch.
+/// Stops an actor and returns the number of turns (runs of an actor) that this takes. Each watcher adds a turn, so a
+/// test can detect a leftover watch.
 [[nodiscard]] inline std::size_t turns_at_end_of(test_system& in, const any_ref& target) {
   in.run();
   in.system.stop(target);

@@ -1,4 +1,5 @@
-// The part of `shipping` that accepts and refuses sessions.
+// The part of the class `shipping` that accepts and refuses sessions. Another replica opens a session to follow this
+// one as a slave, or to copy its database.
 #include <utility>
 
 #include <fmt/format.h>
@@ -116,7 +117,8 @@ void shipping::admit(peer_id from, const open& received, const follow_verdict& h
     slave.join_from = trouble->second;
   }
   slave.matched = histories.fork;
-  // The log may hold more than `log_entries_max` changes. If the slave missed that many, a snapshot is faster.
+  // The log may hold more than `log_entries_max` changes. If the slave missed more than that number, a snapshot is
+  // faster, even if the log has all of them.
   const std::uint64_t missed = shared_.position().last.value() - histories.fork.value();
   const bool by_log = received.purpose == open_purpose::follow && received.from.history.has_copy() &&
                       !received.wants_snapshot && !histories.has_tail && missed <= shared_.options.log_entries_max &&

@@ -1,4 +1,5 @@
-// Decisions about a start among masters that all have the name "Master".
+// Whether a master may start while another master runs, if both have the name "Master". Each promotion to master begins
+// a *term* with a higher number, so a successor has a higher term than its predecessor.
 #include "muster/replication/judgement.hpp"
 
 #include <gtest/gtest.h>

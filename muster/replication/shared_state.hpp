@@ -20,7 +20,8 @@
 
 namespace muster::replication {
 
-/// The part of a replica that began the current store step (see `journal`). That part receives the step's outcome.
+/// The part of a replica that began the current *step*, a commit to the store (see `journal`). That part receives the
+/// step's outcome.
 enum class step_owner : std::uint8_t { none, flush, starter, leader, follower };
 
 /// The state that all parts of one replica share: the options, what is durable, the phase, and the effects collected
@@ -52,8 +53,8 @@ struct shared_state {
   std::uint64_t last_round{0};
 
   [[nodiscard]] const history& position() const noexcept { return journal.position(); }
-  /// This replica has started as master and has met no master of a higher term. With `read_only` it still accepts no
-  /// changes.
+  /// True if this replica has started as master and has met no later master (one of a higher term). This includes a
+  /// master that accepts no changes because of `options::read_only`.
   [[nodiscard]] bool is_master_now() const noexcept { return phase == phase::serving || phase == phase::showing; }
 
   [[nodiscard]] self_description describe_self() const {

@@ -16,8 +16,9 @@
 
 namespace muster {
 
-/// A path at which members have an actor that accepts T. Define it once, in a header that the actor and its clients
-/// share. The definition also registers T, so that the actor's program can decode it:
+/// An actor path at which the members of a cluster may each have an actor that accepts T. Define it once, in a header
+/// that the actor and its clients share. The definition registers T as a message type, so that the actor's program can
+/// decode it:
 ///
 ///     inline const muster::well_known_path<job> worker_path{"/user/worker"};
 template <typename T>

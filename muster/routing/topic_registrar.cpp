@@ -12,8 +12,8 @@ void topic_registrar::receive(context& self, message_type input) {
   const topic_id& id = std::get<relay_timeout>(input).id;
   const any_ref unused = topics_->take_unused_relay(id);
   if (!unused) return update_registration(self, id);
-  // Stop the relay without draining its mailbox. A new relay may start at any moment, and two running relays could
-  // reorder messages.
+  // The *relay* is the actor that copies a topic's messages to the local subscribers. Stop it without draining its
+  // mailbox. A new relay may start at any moment, and two running relays could reorder messages.
   self.stop(unused, stop_when::now);
   relays_.erase(id);
 }

@@ -19,7 +19,8 @@ namespace muster::cluster {
 ///     muster::actor_system system{"shop", {.runs_on = *muster::os::actor_pool::make({})}};
 ///     auto cluster = muster::cluster::join(system, {.seeds = {"tcp -h 10.0.0.1 -p 4070"}});
 ///
-/// Each property is `cluster.` followed by the name in parentheses. docs/configuration.md lists them all.
+/// The comment of an option gives the name of its property without the prefix `cluster.`, so `node-name` stands for
+/// `cluster.node-name`. docs/configuration.md lists all properties.
 struct join_options {
   /// This node's name, unique in the cluster (`node-name`). The default is the actor system's node name, if set, or
   /// else the host name with a random suffix. TLS requires an explicit name.
@@ -40,7 +41,8 @@ struct join_options {
   /// proxies in messages. All others are ignored.
   config::property_map properties{};
   bytes meta{};  ///< shown to all members; 256 bytes at most
-  /// What this node is for, such as "worker" (`roles`, comma-separated). The roles count towards the size of `meta`.
+  /// What this node is for, such as "worker" (`roles`, comma-separated). The roles and `meta` together must fit into
+  /// the size limit of `meta`.
   std::vector<std::string> roles{};
 
   std::optional<duration> probe_interval{};   ///< `probe-interval`

@@ -11,7 +11,8 @@
 
 namespace muster::sim::nodes {
 
-/// The administrator's intent for one server. Its only adapter has the server's id, and is a member of `group_id`.
+/// The administrator's intent for one server. The server has one adapter, which has the same id as the server and is a
+/// member of the replica group `group_id`.
 struct intent {
   std::string node;
   std::string activation;
@@ -24,7 +25,8 @@ struct intent {
 inline constexpr const char* group_id = "group";
 inline constexpr const char* setting_name = "Setting";
 
-/// The committed states of the catalog, by serial. It replaces replication, which has its own simulation.
+/// The committed states of the catalog, by serial. In this simulation the replicas take their states from here instead
+/// of replicating them; sim/replicas simulates replication.
 class history {
  public:
   explicit history(site& place);

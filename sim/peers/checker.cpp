@@ -97,7 +97,8 @@ void checker::on_terminated(node_index at, const cluster::node_core& core, watch
   const auto old = state.old.find(node.name);
   const bool is_old = old != state.old.end() && old->second == node.incarnation.value();
   standing now = is_member ? standing::member : standing::unknown;
-  // The node may have learned of the departure from a peer before it ever met that member, or after its own rejoin.
+  // A peer may have told the watching node that the watched actor's node is gone. That can happen before the two nodes
+  // have ever met, or after the watching node has rejoined.
   if (state.just_met.contains(node)) now = standing::unknown;
   if (state.just_gone.contains(node) || core.phase() == phase::ended ||
       ((!is_member || is_old) &&
@@ -289,7 +290,7 @@ void checker::check_reach(view& state, const cluster::node_core& core, const rea
   }
   for (const auto& [name, member] : state.members) {
     const bool is_hidden = core.hidden().contains({name, node_incarnation{member.life}});
-    // With keep_majority a silent member counts as reachable until it has certainly stopped.
+    // With keep_majority the listings keep showing an unreachable member until it has certainly stopped serving.
     require(is_hidden ? !core.serves() || !member.is_reachable
                       : core.serves() && (member.is_reachable || settings_.node_options.membership.keep_majority),
             state, "member {} is {} in its listings, although that member is {}reachable", name,
@@ -331,7 +332,8 @@ void checker::show(view& state, const gossip::change& change) {
 void checker::check_changes(view& state, const cluster::node_core& core, const registration_news& news) {
   for (const auto& change : news.changes) show(state, change);
   const auto& registrations = core.registrations();
-  // An unchanged root hash means that no origin's version has changed.
+  // An *origin* is a node incarnation that registers actors. An unchanged root hash means that this node has the same
+  // version of each origin's registrations as before.
   const bool is_same = registrations.root_hash() == state.root;
   state.root = registrations.root_hash();
   if (is_same && news.changes.empty() && news.nodes.empty()) return;
@@ -385,7 +387,7 @@ void checker::check_origin(view& state, const cluster::node_core& core, const go
 }
 
 void checker::check_reappearances(view& state, const registration_news& news) {
-  if (settings_.has_tight_bounds()) return;  // A bound may have hidden a registration for a while.
+  if (settings_.has_tight_bounds()) return;  // A size limit may have hidden a registration for a while.
   for (const auto& change : news.changes) {
     const gossip::registration registration{change.key, change.entry};
     const auto origin = state.origins.find(change.origin);

@@ -12,7 +12,7 @@ class fault_injector {
   explicit fault_injector(site& simulated_site) : site_{simulated_site} {}
 
   void begin();
-  /// Stops injecting new faults. `recovery` ends the faults that are still active.
+  /// Stops injecting new faults. The class `recovery` ends the faults that are still active.
   void end() noexcept { active_ = false; }
 
  private:

@@ -16,8 +16,8 @@
 
 namespace muster::sim::peers {
 
-/// Drives the receptionist state of one process like the real actor. Passes local registrations to the node, which may
-/// still refuse them.
+/// Stands in for the receptionist actor of one simulated process, and updates the `listing_table` as that actor does.
+/// It accepts local registrations and passes them to the cluster node, which may refuse them afterwards.
 class receptionist_driver {
  public:
   receptionist_driver(const scenario& settings, gossip::node_id own, sabotage defect, prng& random,
@@ -48,7 +48,8 @@ class receptionist_driver {
   /// A random reachable remote actor under this key, if there is one. A non-empty `name` restricts the choice to the
   /// node of that name.
   [[nodiscard]] std::optional<actor_address> some_reachable(const any_key& key, std::string_view name);
-  /// Returns one actor of each node that became reachable in the listings during the last turn.
+  /// Returns one actor of each node that has appeared in the listings as reachable for the first time since the last
+  /// call.
   [[nodiscard]] std::vector<actor_address> take_newcomers();
 
   /// Publishes the listings and notifies the subscribers. Returns the changes for the node.

@@ -14,9 +14,10 @@ struct run_options {
   std::FILE* trace{nullptr};  ///< the file for the trace; null for none
 };
 
-/// Runs one cluster. The seed alone decides everything. In the *safety* phase, callers propose changes while the faults
-/// of this seed occur. Then, in the *liveness* phase, the faults stop, and the operator chooses one master for the
-/// others to follow. Within a limit of virtual time all replicas must be active and equal, and a change must succeed.
+/// Simulates one master and its slaves. The same seed and options always give the same run. In the *safety* phase,
+/// callers propose changes while the faults of this seed occur. Then, in the *liveness* phase, the faults stop, and the
+/// operator chooses one master for the others to follow. Within a limit of virtual time all replicas must be active and
+/// equal, and a change must succeed.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_options& options);
 
 }  // namespace muster::sim::replicas

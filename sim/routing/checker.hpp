@@ -22,13 +22,14 @@ struct receiver {
 };
 
 /// Checks the promises of path routers and topics:
-/// - A job is handled at most once, and only on a member with the role.
+/// - A *job*, a message sent through a router, is handled at most once, and only on a member with the router's role.
 /// - Every receiver gets the messages of one sender in order, each at most once.
 /// - Without a fault, a job is handled, even if its worker's node leaves. If the worker itself stops, the job may be a
 ///   dead letter instead.
 /// - Without a fault, a publication reaches every established subscriber, and a router has every established worker.
 ///   A receiver is *established* once it has existed long enough for the sender to know it.
-/// - Once the cluster is quiet, a router has no other routees, and publications go only to nodes with subscribers.
+/// - Once the cluster is quiet, a router has only the running workers on members with its role, and publications go
+///   only to nodes with subscribers.
 class checker {
  public:
   explicit checker(programs::site& run) noexcept : site_{run} {}
@@ -53,8 +54,8 @@ class checker {
     std::vector<const receiver*> handled_by{};
   };
 
-  /// Whether the sender must have known the receiver at time `at`, the receiver still runs, and no fault has occurred
-  /// since.
+  /// True if the sender must have known the receiver at time `at`, the receiver still runs, and no fault has occurred
+  /// since `at`.
   [[nodiscard]] bool is_established(const receiver& target, const programs::process& sender, instant at) const;
   [[nodiscard]] bool is_eligible(const receiver& target) const;
 

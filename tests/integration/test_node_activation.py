@@ -94,7 +94,7 @@ class OnDemandTest(NodeTest):
 
 
 class StartTest(NodeTest):
-    def test_a_manual_server_starts_and_stops_once(self) -> None:
+    def test_a_manual_server_starts_and_stops_and_refuses_a_repeated_start_or_stop(self) -> None:
         self.start_grid()
         self.deploy(server("a", activation="manual"))
         self.admin.startServer("a")
@@ -197,7 +197,7 @@ class EnableTest(NodeTest):
         self.admin.stopServer("a")
         self.assertTrue(self.admin.isServerEnabled("a"))
 
-    def test_a_failed_server_is_enabled_again_at_the_logged_time(self) -> None:
+    def test_a_failed_server_is_enabled_again_after_the_configured_time_which_is_logged(self) -> None:
         self.start_grid(IceGrid__Node__DisableOnFailure=2)
         self.deploy(server("a"))
         with self.takes(at_least_s=2):

@@ -74,7 +74,7 @@ class UpdateTest(NodeTest):
         syncing.result()
         wait_until(lambda: self.ask("a.Hello", about="A") == "1", "the server has the property")
 
-    def test_without_restart_names_the_servers_and_changes_nothing(self) -> None:
+    def test_sync_without_restart_is_refused_and_names_the_servers_that_would_need_a_restart(self) -> None:
         self.deploy(server("first"), server("second"), server("third"))
         before = self.start_servers("first", "second", "third")
         with self.assertRaises(IceGrid.DeploymentException) as raised:

@@ -54,7 +54,8 @@ class DirectoryTest(BothTest):
         self.assertIn("another program writes to this database", self.ours.log())
 
     def test_tools_can_read_while_another_reader_has_the_same_process_id(self) -> None:
-        """The test takes LMDB's reader lock for the tool's process id, as a replica in another container may."""
+        """LMDB has one reader lock for each process id. A replica in another container may have the same process id as
+        the tool, so the test holds the lock for that id."""
         locks = self.enterContext(Path(self.ours.database, "lock.mdb").open("r+b"))
         for verb, *more in (["stat"], ["check"], ["backup", str(self.copy)]):
             with Program("sh", "-c", 'read go; exec "$@"', "sh", MUSTER, "db", verb, self.ours.database, *more) as tool:
@@ -77,7 +78,7 @@ class ConfigurationTest(BothTest):
         file.write_text(f"{first}test {run('openssl', 'passwd', '-6', 'any').stdout}{last}", encoding="utf-8")
         return file
 
-    def test_the_crypt_plugin_replaces_the_verifier(self) -> None:
+    def test_the_crypt_plugin_checks_passwords_instead_of_the_configured_verifier(self) -> None:
         for replica in (self.stock, self.ours):
             replica.start(**{"Ice.Plugin.Crypt": "Glacier2CryptPermissionsVerifier:createCryptPermissionsVerifier",
                              "Ice.PluginLoadOrder": "Crypt",
@@ -99,12 +100,12 @@ class ConfigurationTest(BothTest):
             "IceGrid.InstanceName": None, ADMIN_VERIFIER: "IceGrid/NullPermissionsVerifier",
             "Ice.Default.Locator": f"{replica.grid.instance}/Locator:{replica.endpoint(free_port())}"})
 
-    def test_a_new_master_is_not_named_after_its_locator_even_at_its_second_start(self) -> None:
+    def test_a_new_master_does_not_take_the_instance_name_from_its_locator_even_at_its_second_start(self) -> None:
         for replica in (self.stock, self.ours, self.ours):
             self.log_in(self.start_unnamed(replica), "IceGrid")
             replica.stop()
 
-    def test_a_promoted_slave_keeps_the_name_of_its_locator(self) -> None:
+    def test_a_promoted_slave_keeps_the_instance_name_that_it_took_from_its_locator(self) -> None:
         self.ours.start()
         slave = self.ours.grid.add("slave").start(**{"IceGrid.InstanceName": None})
         self.ours.stop()

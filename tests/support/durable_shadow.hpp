@@ -19,7 +19,8 @@ class shadow_file {
   /// A write to a file opened with O_DSYNC. It is durable when it returns, even if earlier writes are not.
   void write_durably(std::uint64_t offset, std::span<const std::uint8_t> content);
   void truncate(std::uint64_t length);
-  /// Makes the file at least `length` long. With `takes_blocks` this also uses the disk space.
+  /// Makes the file at least `length` long. With `takes_blocks`, the first `length` bytes count as used disk space (see
+  /// `blocks`).
   void allocate(std::uint64_t length, bool takes_blocks);
   void sync();
 

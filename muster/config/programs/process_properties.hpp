@@ -11,7 +11,7 @@
 
 namespace muster::config {
 
-/// Ice's properties for the log, the output and the user of a daemon.
+/// The Ice properties that set where a daemon's log and output go, and as which user it runs.
 [[nodiscard]] std::span<const property_row> process_properties();
 
 /// Returns the number of a syslog facility such as `LOG_LOCAL0`, or nullopt for an unknown name.

@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-// Expat declares its bounds for entities only with this macro.
+// Without this macro, expat.h does not declare the functions that limit the expansion of entities.
 #define XML_DTD 1
 #include <expat.h>
 

@@ -13,7 +13,8 @@ void read_communicator(element_reader& reader, scope inside, IceGrid::Communicat
   inside.implied_properties = &implied;
   inside.description = &communicator.description;
   reader.read_children(inside);
-  // Implied properties come first, so that a <property> overrides them.
+  // Some elements imply properties, such as the endpoints of an <adapter>. These properties come first, so that a
+  // <property> overrides them.
   auto& properties = communicator.propertySet.properties;
   properties.insert(properties.begin(), implied.begin(), implied.end());
 }

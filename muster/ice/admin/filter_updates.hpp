@@ -15,8 +15,8 @@
 namespace muster::ice {
 
 /// Keeps the filters of one session at its Glacier2 router up to date. One call is in progress at a time, and changes
-/// that arrive meanwhile form the next round of calls. Only the strand uses this object, and it never waits for the
-/// router.
+/// that arrive meanwhile form the next round of calls. Use this object only on `ports::strand`. None of its functions
+/// waits for the router.
 class filter_updates : public std::enable_shared_from_this<filter_updates> {
  public:
   using updated = std::function<void(const result<void>&)>;

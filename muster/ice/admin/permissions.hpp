@@ -17,8 +17,8 @@ struct verdict {
   std::string reason;  ///< the verifier's reason for a refusal; may be empty
 };
 
-/// Called once, on any thread, within the configured timeout. An error means that the verifier gave no answer. Its
-/// message is for the log; the user is told "internal server error".
+/// Called once, on any thread, within the configured timeout. An error means that the verifier gave no answer. The
+/// error's message is for the log; the user is told "internal server error".
 using verdict_done = std::function<void(result<verdict>)>;
 
 /// Checks a user by name and password. Any thread may call it, and it does not block.

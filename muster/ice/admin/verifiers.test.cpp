@@ -37,7 +37,7 @@ class scripted_verifier final : public Glacier2::PermissionsVerifier {
   }
 
  private:
-  // A dispatch thread writes the answer, and the test takes it at its end.
+  // A dispatch thread stores the response callback, and the test takes the callback when the test ends.
   class held_answer {
    public:
     void keep(std::function<void(bool, const std::string&)> answer) {
@@ -104,7 +104,7 @@ TEST_F(verifiers, are_null_where_none_is_configured) {
   EXPECT_EQ(made.admin_ssl, nullptr);
 }
 
-TEST_F(verifiers, named_null_accept_all_users) {
+TEST_F(verifiers, accept_all_users_if_the_null_verifiers_are_configured) {
   settings_.admin_permissions.verifier = "T/NullPermissionsVerifier";
   settings_.admin_permissions.ssl_verifier = "T/NullSSLPermissionsVerifier";
   const auto made = make();
@@ -115,7 +115,7 @@ TEST_F(verifiers, named_null_accept_all_users) {
   EXPECT_TRUE(is_allowed);
 }
 
-TEST_F(verifiers, named_null_in_another_instance_are_unknown_objects) {
+TEST_F(verifiers, treat_the_null_verifier_of_another_instance_as_an_unknown_object) {
   settings_.admin_permissions.verifier = "Other/NullPermissionsVerifier";
   const auto made = make();
   EXPECT_FALSE(ask(*made.admin, "anybody", "anything"));

@@ -43,7 +43,7 @@ own_certificate::own_certificate(const config::property_map& properties)
     const bool is_complete = directory.empty() || file_.starts_with('/');
     certificate_ = IceSSL::Certificate::load(is_complete ? file_ : directory + '/' + file_);
   } catch (const IceUtil::Exception&) {
-    // The plug-in reads more formats, and reports a file that is unusable.
+    // Not an error: the IceSSL plug-in reads more formats than `load` does, and it reports a file that it cannot use.
   }
 }
 

@@ -16,8 +16,8 @@ namespace muster::ice {
 /// Whether one of the endpoints uses TLS. The text may also be a whole proxy.
 [[nodiscard]] bool has_secure_endpoint(std::string_view endpoints);
 
-/// Makes Ice load the plug-in for TLS if `is_needed` is true or an `IceSSL.` property is set. Also accepts the value
-/// "1" for `Ice.Plugin.IceSSL`.
+/// Makes Ice load the plug-in for TLS if `is_needed` is true or an `IceSSL.` property is set. If `Ice.Plugin.IceSSL` is
+/// "1", as Ice's scripting languages allow, replaces that value with the entry point that C++ needs.
 void complete_tls(config::property_map& properties, bool is_needed);
 
 /// The certificate of IceSSL.CertFile, as it was when this object was made. Any thread may use it.

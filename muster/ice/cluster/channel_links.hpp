@@ -15,7 +15,8 @@
 
 namespace muster::ice {
 
-/// The outgoing connections of one channel, with their own communicator. Thread-safe. Internal to this folder.
+/// The outgoing connections of one `cluster::channel` to all other nodes. They share a communicator that no other
+/// channel uses. Thread-safe. Internal to this folder.
 class channel_links final : public std::enable_shared_from_this<channel_links> {
  public:
   channel_links(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator,
@@ -24,7 +25,8 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
   [[nodiscard]] cluster::send_outcome send(const std::string& address, const cluster::shared_frame& frame);
   [[nodiscard]] bool has_room(const std::string& address, std::size_t frame_bytes) const;
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address) const;
-  /// Call this when the name expected at the address has changed.
+  /// Call this when another node is expected at the address (see `cluster::transport::expect`). With TLS, it closes the
+  /// connection if the peer's certificate has a different name.
   void check_name(const std::string& address);
   void disconnect(const std::string& address);
   void connect(const std::string& address);

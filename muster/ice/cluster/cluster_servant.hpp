@@ -15,7 +15,7 @@
 
 namespace muster::ice {
 
-/// Caches the certificate name of each incoming connection. Thread-safe. Internal to this folder.
+/// Caches, for each incoming connection, the name in the peer's certificate. Thread-safe. Internal to this folder.
 class peer_names : public std::enable_shared_from_this<peer_names> {
  public:
   /// Null if the certificate has no name.

@@ -6,18 +6,20 @@
 
 namespace muster::os {
 
-/// Runs a chain of turns on one thread, without a lock or a queue. When a brief turn schedules other turns, the first
-/// of them (its *successor*) runs next on the same thread, because waking another thread takes longer than most turns.
-/// The state is thread-local; `pool` serves only as an identity.
+/// Runs a chain of turns on one thread, without a lock or a queue. A *turn* is one call of `runnable::run`. When a
+/// brief turn (see `runnable::is_brief`) schedules other turns, the first of them (its *successor*) runs next on the
+/// same thread, because waking another thread takes longer than most turns. The state is thread-local; the argument
+/// `pool` only tells thread pools apart, and is never dereferenced.
 class turn_chain {
  public:
-  /// Where the chain runs. This decides which turns may follow.
+  /// Where the chain runs. This decides which kinds of turns may follow. A *user slot* is the permission of a pool
+  /// thread to run user code (see `turn_schedule`).
   enum class on : std::uint8_t {
     system_slot,  ///< a pool thread without a user slot: system turns only
     user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
     teller,       ///< a sender's thread, inside `tell`: system turns only
   };
-  /// The maximum length of a chain. After that many turns, the queued turns run first.
+  /// The maximum length of a chain. After that many turns, the next successor goes to the pool's queue.
   static constexpr int length_max = 8;
 
   /// Runs `first` and its successors, and adds their number to `length`. Returns a successor that the caller must

@@ -85,7 +85,7 @@ TEST(turn_schedule, starts_a_user_turn_despite_endless_system_turns) {
   EXPECT_EQ(before, 8);
 }
 
-TEST(turn_schedule, starts_the_next_turn_in_a_lent_slot_and_keeps_the_limit_afterwards) {
+TEST(turn_schedule, starts_one_extra_turn_when_a_running_turn_lends_its_slot_and_none_when_the_lender_ends) {
   scheduled s{1, 1, 3};
   for (int i = 1; i <= 4; ++i) s.push(turn_kind::plain, i);
   EXPECT_EQ(s.begin(), 1);
@@ -114,7 +114,7 @@ TEST(turn_schedule, does_not_count_the_system_thread_as_spare_while_others_are_b
   EXPECT_TRUE(s.schedule.has_spare_threads());
 }
 
-TEST(turn_schedule, queues_a_successor_at_the_front_only_if_it_can_start) {
+TEST(turn_schedule, push_next_queues_a_turn_at_the_front_only_if_the_turn_can_start) {
   scheduled s{1, 1, 2};
   s.push(turn_kind::plain, 1);
   numbered_turn follows{turn_kind::plain, 2};

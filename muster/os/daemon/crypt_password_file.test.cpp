@@ -37,7 +37,7 @@ TEST(crypt_password_file, accepts_the_right_password_in_each_of_crypts_methods) 
   EXPECT_TRUE(file.accepts("carl", "old"));
 }
 
-TEST(crypt_password_file, denies_everything_else) {
+TEST(crypt_password_file, denies_wrong_passwords_and_unknown_or_locked_users) {
   const std::string anna = "anna " + hash_of("secret", "$6$saltsalt$");
   const crypt_password_file file = file_of(anna + "\nlocked *\nlocked2 !\nfailed *0\nempty x\n");
   EXPECT_FALSE(file.accepts("anna", "Secret"));
@@ -61,7 +61,7 @@ TEST(crypt_password_file, names_the_wrong_line) {
   EXPECT_THAT(refusal("anna h\n\nanna h"), HasSubstr("line 3: user anna appears twice"));
 }
 
-TEST(crypt_password_file, is_named_when_it_is_missing) {
+TEST(crypt_password_file, that_is_missing_gives_an_error_with_its_path) {
   const auto loaded = crypt_password_file::load("/nowhere/passwords");
   ASSERT_FALSE(loaded);
   EXPECT_THAT(loaded.error().message, HasSubstr("/nowhere/passwords"));

@@ -52,7 +52,8 @@ std::optional<process> process::terminate_next_in_group() const {
   for (const listed_process& listed : list_processes()) {
     if (listed.group != group_) continue;
     auto member = open(listed.pid);
-    // Check last that the process still runs. Then its pid was not reused, and getpgid described this process.
+    // Call `has_ended` after getpgid. If the process still runs then, its pid was not reused, so getpgid described this
+    // process.
     if (!member || ::getpgid(listed.pid) != group_ || member->has_ended()) continue;
     member->group_ = group_;
     if (member->signal(SIGTERM)) return *std::move(member);

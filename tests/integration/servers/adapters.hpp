@@ -9,8 +9,8 @@
 
 namespace muster::tests {
 
-/// Activates each configured adapter that has an id, if `is_wanted(name)` is true. The communicator's
-/// `Ice::PropertiesAdmin` serves every identity, so a test can ask which server answers and which properties it has.
+/// Activates each configured adapter that has an id, if `is_wanted(name)` is true. The default servant of each adapter
+/// is the communicator's `Ice::PropertiesAdmin`, so a test can ask which server answers and which properties it has.
 inline void activate_adapters(const Ice::CommunicatorPtr& communicator,
                               const std::function<bool(const std::string&)>& is_wanted) {
   constexpr std::string_view suffix = ".AdapterId";

@@ -37,7 +37,7 @@ def admin_session(client, instance, replica="Master", user="test", password="any
     registry = IceGrid.RegistryPrx.uncheckedCast(
         client.stringToProxy(f"{instance}/Registry{suffix}").ice_locatorCacheTimeout(0))
     session = registry.createAdminSession(user, password)
-    # Heartbeats keep an idle session alive. There are two heartbeats in each timeout.
+    # Heartbeats keep an idle session alive. Ice sends two of them within each session timeout.
     session.ice_getConnection().setACM(registry.getSessionTimeout(), Ice.ACMClose.CloseOff,
                                        Ice.ACMHeartbeat.HeartbeatAlways)
     try:
