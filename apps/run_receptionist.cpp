@@ -33,7 +33,7 @@ constexpr const char* system_name = "muster";
 constexpr std::chrono::seconds shutdown_timeout{5};
 constexpr std::chrono::seconds drain_timeout{2};
 
-/// Merges the properties of all sources. Files in Ice's own format override the file of --config, and the command line
+/// Merges the properties of all sources. The files of `Ice.Config` override the file of --config, and the command line
 /// overrides both.
 result<config::property_map> all_properties(const config::receptionist_command_line& line) {
   config::property_map all;

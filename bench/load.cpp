@@ -27,8 +27,8 @@ std::string to_text(const std::exception_ptr& thrown) {
   }
 }
 
-// Calls start on the caller's thread and continue on the client's single thread. Only one thread uses a lane at a time,
-// and the state that lanes share is atomic.
+// A *lane* has one call in flight at a time. Its first call starts on the thread that calls `begin`, and the later ones
+// on the Ice client's single thread. Only one thread uses a lane at a time, and the state that lanes share is atomic.
 class closed_loop {
  public:
   closed_loop(std::size_t lanes, std::uint64_t first, std::uint64_t end, const start_call& start)

@@ -9,7 +9,8 @@ namespace muster::actor_kernel {
 
 class cell;
 
-/// An item in a mailbox: a message or a kernel signal. The mailbox owns it until a turn takes it.
+/// An item in a mailbox: a message, or a signal of the actor system. The mailbox owns it until the actor takes it in a
+/// *turn*, which is one run of the actor on a thread.
 class envelope {
  public:
   envelope() = default;

@@ -9,7 +9,7 @@
 namespace muster {
 
 /// The reaction to an exception from an actor's constructor, `on_start`, `receive` or a reply callback. The failure is
-/// always logged with the actor's path and type, the message type and the cause, and the message that caused it is
+/// always logged with the actor's path and type, the message type and the cause. The message that caused the failure is
 /// dropped.
 struct supervision {
   enum class action : std::uint8_t {

@@ -24,8 +24,8 @@ struct timer_key {
   return delay >= instant_never - now ? instant_never : now + delay;
 }
 
-/// Holds all timers of a system. They share one *alarm*, which is a request to the executor's `wake_at`. Any thread may
-/// use it.
+/// Holds all timers of an actor system. They share one *alarm*, which is a request to the executor's `wake_at`. Any
+/// thread may use the queue.
 class timer_queue final : public runnable, public std::enable_shared_from_this<timer_queue> {
  public:
   explicit timer_queue(actor_executor& runs_on) noexcept : runnable{turn_kind::system}, executor_{runs_on} {}

@@ -5,7 +5,7 @@
 namespace muster {
 namespace {
 
-TEST(event, keeps_its_fields_when_more_are_added_to_a_variable) {
+TEST(event, in_a_variable_keeps_its_fields_when_another_is_added) {
   auto entry = event{severity::info, "slave_active"}.with("slave", "S1");
   entry.with("serial", 7);
   ASSERT_EQ(entry.fields.size(), 2U);

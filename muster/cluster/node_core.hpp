@@ -43,7 +43,7 @@ struct node_counters {
 
 /// A cluster node: membership, gossip and remote actors under one identity. A sans-IO object owned by one strand.
 /// Inputs are `handle_*` and changes of registrations; `poll_ready` returns the effects as data. After any number of
-/// inputs (a *turn*) the driver runs:
+/// inputs (a *turn*) the owner, also called the *driver*, runs:
 ///
 ///     auto effects = core.poll_ready(now());      // carry them out in the order of the fields
 ///     wake_at(core.next_deadline());              // then handle_tick
@@ -51,7 +51,7 @@ struct node_counters {
 /// Invariants:
 /// - all three parts use the same incarnations: every visible registration, delivery and watch belongs to a member;
 /// - when a node ends, each watch of its actors yields exactly one `terminated`;
-/// - all input is bounded, checked and counted, and each offender is logged once.
+/// - all input is bounded, checked and counted, and each kind of bad input is logged once per sender.
 class node_core {
  public:
   /// `options.name` and `options.cluster` must be set. Peers reach this node at `address`. `wall_clock_ms` determines
@@ -74,8 +74,8 @@ class node_core {
 
   /// Starts draining before a leave. The node refuses new registrations, and the driver withdraws the existing ones.
   /// `ready::is_quiet` follows when the peers have confirmed the withdrawal, and no actor message has been sent or
-  /// received for `options::drain_quiet`. A node without registrations waits only if it has sent a message within that
-  /// time.
+  /// received for `options::drain_quiet`. If peers cannot find the node through a registration or a path router, it
+  /// reports `is_quiet` at once, unless it has sent a message within that time.
   void handle_drain(instant now);
   /// Leaves gracefully. The node notifies its peers, and `members->phase` becomes `ended` within
   /// `membership::options::leave_timeout`.
@@ -129,6 +129,8 @@ class node_core {
   [[nodiscard]] const std::set<actor_node>& hidden() const noexcept { return hidden_; }
   /// In a small cluster a node is connected to every peer.
   [[nodiscard]] bool is_small_cluster() const noexcept { return peers_.size() <= options_.gossip.push_peers_max; }
+  /// Whether this node *serves*: it may do work that only one side of a network split may do. Only with `keep_majority`
+  /// can this be false.
   [[nodiscard]] bool serves() const noexcept { return serves_; }
   /// See `tenant_news::seed_count`.
   [[nodiscard]] std::size_t seed_count() const noexcept {
@@ -137,8 +139,8 @@ class node_core {
   [[nodiscard]] duration majority_delay() const noexcept { return options_.membership.majority_delay; }
   /// The time at which this node stops serving if it gets no more input. Returns `now` if it is not serving.
   [[nodiscard]] instant serves_until(instant now) const { return serves_ ? participant_->serves_until(now) : now; }
-  /// The time until which this node has a quorum. A quorum means that this node and the members that vote for it
-  /// outnumber half of its seeds.
+  /// The time until which this node has a quorum. It has one while it and the members that vote for it are more than
+  /// `seed_count() / 2` nodes.
   [[nodiscard]] instant has_quorum_until() const { return participant_->supported_until(seed_count() / 2); }
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
   [[nodiscard]] node_counters counted() const;
@@ -179,7 +181,8 @@ class node_core {
   void set_up(const membership::member_ptr& member, instant now);
   void set_reachable(const known_node& peer, bool is_reachable, instant now);
   void set_serves(bool serves);
-  /// Records that an unreachable member has certainly stopped serving, and hides its registrations.
+  /// Hides the registrations of an unreachable member. With `keep_majority`, membership asks for this only once the
+  /// member has certainly stopped serving.
   void silence(const actor_node& node);
   /// Notifies the observers if the reachability of this member's registrations has changed.
   void report_reachability(const actor_node& node);
@@ -219,7 +222,7 @@ class node_core {
   std::set<actor_node> hidden_;
   early_frames early_;
   std::set<std::pair<const known_node*, channel>> introduced_;  ///< since the last `poll_ready`
-  std::uint64_t refused_above_{0};                              // gossip requires a higher incarnation
+  std::uint64_t refused_above_{0};                              // the next incarnation must exceed this
   bool members_changed_{true};
   std::set<std::string, std::less<>> logged_offences_;
   node_counters counted_;

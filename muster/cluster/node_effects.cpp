@@ -31,7 +31,8 @@ ready node_core::poll_ready(instant now) {
 
 void node_core::ask_to_confirm(instant now) {
   if (drain_->has_asked() || drain_->is_over(now) || gossip_->remove_oldest(0) > 0) return;
-  // The greeting is sent after the withdrawals on the same connection, so an answer to it shows that they have arrived.
+  // This node has withdrawn all its registrations, and sends the peers a gossip greeting, which they answer. The
+  // greeting follows the withdrawals on the same connection, so an answer shows that the withdrawals have arrived.
   std::set<actor_node> asked;
   peers_.each([&](const known_node& peer) {
     const bool may_send = is_small_cluster() || actors_.has_conversation(peer.node);
@@ -71,7 +72,7 @@ void node_core::take_membership(instant now) {
     membership::ready effects = participant_->poll_ready(now);
     if (effects.empty()) return;
     for (const auto& message : effects.messages) {
-      // Member tables use the gossip channel, so that they do not delay probes.
+      // Member tables use the gossip channel, so that they do not delay the pings that detect failures.
       const channel on = message.kind == membership::traffic::bulk ? channel::gossip : channel::membership;
       send(message.destination(), on, frame_of(channel::membership, message.content));
     }
@@ -170,7 +171,7 @@ void node_core::take_actors(instant now) {
 void node_core::handle_member(const membership::event& event, instant now) {
   const actor_node node = to_node(*event.member);
   if (node.name == self_.name) {
-    return;  // an earlier incarnation of this node; its registrations have already moved
+    return;  // an earlier incarnation of this node; the current one has taken over its registrations
   }
   if (event.kind == membership::event_kind::up) {
     set_up(event.member, now);
@@ -243,7 +244,7 @@ void node_core::set_serves(bool serves) {
   serves_ = serves;
   members_changed_ = true;
   out_.news.serves = serves;
-  silenced_.clear();  // reported again when this node resumes serving
+  silenced_.clear();  // membership reports the silenced members again when this node has the majority again
   peers_.each([&](const known_node& peer) { report_reachability(peer.node); });
   out_.log.push_back(event{serves ? severity::info : severity::warning, serves ? "majority_found" : "majority_lost"}
                          .with("node", self_.name)
@@ -291,7 +292,8 @@ void node_core::expire_old(instant now) {
       silence(peers_.find(name)->node);
       peers_.set_old(name, now + options_.membership.removal_timeout);
     } else {
-      // The member was not removed; this node just has not found it again. The same incarnation may still return.
+      // The cluster has not removed the member; this node just has not met it since it rejoined. The same incarnation
+      // may still return.
       const known_node_ptr gone = take_out(name, member_event_kind::removed);
       gossip_->drop_member(gone->origin);
       actors_.handle_node_dropped(gone->node);
@@ -329,14 +331,15 @@ void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std:
     return;
   }
   ++counted_.come_backs;
-  set_serves(true);  // the new participant may change this again within this turn
+  set_serves(true);  // the new `participant_` may reset this before `poll_ready` returns
   actors_.end_waiting(now);
   take_actors(now);  // pending messages were numbered for the old incarnation, so send them before it changes
   self_.incarnation = node_incarnation{next.value()};
   out_.renamed = self_;
   out_.news.renamed = self_;
   actors_.handle_renamed(self_);
-  // The peers are probably still members. Give the new participant time to meet them.
+  // The peers are probably still members. Keep them for a while, so that the restarted membership protocol can find
+  // them again.
   peers_.each([&](const known_node& peer) {
     const bool is_reachable = peers_.is_reachable(peer.node.name);
     peers_.set_old(peer.node.name,

@@ -18,11 +18,11 @@
 #include "muster/cluster/tenant.hpp"
 #include "muster/cluster/transport.hpp"
 
-/// The messages of the node actor. Internal to this folder.
+/// The messages of the actor that runs a cluster node. Internal to this folder.
 ///
-/// Types marked `teller_may_handle` carry a single registration between nodes and may be handled on the sender's
-/// thread. The other types must not be handled there, because they may call user code, or stop the transport, which
-/// waits for its own threads.
+/// Types marked `teller_may_handle` carry a single registration between nodes and may be handled inside `tell`, on the
+/// sender's thread. The other types must not be handled there, because they may call user code, or stop the transport,
+/// which waits for its own threads.
 namespace muster::cluster {
 
 class node_core;
@@ -71,7 +71,7 @@ struct frame_lost {
   std::string address;
   shared_frame frame;
 };
-/// A small membership frame. It does not count towards the mailbox's bytes.
+/// A small membership frame. It does not count towards `options::arrived_bytes_max`.
 struct membership_received {
   bytes frame;
   std::string authenticated_name;
@@ -99,7 +99,7 @@ struct local_ended {
   static constexpr bool dies_with_actor = true;
   actor_key target;
 };
-/// Asks the node to check whether watches of this path have ended.
+/// Asks the node to check whether the actor at this path has changed, and if so to notify the watchers of the path.
 struct recheck_path {
   static constexpr bool dies_with_actor = true;
   std::string path;
@@ -126,21 +126,22 @@ struct subscription {
 struct new_tenant {
   actor_ref<tenant_news> tenant;
 };
-/// The tenants have handed over their work, so the drain period can start.
+/// The node wants to leave, and the tenants (see tenant.hpp) have handed over their work. The drain period can start.
 struct handed_over {
   static constexpr bool dies_with_actor = true;
 };
 struct gossip_interval {
   duration wanted{};
 };
-/// Starts the drain period. `then` is called when it ends.
+/// Starts the drain period, in which a node that is about to leave waits for its last messages. `then` is called when
+/// it ends.
 struct drain {
   std::function<void()> then;
 };
 struct leave {
   std::function<void()> when_left;
 };
-/// The core has ended. Stops the transport and runs the leave callbacks.
+/// The `node_core` has left the cluster. Stops the transport and runs the leave callbacks.
 struct core_ended {
   static constexpr bool dies_with_actor = true;
 };

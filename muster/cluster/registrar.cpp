@@ -27,7 +27,8 @@ void registrar::commit() {
   node_->change([steps, count = count_, on_refused = on_refused_](registrations& all) {
     for (const step& step : *steps) {
       if (step.removes) {
-        // A refused registration has already been subtracted.
+        // If the registration is absent, the node has refused it and subtracted it from the count. `registrar::remove`
+        // has subtracted it a second time, so undo that.
         if (!all.remove(step.registration.key, step.registration.entry)) count->fetch_add(1, std::memory_order_relaxed);
       } else if (const auto added = all.add(step.registration.key, step.registration.entry); !added) {
         count->fetch_sub(1, std::memory_order_relaxed);

@@ -16,7 +16,7 @@ class activations {
   activations(shared_state& shared, picture_builder& pictures, node_requests& requests)
       : shared_{shared}, pictures_{pictures}, requests_{requests} {}
 
-  /// Activates a startable adapter that no request waits for.
+  /// Activates the adapter if it can be started. Unlike `locate`, this keeps no request waiting for the outcome.
   void activate(const std::string& adapter);
   void locate(ticket caller, const std::string& id, locator::demand demand);
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);

@@ -1,4 +1,6 @@
-// Incarnations: removing members, refusing stale data, and notifying a forgotten node.
+// Incarnations: removing members, refusing stale data, and notifying a forgotten node. An *origin* is one incarnation
+// of a node. A node that *forgets* an origin drops its registrations, and refuses it until `forgotten_horizon` has
+// passed.
 
 #include <gtest/gtest.h>
 
@@ -115,7 +117,7 @@ TEST_F(incarnations, being_forgotten_is_reported_once) {
   EXPECT_TRUE(net_.gossip("C").reincarnate(incarnation{10}));
 }
 
-TEST_F(incarnations, a_member_of_a_forgotten_incarnation_is_refused_and_notified) {
+TEST_F(incarnations, a_member_that_returns_with_a_forgotten_incarnation_is_refused_and_notified) {
   net_.start_all(2);
   const origin_id gone = net_.at("B").id;
   net_.gossip("A").forget(gone, net_.now());
@@ -174,7 +176,7 @@ TEST_F(incarnations, a_returning_node_accepts_the_nodes_that_it_had_forgotten) {
   EXPECT_FALSE(net_.at("B").forgotten_self || net_.at("C").forgotten_self);
 }
 
-TEST_F(incarnations, a_dropped_member_may_return) {
+TEST_F(incarnations, a_member_that_was_dropped_but_not_forgotten_may_return) {
   net_.start_all(2);
   net_.add("B", "of-b");
   net_.run(seconds{1});
@@ -186,7 +188,7 @@ TEST_F(incarnations, a_dropped_member_may_return) {
   EXPECT_FALSE(net_.at("B").forgotten_self);
 }
 
-TEST_F(incarnations, a_refused_member_gets_no_reminders_once_unreachable) {
+TEST_F(incarnations, a_refusal_is_not_resent_once_the_refused_member_is_unreachable) {
   net_.start_all(2);
   const origin_id gone = net_.at("B").id;
   net_.gossip("A").forget(gone, net_.now());
@@ -276,7 +278,7 @@ TEST_F(incarnations, a_node_that_sees_a_later_incarnation_of_itself_must_exceed_
   EXPECT_FALSE(net_.shows("A", "other"));
 }
 
-TEST_F(incarnations, own_operations_that_a_node_never_made_reveal_an_impostor) {
+TEST_F(incarnations, changes_in_a_nodes_name_that_it_never_made_reveal_an_impostor) {
   net_.start_all(2);
   net_.inject("A", net_.at("B").id, news_of(net_.at("A").id, "forged"));
   ASSERT_TRUE(net_.at("A").forgotten_self);

@@ -13,7 +13,8 @@
 namespace muster::gossip {
 
 /// An immutable, reference-counted string. A handle is one pointer; the allocation is the text plus 8 bytes, and an
-/// empty text needs none. The table, the log and messages all share one copy of a key.
+/// empty text needs none. The table of registrations, the log of changes and the gossip messages all share one copy of
+/// a key.
 ///
 /// Handles may be copied and dropped on any thread; one handle is used by one thread at a time.
 class shared_text {

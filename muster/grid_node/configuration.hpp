@@ -15,13 +15,13 @@ struct configuration {
   using property_map = std::map<std::string, std::string, std::less<>>;
 
   std::string default_locator{};   ///< for communicators without an Ice.Default.Locator of their own
-  property_map discovery{};        ///< likewise: the plug-in IceLocatorDiscovery and its settings
+  property_map discovery{};        ///< for the same communicators: the plug-in IceLocatorDiscovery and its settings
   property_map overrides{};        ///< for all communicators; they replace the descriptor's values
   std::string output_directory{};  ///< absolute; for servers without an Ice.StdOut or Ice.StdErr of their own
   bool redirects_error_to_output{false};
 };
 
-/// Appends the node's properties to the communicators of the plan.
+/// Appends the node's properties to those of each communicator of the server that `plan` describes.
 [[nodiscard]] descriptor::server_plan configure(descriptor::server_plan plan, const configuration& added);
 
 /// The value that the communicator will see; empty if the property is not set.

@@ -24,8 +24,9 @@ struct selection {
   demand missing;
 };
 
-/// Orders the active and startable members by the group's policy, and selects the first active ones. Members on silent
-/// nodes, and those that have just failed, are a last resort. Without `turns`, round robin begins at a random member.
+/// Orders the active and startable members by the group's policy, and selects the first active ones. Members whose node
+/// has missed several pings, or whose server has just failed, are a last resort. If `turns` is null, round robin begins
+/// at a random member.
 [[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& running, encoding requested,
                                        turn_counters* turns, prng& random);
 

@@ -4,9 +4,9 @@
 
 namespace muster::locator {
 
-/// A pattern of the administrative interface, with the meaning that it has in Ice 3.7. An empty pattern matches
-/// everything. The first `*` matches any characters, or none. All other characters, even a second `*`, match
-/// themselves.
+/// A wildcard pattern that an administrator passes to `IceGrid::Admin`, with the meaning that it has in Ice 3.7. An
+/// empty pattern matches everything. The first `*` matches any characters, or none. All other characters, even a second
+/// `*`, match themselves.
 class pattern {
  public:
   explicit constexpr pattern(std::string_view text) noexcept

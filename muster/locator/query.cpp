@@ -21,7 +21,7 @@ void for_each_own(const view& from, std::string_view type, Visit&& visit) {
 
 constexpr float unreachable_load = std::numeric_limits<float>::infinity();
 
-// Whether the object's server is disabled. `proxy` is that of an object that an application defines.
+// Whether the object's server is disabled. `proxy` must belong to an object that an application defines.
 bool has_disabled_server(const view& from, byte_view proxy) {
   if (from.running.disabled_servers == 0) return false;
   const auto* adapter = from.state.find_deployed_adapter(catalog::trusted_view(proxy).adapter_id);
@@ -55,7 +55,7 @@ float load_of(const view& from, byte_view proxy, load_sample sample) {
   return least;
 }
 
-// Picks one of the offered objects with the lowest rank, at random.
+// Picks at random one of the objects of the type that have the lowest rank. It skips the objects of disabled servers.
 template <typename Rank>
 byte_view pick_lowest(const view& from, std::string_view type, prng& random, const Rank& rank_of) {
   byte_view picked = null_proxy;

@@ -83,7 +83,7 @@ TEST(query, by_type_includes_the_registrys_own_listed_objects) {
   EXPECT_EQ(count.size(), 2U);
 }
 
-TEST(query, on_the_least_loaded_node_prefers_objects_that_need_no_node_while_none_is_up) {
+TEST(query, on_the_least_loaded_node_prefers_objects_that_need_no_node_while_all_nodes_are_down) {
   view_builder from;
   from.application(
       application("app", "", nullptr, {{.adapter = "Deployed", .objects = {described("deployed", "", "::T")}}}));
@@ -111,7 +111,7 @@ view_builder objects_on_two_nodes() {
   return from;
 }
 
-TEST(query, on_the_least_loaded_node_compares_the_requested_sample) {
+TEST(query, on_the_least_loaded_node_compares_the_load_average_of_the_requested_period) {
   const auto from = objects_on_two_nodes();
   prng random{1};
   const auto pick = [&](load_sample sample) {
@@ -148,7 +148,7 @@ TEST(query, all_of_a_type_come_in_the_order_of_ice_3_7) {
             (std::vector<std::string>{"long name", "zz", "cat/y", "B", "a", "cat/a", "b", "ab", "aaa"}));
 }
 
-TEST(query, all_of_a_type_is_complete_above_the_limit_for_sorting) {
+TEST(query, for_all_objects_of_a_type_returns_all_even_if_they_are_too_many_to_sort) {
   view_builder from;
   from.own(own_objects());
   for (std::size_t i = 0; i <= ordered_objects_max; ++i)

@@ -20,7 +20,7 @@ TEST(turn_counters, count_each_group_separately) {
   EXPECT_EQ(turns.take(""), 0U);
 }
 
-TEST(turn_counters, give_a_turn_to_one_thread_only) {
+TEST(turn_counters, never_give_the_same_number_to_two_threads) {
   turn_counters turns;
   constexpr std::uint32_t each = 10'000;
   std::vector<std::vector<std::uint32_t>> taken(4);
@@ -38,7 +38,7 @@ TEST(turn_counters, give_a_turn_to_one_thread_only) {
   for (std::uint32_t i = 0; i < all.size(); ++i) ASSERT_EQ(all[i], i);
 }
 
-TEST(turn_counters, keep_counting_when_there_are_more_groups_than_places) {
+TEST(turn_counters, keep_counting_when_there_are_more_groups_than_counters) {
   turn_counters turns;
   for (std::size_t i = 0; i < 4 * turn_counters::places; ++i) (void)turns.take("group " + std::to_string(i));
   const auto first = turns.take("one more");

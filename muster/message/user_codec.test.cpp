@@ -48,7 +48,7 @@ struct bill {
   std::variant<std::int32_t, money> either;
 };
 
-TEST(codec_of_a_user, writes_the_type_alone_and_within_others) {
+TEST(codec_of_a_user, writes_its_type_as_a_whole_message_and_as_a_member_of_other_types) {
   EXPECT_EQ(hex(content_of(money{5})), "01 0c 05 00 00 00 00 00 00 00 03 45 55 52");
   EXPECT_EQ(message_of<money>(content_of(money{5, "USD"})), (money{5, "USD"}));
   const auto read = message_of<bill>(content_of(bill{{money{1}, money{2}}, money{3}, money{4}}));

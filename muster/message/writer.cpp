@@ -70,7 +70,7 @@ void write_content(byte_writer& into, const void* value, void (*write)(writer& i
   writer out;
   out.u8(content_version);
   write(out, value);
-  // Version 0 is invalid, so the receiver rejects the message.
+  // After a failure, write only the version byte 0. That version is invalid, so the receiver rejects the message.
   if (out.failed()) return into.u8(0);
   into.raw(out.written());
 }

@@ -26,11 +26,12 @@ class listing_channel {
   listing_channel& operator=(const listing_channel&) = delete;
   virtual ~listing_channel() = default;
   virtual void tell(const any_key& key, const roster_ptr& rows) const = 0;
-  /// Sends a changed roster. Sends nothing and returns false if only registrations of other message types changed.
+  /// Sends a listing after the key's registrations have changed from `before` to `rows`. Sends nothing and returns
+  /// false if only registrations of other message types changed.
   virtual bool tell_change(const any_key& key, const roster_ptr& before, const roster_ptr& rows) const = 0;
 };
 
-/// Lets the receptionist, which has no type parameters, send one type of listing.
+/// Hides the C++ type of a listing, so that the receptionist, which is not a template, can send it.
 class listing_sender {
  public:
   listing_sender(const listing_sender&) = delete;

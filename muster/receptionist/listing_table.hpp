@@ -26,7 +26,9 @@ namespace muster::receptionist {
 using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
 
 /// The receptionist's sans-IO state: the registrations under each key (the key's *roster*), the subscribers, and the
-/// last roster that each subscriber received. Only its owner calls it. Other threads read the results from `published`.
+/// last roster that each subscriber received. A *row* is one registration in a roster, and its *origin* is the
+/// incarnation of the node that made it. Only the table's owner calls it. Other threads read the results from
+/// `published`.
 ///
 /// The owner passes any number of inputs (a *turn*) and then calls `poll_notices`, which publishes the changes and
 /// returns the subscribers to notify. Invariants:
@@ -62,8 +64,8 @@ class listing_table {
                                                        std::uint64_t incarnation) const;
   /// All local registrations. Takes time proportional to the number of keys.
   [[nodiscard]] std::vector<gossip::registration> own_registrations() const;
-  /// Applies the changes of other nodes, ignoring those of this node. A removed node is hidden immediately under all
-  /// keys. Its rows are then deleted gradually, some in each `poll_notices`.
+  /// Applies the changes of other nodes, ignoring those of this node. The rows of a removed node are hidden immediately
+  /// under all keys. They are then deleted gradually, some in each `poll_notices`.
   void handle(directory_news news);
   /// A batch of news that is applied over several calls.
   struct pending_news {
@@ -157,8 +159,8 @@ class listing_table {
     return unreachable_ && unreachable_->is_gone(which);
   }
   void set_reach(const reachability& update);
-  /// Publishes the unreachable set. Only the rosters of subscribed keys are rebuilt immediately. Readers correct the
-  /// other rosters on lookup.
+  /// Publishes the set of unreachable nodes. Only the rosters of subscribed keys are rebuilt immediately. For any other
+  /// key, a lookup applies the new set to a copy of the roster.
   void publish_reach();
   void renew_some();
   [[nodiscard]] roster_ptr preview(const any_key& key, changes& of);

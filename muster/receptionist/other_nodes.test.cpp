@@ -54,7 +54,7 @@ TEST_F(other_nodes, are_listed_with_refs_of_their_actors) {
   EXPECT_EQ(shown(std::get<listing<api_message>>(subscriber_.take().back()).refs), (paths{"n2/user/x", "/user/api"}));
 }
 
-TEST_F(other_nodes, that_cannot_be_reached_leave_refs_and_stay_in_all_refs) {
+TEST_F(other_nodes, that_cannot_be_reached_have_their_actors_in_all_refs_but_not_in_refs) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x");
@@ -75,7 +75,7 @@ TEST_F(other_nodes, that_cannot_be_reached_leave_refs_and_stay_in_all_refs) {
   EXPECT_EQ(subscriber_.messages().size(), 1U);
 }
 
-TEST_F(other_nodes, that_flap_within_a_turn_cause_no_listing) {
+TEST_F(other_nodes, that_become_unreachable_and_reachable_before_the_receptionist_runs_cause_no_listing) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x");
   t_.run();
@@ -119,7 +119,7 @@ TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
   receptionist_.tell(find{last_key, asker.ref()});
   t_.run();
   EXPECT_EQ(receptionist_.lookup(last_key).all_refs.size(), 1U);
-  // Some rows stay, so the others are removed one by one.
+  // One registration of n2 stays, so the receptionist cannot hide the whole node and must remove the others one by one.
   cluster_->tell("k-stays", "n2", "/user/x");
   cluster_->tell(all(true));
   receptionist_.tell(find{last_key, asker.ref()});
@@ -195,7 +195,7 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
 }
 
-TEST_F(other_nodes, that_mix_types_under_a_large_key_keep_unread_listings_cheap) {
+TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unread_listings_expensive) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   directory_news many;
   for (int i = 0; i < 20'000; ++i) {
@@ -226,7 +226,7 @@ TEST_F(other_nodes, that_mix_types_under_a_large_key_keep_unread_listings_cheap)
   EXPECT_EQ(current().refs.size(), 20'000U);
 }
 
-TEST_F(other_nodes, whose_type_has_no_name_are_left_out) {
+TEST_F(other_nodes, have_their_actors_left_out_if_the_message_type_has_no_name) {
   cluster_->tell("unnamed", "n2", "/user/x", false, "");
   const auto local = t_.system.spawn<unnamed_message>("u", [](const unnamed_message&) {});
   const service_key<unnamed_message> key{"unnamed"};
@@ -249,7 +249,7 @@ TEST_F(other_nodes, never_receive_a_registration_over_the_limit) {
   EXPECT_TRUE(cluster_->log.empty());
 }
 
-TEST_F(other_nodes, cause_a_withdrawal_if_a_limit_is_found_to_be_exceeded_later) {
+TEST_F(other_nodes, cause_an_accepted_registration_to_be_withdrawn_if_it_exceeds_a_limit_of_the_cluster) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   t_.run();
@@ -290,8 +290,8 @@ TEST_F(other_nodes, are_ignored_after_the_receptionist_has_stopped) {
   EXPECT_FALSE(cluster_->is_attached());
 }
 
-/// For any messages and any order of turns, the receptionist survives, subscribers end up agreeing with `lookup`, and
-/// no registration is lost.
+/// For any messages and any order in which the actors run, the receptionist survives, subscribers end up agreeing with
+/// `lookup`, and no registration is lost.
 RC_GTEST_PROP(receptionist_under_any_orders, loses_nothing, (std::uint64_t seed)) {
   test_system t{"test", seed};
   prng random{seed};

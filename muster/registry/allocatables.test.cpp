@@ -24,13 +24,13 @@ locator::view ready_server() {
   return with_server(with_node({}, node_presence::responsive, 0.5F), true, prospect::startable);
 }
 
-TEST(offer_of_objects, is_not_rebuilt_at_each_start_of_a_server_or_change_of_load) {
+TEST(list_of_allocatable_objects, is_not_rebuilt_at_each_start_of_a_server_or_change_of_load) {
   const auto before = ready_server();
   EXPECT_TRUE(have_same_offer(before, with_server(before, true, prospect::starting)));
   EXPECT_TRUE(have_same_offer(before, with_node(before, node_presence::responsive, 2.0F)));
 }
 
-TEST(offer_of_objects, is_rebuilt_when_a_server_is_disabled_or_its_node_is_lost) {
+TEST(list_of_allocatable_objects, is_rebuilt_when_a_server_is_disabled_or_its_node_is_lost) {
   const auto before = ready_server();
   EXPECT_FALSE(have_same_offer(before, with_server(before, false, prospect::none)));
   EXPECT_FALSE(have_same_offer(before, with_node(before, node_presence::silent, 0.5F)));

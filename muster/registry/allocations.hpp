@@ -18,8 +18,8 @@ namespace muster::registry {
 /// Allocates objects to the master's client sessions, and has nodes start and stop the servers that run for a session.
 /// Allocations live only in memory, like the sessions that hold them.
 ///
-/// Each callback runs exactly once and must not block. It runs on the strand, or in the caller's thread if the strand
-/// refuses the call. The errors are those of `session::allocation_table`.
+/// Each callback runs exactly once and must not block. It runs on `ports::strand`, or in the caller's thread if the
+/// strand refuses the call. The errors are those of `session::allocation_table`.
 class allocations {
  public:
   struct ports {
@@ -34,10 +34,11 @@ class allocations {
 
   allocations(ports used, std::uint64_t seed) : ports_{used}, table_{seed}, last_number_{seed / 2} {}
 
-  /// Waits for a free object, without a time limit if `timeout` is negative. If the object's server has session
-  /// activation, `done` runs after the server has started or has failed to start. Any thread may call it.
+  /// Waits for a free object, without a time limit if `timeout` is negative. If the object's server has
+  /// `activation="session"`, `done` runs after the server has started or has failed to start. Any thread may call it.
   void allocate(session::session_id asker, session::allocation_target target, duration timeout, allocated done);
-  /// If this frees a server with session activation, `done` runs after the server has stopped. Any thread may call it.
+  /// If this frees a server with `activation="session"`, `done` runs after the server has stopped. Any thread may call
+  /// it.
   void release(session::session_id holder, Ice::Identity id, released done);
   /// Fails all waiting requests, and ends all client sessions. Any thread may call it, also more than once.
   void stop();
@@ -71,7 +72,8 @@ class allocations {
 
   const ports ports_;
   session::allocation_table table_;
-  std::shared_ptr<const published> offered_;  ///< the state that the table knows; null until a session allocates
+  /// The registry state from which `table_` got its allocatable objects; null until a session allocates.
+  std::shared_ptr<const published> offered_;
   std::map<session::session_id, client> clients_;
   std::map<session::allocation_ticket, allocated> requests_;
   /// The number of the last allocation. It starts at a random value, so that a node can distinguish this master's

@@ -4,8 +4,8 @@
 
 namespace muster::registry {
 
-/// Port: the connections that nodes have opened. Called on the strand; no function blocks. The transport passes
-/// incoming messages to `node_registry`, from any thread.
+/// The interface to the connections that grid nodes have opened to this replica. Called on the replica's strand; no
+/// function blocks. The transport passes incoming messages to `node_registry`, from any thread.
 class node_transport {
  public:
   node_transport() = default;

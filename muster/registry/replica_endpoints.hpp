@@ -11,8 +11,9 @@ namespace muster::registry {
 /// How clients, servers and other replicas reach one replica. Its encoded form travels as
 /// `replication::replica_info::endpoints`, which is opaque to the replication core.
 struct replica_endpoints {
-  locator::active_replica objects;  ///< `is_master` is not encoded: the receiver sets it from the roster
-  std::string host;                 ///< the machine's name, for `IceGrid::RegistryInfo`
+  /// `is_master` is not encoded: the receiver sets it from the list of serving replicas (`replication::roster`).
+  locator::active_replica objects;
+  std::string host;  ///< the machine's name, for `IceGrid::RegistryInfo`
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

@@ -7,8 +7,8 @@
 
 namespace muster::registry {
 
-/// Port: the connections to the other replicas. Called on the strand; no function blocks or waits for a peer. The
-/// transport passes incoming messages to the `handle_*` functions of `service`, from any thread.
+/// The interface to the connections to the other replicas. Called on the replica's strand; no function blocks or waits
+/// for a peer. The transport passes incoming messages to the `handle_*` functions of `service`, from any thread.
 class transport {
  public:
   transport() = default;
@@ -30,12 +30,14 @@ class transport {
 
   /// Asks a slave of this master to shut down its process.
   virtual void shut_down(replication::peer_id slave) = 0;
-  /// Passes an inspection to a slave of this master. `outcome_unknown` if no answer comes within a time limit.
+  /// Asks a slave of this master to call one of its admin facets or to read one of its files. Fails with
+  /// `outcome_unknown` if no answer comes within a time limit.
   virtual void inspect(replication::peer_id slave, const node_protocol::inspection& wanted,
                        const node_protocol::inspection_done& done) = 0;
 };
 
-/// Port: writes a diverged tail durably to a file beside the database, and returns the path of the file.
+/// Saves a *diverged tail*: the last changes of this replica, which it must drop because its master does not have them.
+/// `save` writes them durably to a file beside the database, and returns the path of the file.
 class tail_files {
  public:
   tail_files() = default;

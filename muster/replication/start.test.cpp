@@ -120,7 +120,7 @@ TEST_F(start, of_a_slaves_database_as_read_only_master_keeps_its_stored_role) {
   EXPECT_EQ(term_of("A").number, term.number + 1);
 }
 
-TEST_F(start, as_read_only_master_acknowledges_no_tail) {
+TEST_F(start, as_read_only_master_does_not_mark_unacknowledged_changes_as_acknowledged) {
   start_master_and_slave();
   g_.crash("M");
   g_.crash("A");
@@ -195,7 +195,7 @@ TEST_F(start, is_logged_and_continues_when_known_replicas_are_silent) {
   EXPECT_NE(g_.last_report("M", event_kind::startup_unanswered).find("'A'"), std::string::npos);
 }
 
-TEST_F(start, waits_for_answers_no_longer_than_its_bound) {
+TEST_F(start, as_master_waits_only_a_limited_time_for_the_answers_of_other_replicas) {
   start_master_and_slave();
   g_.crash("M");
   g_.pause("A");
@@ -301,7 +301,7 @@ TEST_F(start, as_master_by_mistake_forgets_no_term_that_was_known_before) {
   EXPECT_TRUE(refused("M")) << "B still knows the term of the master that took over";
 }
 
-TEST_F(start, as_master_that_a_slave_has_followed_is_not_taken_back) {
+TEST_F(start, as_slave_keeps_the_term_that_it_began_as_master_if_a_slave_has_followed_that_term) {
   start_master_and_slave();
   for (const char* each : {"B", "C"}) {
     join(each);
@@ -323,7 +323,7 @@ TEST_F(start, as_master_that_a_slave_has_followed_is_not_taken_back) {
   EXPECT_TRUE(active("B"));
 }
 
-TEST_F(start, of_a_slave_of_the_promoted_master_ignores_changes_that_the_first_master_committed_alone) {
+TEST_F(start, as_third_master_is_not_refused_for_changes_that_the_first_master_committed_alone) {
   start_master_and_slave();
   join("B");
   g_.crash("A");
@@ -389,7 +389,7 @@ TEST_F(start, again_after_force_is_refused_when_the_others_have_newer_changes) {
   EXPECT_TRUE(g_.is("M", phase::serving));
 }
 
-TEST_F(start, again_after_force_needs_no_force) {
+TEST_F(start, again_after_force_needs_no_force_when_the_others_have_made_no_changes_since) {
   start_master_and_slave();
   join("B");
   g_.crash("B");
@@ -407,7 +407,7 @@ TEST_F(start, again_after_force_needs_no_force) {
   EXPECT_EQ(term_of("B"), decided);
 }
 
-TEST_F(start, again_of_a_promoted_master_ignores_changes_that_the_old_master_committed_alone) {
+TEST_F(start, again_of_a_promoted_master_is_not_refused_for_changes_that_the_old_master_committed_alone) {
   start_master_and_slave();
   g_.crash("A");
   leave_a_tail_behind();
@@ -423,7 +423,7 @@ TEST_F(start, again_of_a_promoted_master_ignores_changes_that_the_old_master_com
   EXPECT_EQ(g_.at("M").tails.size(), 1U);
 }
 
-TEST_F(start, by_force_in_read_only_mode_shows_an_old_copy_beside_the_running_master) {
+TEST_F(start, by_force_in_read_only_mode_serves_an_old_database_beside_the_running_master) {
   start_master_and_slave();
   g_.nodes()["copy"].disk = g_.at("A").disk;
   g_.propose("M", "c=1");
@@ -513,7 +513,7 @@ TEST_F(start, of_a_restored_database_begins_a_new_term) {
   EXPECT_EQ(term_of("M").number, 2U);
 }
 
-TEST_F(start, of_a_former_master_as_slave_counts_as_a_slaves_database) {
+TEST_F(start, as_master_begins_a_new_term_if_the_former_master_ran_as_slave_in_between) {
   start_master_and_slave();
   g_.crash("A");
   g_.crash("M");

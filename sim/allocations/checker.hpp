@@ -8,8 +8,8 @@
 
 namespace muster::sim::allocations {
 
-/// A slow but simple model of allocation. It gets the same inputs as the allocation table, and checks the table's
-/// effects.
+/// A slow but simple model of how objects are allocated to sessions. It gets the same inputs as `allocation_table`, and
+/// checks the table's effects.
 class checker {
  public:
   struct request {
@@ -24,7 +24,7 @@ class checker {
   [[nodiscard]] bool handle_release(session::session_id holder, const Ice::Identity& id);
   void handle_ended(session::session_id ended);
 
-  /// Call this after each input. The error names the broken promise.
+  /// Call this after each input. The error says which rule the table has broken.
   [[nodiscard]] result<void> judge(const session::allocation_effects& effects, instant now);
 
  private:

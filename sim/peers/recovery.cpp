@@ -15,8 +15,8 @@ using std::chrono::seconds;
 
 namespace {
 
-/// This is enough time to remove dead members (removal_timeout), to contact removed members a few at a time
-/// (heal_interval), and for those to rejoin (join_retry_max).
+/// Within this time the nodes can remove dead members (removal_timeout) and contact removed members a few at a time
+/// (heal_interval), and the removed members that still run can rejoin (join_retry_max).
 duration converges_within(const scenario& settings) {
   return 2 * settings.node_options.membership.removal_timeout + settings.node_options.membership.majority_delay +
          minutes{2};
@@ -26,11 +26,11 @@ duration leaves_within(const scenario& settings) {
   return settings.node_options.drain_timeout + settings.node_options.membership.leave_timeout + seconds{1};
 }
 
-/// A node requests registrations that it omitted because of a bound again once a minute.
+/// A node that has left out registrations because of a limit asks for them again once a minute.
 constexpr duration fills_within = minutes{2};
 constexpr duration stays_quiet_for = seconds{15};
 constexpr duration comes_up_within = seconds{3};
-/// Unconfirmed notices are resent twice a second.
+/// The notice that a watched actor has ended is resent twice a second until the watcher's node confirms it.
 constexpr duration ends_are_told_within = seconds{5};
 
 }  // namespace
@@ -44,7 +44,7 @@ void recovery::heal() {
   site_.net().between().set_quality({});
   site_.net().between().heal_all();
   if (site_.defect() == sabotage::stays_cut) {
-    // Cut all links of one node, because indirect probes would bridge a single cut.
+    // Cut all links of one node, because two nodes with a cut between them could still ping each other through a third.
     const node_index alone = site_.at(0).host();
     for (node_index i = 0; i < site_.hosts(); ++i) {
       if (i == alone) continue;
@@ -97,7 +97,8 @@ bool recovery::listings_are_correct() {
     }
   }
   for (node_index i = 0; i < site_.size(); ++i) {
-    // Sum all listed rows, with local ones under the current incarnation.
+    // Compute the same checksum over the registrations that this node lists. Its own registrations count with its
+    // current incarnation.
     const auto& self = site_.at(i).core()->registrations().self();
     std::uint64_t listed = 0;
     for (std::size_t k = 0; k < site_.settings().keys; ++k) {
@@ -171,7 +172,8 @@ void recovery::run() {
 
 void recovery::serve_listings() {
   site_.watch().messages().on_settled();
-  // Send once between each pair, so that gaps from earlier losses time out.
+  // Send one message between each pair of nodes. A receiver then notices which earlier messages were lost, and stops
+  // waiting for them after a timeout.
   for (node_index to = 0; to < site_.size(); ++to) {
     const auto own = site_.at(to).driver()->own();
     for (node_index from = 0; from < site_.size() && !own.empty(); ++from) {
@@ -189,7 +191,7 @@ void recovery::serve_listings() {
   site_.log().line(site_.clock().now(), "sim", "** {} leaves while others send messages to it",
                    site_.at(leaver).name());
   for (std::size_t k = 0; k < site_.settings().keys; ++k) site_.at(leaver).tell_by_listing(any_key{key_of(k)});
-  // Let the last messages reach the node before it leaves.
+  // These messages pass through the receptionist and the cluster node of `leaver`. Let them do so before it leaves.
   const duration hops = 2 * site_.settings().hop_time_max;
   static_cast<void>(step_until(
       site_, [] { return false; }, hops, hops));

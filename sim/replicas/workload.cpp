@@ -37,7 +37,7 @@ std::shared_ptr<const IceGrid::ApplicationDescriptor> small_application(std::siz
     group.id = odd_name("group", (number + i) % names);
     group.loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>("0");
     IceGrid::ObjectDescriptor object;
-    // Uses the names of the plain objects, so that applications and objects collide.
+    // Uses the same identities as the objects that are added one by one, so that some changes conflict.
     object.id = object_identity((number * 7 + i) % (names + 3));
     object.type = "::Sim::Deployed";
     group.objects.push_back(object);

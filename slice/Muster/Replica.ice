@@ -30,15 +30,16 @@ module Muster
         string reason;
     }
 
-    // Byte sequences are mapped to arrays ("cpp:array"), which point into the receive buffer. Ice 3.7 checks a
-    // sequence's size with a sum that can overflow, so a hostile peer could make it copy 2 GB from beyond the message.
+    // Byte sequences are mapped to arrays ("cpp:array"), which point into the receive buffer, so Ice does not copy
+    // them. A copy is unsafe: Ice 3.7 checks a sequence's size with a sum that can overflow, so a hostile peer could
+    // make it copy 2 GB from beyond the message.
 
     /// A replica serves this to other replicas on its internal endpoints, as `<instance>/MusterReplica`. A slave also
     /// serves it to its master, on the connection that the slave has opened.
     interface Replica
     {
-        /// Delivers one message. Its answer, if it has one, comes as a message on the same connection. A message
-        /// from a connection whose peer has no session is accepted only if it is `describe` or `open`.
+        /// Delivers one message. Its answer, if it has one, comes as a message on the same connection. Until the peer
+        /// has opened a replication session on the connection, only the messages `describe` and `open` are accepted.
         void deliver(["cpp:array"] Message content);
 
         /// A slave forwards a registration to its master. Returns when every active replica has it.
@@ -54,8 +55,9 @@ module Muster
         /// `shutdownRegistry`). Ignored unless it comes from the master of the slave's session.
         void shutdown();
 
-        /// A master calls a facet of the slave at the other end, or reads one of its files. The request is an
-        /// `inspection` and the result a `reply`, in version 1 of docs/protocols/nodes.md. Other callers are refused.
+        /// A master calls an admin facet of the slave at the other end, or reads one of that slave's files. The request
+        /// is an `inspection` and the result a `reply`, in version 1 of docs/protocols/nodes.md. Other callers are
+        /// refused.
         ["cpp:array"] Message inspect(["cpp:array"] Message request);
     }
 }

@@ -31,7 +31,7 @@ NAMES = (
     "ü" * 2000,
 )
 
-# With this setting the log drops the first change, so a new slave needs a snapshot.
+# With this setting the replication log keeps too few changes for a new slave, which therefore needs a snapshot.
 SHORT_LOG = {"Muster.Registry.Log.MaxChanges": "1"}
 
 # With either count the objects do not fit into one message of the default size. Sanitizer builds are slow, so they use
@@ -171,7 +171,7 @@ class MuchTrafficTest(unittest.TestCase):
     # The timeout is long, because this test is not about speed and sanitizers are slow.
     PROPERTIES = {"Muster.Registry.InFlightBytesMax": str(BOUND_BYTES), "Muster.Registry.ReplicationTimeout": "30000"}
 
-    def test_a_slave_keeps_its_session_when_it_gets_more_than_the_bound_in_total(self):
+    def test_a_slave_keeps_its_session_when_its_total_traffic_exceeds_in_flight_bytes_max(self):
         with Grid(properties=self.PROPERTIES) as grid:
             master = grid.add("Master").start()
             slave = grid.add("slave1").start()
@@ -185,7 +185,7 @@ class MuchTrafficTest(unittest.TestCase):
                 self.assertEqual(admin.getApplicationInfo("large").descriptor, last)
             self.assertNotIn("slave_dropped", master.log())
 
-    def test_a_single_change_may_be_larger_than_the_bound(self):
+    def test_a_single_change_may_be_larger_than_in_flight_bytes_max(self):
         with Grid(properties=self.PROPERTIES | {"Ice.MessageSizeMax": "0"}) as grid:
             master = grid.add("Master").start()
             slave = grid.add("slave1").start()

@@ -82,7 +82,7 @@ class ScriptTest(NodeTest):
 
 
 class ProcessTest(ScriptTest):
-    def test_options_come_before_the_configuration_file(self) -> None:
+    def test_the_options_of_the_descriptor_come_before_the_ice_config_argument(self) -> None:
         self.start_grid()
         self.assertEqual(self.output_of('printf "%s\\n" "$@"', "two words", "--${server}"),
                          ["two words", "--a", f"--Ice.Config={self.node.server_directory('a')}/config/config"])
@@ -153,7 +153,7 @@ class UserTest(ScriptTest):
             own = os.getgrouplist(name, pwd.getpwnam(name).pw_gid) if IS_ROOT else [os.getgid(), *os.getgroups()]
             self.assertEqual((name, set(map(int, groups.split()))), (expected, set(own)))
 
-    def test_an_unknown_user_is_named(self) -> None:
+    def test_the_error_for_an_unknown_user_names_the_user(self) -> None:
         self.start_grid()
         self.assertIn("no-such-user", self.refusal_of("no-such-user"))
 

@@ -1,4 +1,6 @@
-"""Observers get the same calls as from the stock registry, in order even under load. Failing observers are dropped."""
+"""Observers get the same calls as from the stock registry (icegridregistry), in order even under load. Failing
+observers are dropped.
+"""
 
 import contextlib
 import unittest
@@ -184,7 +186,7 @@ class ObserverTest(NodeTest):
             router.destroySession()
             self.wait_observers(master, 0)
 
-    def test_a_slave_keeps_reporting_its_master_and_the_nodes_while_the_master_is_down(self) -> None:
+    def test_a_slave_reports_the_loss_of_its_master_and_then_of_a_node_and_the_masters_return(self) -> None:
         self.start_grid(has_slave=True)
         observers = observe(self.session(self.slave))
         self.master.kill()
@@ -196,7 +198,7 @@ class ObserverTest(NodeTest):
         self.add_object("o")
         wait_until(lambda: "::T" in str(observers.calls["Object"]), "the slave reports changes again")
 
-    def test_a_removed_server_is_destroyed_only_when_its_process_has_ended(self) -> None:
+    def test_a_removed_server_is_reported_as_destroyed_only_when_its_process_has_ended(self) -> None:
         self.start_grid()
         self.deploy(server("a", {"Test.StopGate": GATE}))
         self.admin.startServer("a")
@@ -207,7 +209,7 @@ class ObserverTest(NodeTest):
         self.grid.open_gate("a")
         wait_until(lambda: states(observers)[-1] == State.Destroyed, "the server is destroyed")
 
-    def test_a_removed_inactive_server_is_not_destroyed_twice(self) -> None:
+    def test_a_removed_inactive_server_is_reported_as_destroyed_only_once(self) -> None:
         self.start_grid()
         self.deploy(server("a"))
         observers = observe(self.session(self.master))
@@ -257,7 +259,8 @@ class ObserverTest(NodeTest):
                 with contextlib.suppress(Ice.ObjectNotExistException, Ice.FacetNotExistException):
                     each.ice_fixed(session.ice_getConnection()).ice_facet("Metrics").ice_ping()
 
-    def test_the_graphical_tool_does_not_wait_for_a_serial_that_no_observer_gets(self) -> None:
+    def test_start_update_returns_the_last_serial_that_application_observers_got(self) -> None:
+        # The graphical tool waits until its observer has got the serial that startUpdate returns.
         session = self.session(self.grid.add("Master").start())
         self.admin.addApplication(application("first"))
         observers = observe(session)

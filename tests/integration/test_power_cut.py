@@ -121,8 +121,8 @@ def add_until_the_cut(replica, prefix, disk):
 
 class FailingDiskTest(unittest.TestCase):
     def test_a_master_whose_disk_fails_ends_and_loses_nothing(self):
-        # The single injected failure must hit the database. The event log is off, because a master survives its
-        # failure.
+        # The single injected failure must hit the database. The event log is off, because a failed write to that log
+        # would not end the master.
         with Grid(properties={"Muster.Registry.EventLogSizeMax": "0"}) as grid:
             master, slave = grid.add("Master"), grid.add("slave1")
             # The start needs fewer writes and syncs than this, so the failure happens during a change.

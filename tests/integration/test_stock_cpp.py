@@ -1,4 +1,4 @@
-"""A C++ program with the stock run time (tests/integration/clients/hello.cpp), as server and as client."""
+"""A C++ program that uses unmodified Ice (tests/integration/clients/hello.cpp), as server and as client."""
 
 import contextlib
 import os

@@ -18,8 +18,8 @@ namespace muster::tests {
 /// within a few runs, so randomized tests make fewer runs. For property tests, cmake/testing.cmake sets the number.
 inline constexpr bool sanitized = MUSTER_SANITIZED;
 
-/// Whether the sanitizer is ThreadSanitizer, which is the slowest. The cores are single-threaded, so their randomized
-/// tests need only one run under it.
+/// Whether the sanitizer is ThreadSanitizer, which is the slowest. The protocol state machines are single-threaded, so
+/// their randomized tests need only one run under it.
 #ifdef MUSTER_THREADS_SANITIZED
 inline constexpr bool threads_sanitized = true;
 #else

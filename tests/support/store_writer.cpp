@@ -8,6 +8,7 @@
 //   erase N   erases N of the added rows, one per commit    -> "erased N"
 //   add N B   adds N rows of B bytes                        -> "added N"
 //
+// numbered_steps.hpp defines the commits of each step.
 // A command that fails prints "refused CODE MESSAGE". The program exits at the end of its input.
 
 #include <charconv>

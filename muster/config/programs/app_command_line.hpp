@@ -27,7 +27,8 @@ struct app_command_line {
   std::vector<std::pair<std::string, std::string>> properties{};
 };
 
-/// Parses the arguments after `app`. `invalid_argument` describes the first invalid argument in one sentence.
+/// Parses the arguments after `app`. On failure, the error is `invalid_argument` and its message describes the first
+/// invalid argument.
 [[nodiscard]] result<app_command_line> parse_app_command_line(std::span<const std::string> arguments);
 
 }  // namespace muster::config

@@ -17,7 +17,7 @@ inline constexpr std::size_t includes_max = 10'000;
 /// The total size of the `targets` attributes of the includes that lead to one file. Each `<target>` is compared with
 /// all of them.
 inline constexpr std::size_t target_bytes_max = 2'000;
-/// Further warnings about elements are dropped.
+/// The number of warnings about elements. Further ones are dropped.
 inline constexpr std::size_t element_warnings_max = 100;
 /// The number of `<dbenv>` elements of one server or service.
 inline constexpr std::size_t databases_max = 256;

@@ -55,7 +55,7 @@ class traversal {
   const file_source& files_;
   const options& chosen_;
   std::vector<open_file> open_files_;          ///< each includes the next
-  std::map<std::string, document> documents_;  ///< by identity, so that a file is parsed once
+  std::map<std::string, document> documents_;  ///< by `source_file::identity`, so that a file is parsed once
   std::set<std::string> used_targets_;
   std::size_t file_bytes_{};
   std::size_t tree_bytes_{};

@@ -11,7 +11,8 @@
 namespace muster::ice {
 namespace {
 
-// Ice warns about an unknown name on standard error, each time that it is set. This logger keeps the warning instead.
+// Ice warns on standard error each time that a property with an unknown name is set. This logger keeps the warning
+// instead.
 class silent_logger final : public Ice::Logger {
  public:
   std::string last_warning;

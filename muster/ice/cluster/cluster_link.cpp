@@ -143,7 +143,8 @@ bool cluster_link::leads_back(const Ice::ConnectionPtr& connection) const {
   auto info = connection->getInfo();
   while (info->underlying) info = info->underlying;
   const auto ip = std::dynamic_pointer_cast<Ice::IPConnectionInfo>(info);
-  // Only one process can listen on a given address and port.
+  // Only one process can listen on a given address and port. So a connection to this host's address and to one of this
+  // process's ports leads to this process.
   return ip && ip->remoteAddress == ip->localAddress && context_->own_ports.contains(ip->remotePort);
 }
 
@@ -191,8 +192,8 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   bool is_usable = true;
   {
     const std::lock_guard lock{mutex_};
-    // Read under the lock, so that no change is missed: after a later change, `check_name` finds the link open and
-    // checks it.
+    // Read the expected node name under the lock, so that no change of it is missed. If it changes later, `check_name`
+    // finds the link open and compares the new name with the certificate.
     expected = context_->expected_at(address_);
     is_expected = expected.empty() || !context_->is_secure || expected == peer_name;
     is_usable = is_expected && (expected.empty() || !is_own);

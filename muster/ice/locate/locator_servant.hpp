@@ -14,8 +14,8 @@
 namespace muster::ice {
 
 struct locator_servant_options {
-  /// This replica's proxy for other replicas, which `findObjectById` returns for `<instance>/MusterReplica`. Each
-  /// replica returns its own, so another replica can find out which replica is behind an endpoint of the locator.
+  /// The proxy through which other replicas call this one. `findObjectById` returns it for `<instance>/MusterReplica`.
+  /// Each replica returns its own, so another replica can find out which replica is behind an endpoint of the locator.
   catalog::encoded_proxy replica;
   std::uint64_t seed{};
   /// Log requests for unknown objects and adapters (IceGrid.Registry.Trace.Locator).

@@ -9,8 +9,8 @@
 
 namespace muster::os {
 
-/// Reads a text file and removes its byte order mark. Returns `invalid_argument` if it has zero bytes (as UTF-16 does)
-/// or if its lines end with CR alone. Other errors are those of `read_file`.
+/// Reads a text file and removes its byte order mark. Returns `invalid_argument` if it contains NUL bytes (as UTF-16
+/// does) or if its lines end with CR alone. Other errors are those of `read_file`.
 [[nodiscard]] result<std::string> read_text_file(const std::filesystem::path& file, std::size_t bytes_max);
 
 /// Creates a file without a name. Other code in this process can open it as `/proc/self/fd/<descriptor>`.

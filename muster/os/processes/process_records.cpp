@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::size_t record_bytes_max = 2048;
 
-/// Field 22 of /proc/<pid>/stat; empty if it is missing. Field 2 is a name in parentheses, which may contain anything.
+/// Field 22 of /proc/<pid>/stat; empty if it is missing. Counting starts after the last ')', because field 2 is a name
+/// in parentheses, which may contain anything.
 std::string start_time_in(const std::string& status) {
   std::istringstream fields{status.substr(status.rfind(')') + 1)};
   std::string field;

@@ -17,7 +17,8 @@
 namespace muster::os {
 namespace {
 
-/// The `job_queues` lane for jobs that never block. `lane_of` chooses the lane of each action.
+/// In `job_queues`, a *lane* is a group of jobs that share a limited number of threads. This lane is for jobs that
+/// never block. `lane_of` chooses the lane of each action.
 constexpr const char* quick_lane = "quick";
 
 std::string lane_of(const grid_node::install_server& action) { return "install as " + action.plan->user; }
@@ -33,8 +34,8 @@ tl::unexpected<error> property_error(std::string_view property, const std::files
 
 }  // namespace
 
-/// All work for a server, including the end of its process, is a job in that server's queue. This keeps the events of
-/// each server in order.
+/// All work for a server, including the report that its process has ended, is a job in that server's queue. This keeps
+/// the events of each server in order.
 class server_host::parts {
  public:
   parts(node_directory node, const std::string& output, bool allows_root, callbacks report)

@@ -27,7 +27,8 @@ using tests::child_process;
 using tests::scratch_directory;
 using tests::store_content;
 
-/// The directory of a writer, and the environment that makes its disk fail.
+/// The directory of a *writer*, and the environment that makes its disk fail. A writer is a child process
+/// (tests/support/store_writer.cpp) that commits a fixed sequence of numbered *steps* to a store.
 class faulty_disk {
  public:
   faulty_disk() : root_{std::filesystem::canonical(scratch_.path())} { std::filesystem::create_directory(data()); }
@@ -40,7 +41,7 @@ class faulty_disk {
     more["LD_PRELOAD"] = POWER_CUT_SHIM;
     more["POWER_CUT_DIR"] = data().string();
     more["POWER_CUT_SHADOW"] = survivors().string();
-    // The shim has to come before the sanitizer's own library.
+    // The preloaded library comes before AddressSanitizer's own, which the sanitizer refuses by default.
     const char* const asan = std::getenv("ASAN_OPTIONS");
     more["ASAN_OPTIONS"] = std::string{asan == nullptr ? "" : asan} + ":verify_asan_link_order=0:detect_leaks=0";
     return more;
@@ -241,7 +242,7 @@ TEST(a_full_disk, accepts_deletions_if_the_file_system_cannot_reserve_space) {
   fill_the_disk({{"POWER_CUT_NO_FALLOCATE", "1"}}, deletions::are_taken);
 }
 
-TEST(a_full_disk, refuses_cleanly_if_reserved_space_is_missing) {
+TEST(a_full_disk, refuses_cleanly_if_the_file_system_only_pretends_to_reserve_space) {
   fill_the_disk({{"POWER_CUT_SPARSE", "1"}}, deletions::may_be_refused);
 }
 

@@ -1,7 +1,8 @@
 """A simulated network that delays and loses messages, and can be partitioned. It needs no privileges.
 
-Each node publishes the address of a proxy, through which the other nodes connect. The proxy parses the frames of Ice
-and of the cluster. So it can drop whole messages, as a datagram network would, and it knows the sender of each.
+Each cluster node publishes the address of a TCP proxy, through which the other nodes connect. The proxy parses Ice's
+messages and the cluster's frames inside them. So it can drop whole messages, as a datagram network would, and it knows
+the sender of each.
 """
 
 import asyncio
