@@ -32,7 +32,8 @@ namespace muster::apps {
 class registry_process final : public daemon_process {
  public:
   registry_process(config::registry_settings settings, config::property_map properties, event_log& log, lifetime& life);
-  /// First refuses clients, so that they switch to other replicas. Then closes sessions and answers callers.
+  /// First refuses clients, so that they switch to other replicas. Then closes sessions and answers the calls that
+  /// still wait.
   ~registry_process() override;
 
   /// Checks password files, certificates and host names before it opens the database and the network.

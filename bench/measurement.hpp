@@ -28,7 +28,7 @@ struct run_settings {
   /// The object counts of the large measurements.
   std::uint64_t many = 100'000;
   std::uint64_t very_many = 1'000'000;
-  /// Longest wait for a call that a stopped peer delays.
+  /// How long to wait for a call that is delayed because the benchmark has paused another process of the grid.
   std::chrono::seconds stall_max{65};
 };
 

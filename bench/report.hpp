@@ -13,11 +13,11 @@ namespace muster::bench {
 
 /// The column names of the two baselines.
 struct side_names {
-  std::string stock = "stock";        ///< the comparable product
+  std::string stock = "stock";        ///< the product that Muster is compared with
   std::string constant = "constant";  ///< the upper limit that the underlying layer allows
 };
 
-/// The goal for a row: a ratio to the stock registry or the constant servant, or an absolute value.
+/// The goal for Muster's figure in a row: a ratio to one of the two baselines (`side_names`), or an absolute value.
 struct target {
   enum class kind : std::uint8_t { of_stock, of_constant, absolute };
   kind basis = kind::of_stock;
@@ -46,7 +46,7 @@ struct row {
   std::string remark{};
 };
 
-/// The median of the pairwise ratios. For unpaired samples, the ratio of the medians.
+/// The median of the ratios `samples[n] / to[n]`. If the two lists differ in length, the ratio of their medians.
 [[nodiscard]] std::optional<double> ratio(const std::vector<double>& samples, const std::vector<double>& to);
 /// Whether the target is met. Empty if a required column was not measured.
 [[nodiscard]] std::optional<bool> is_met(const row& line, const target& goal);

@@ -6,8 +6,8 @@
 
 namespace muster::bench {
 
-/// Calls `callback` for each n below `count`, and repeats that `pairs` times. The order alternates, so that drift in
-/// the machine's speed affects all candidates equally.
+/// Runs `pairs` rounds. Each round calls `callback(n)` for each of the `count` candidates that are compared. Every
+/// second round runs in reverse order, so that drift in the machine's speed affects all candidates equally.
 void interleaved(int pairs, std::size_t count, const std::function<void(std::size_t)>& callback);
 
 /// Prints a progress line to standard error.

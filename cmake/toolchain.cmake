@@ -40,8 +40,8 @@ if(MUSTER_SANITIZE)
   add_link_options(-fsanitize=${MUSTER_SANITIZE})
   if(MUSTER_SANITIZE MATCHES "undefined")
     # The vptr check needs type information from libraries that are not instrumented. The null, object-size and
-    # alignment checks take a quarter of the compile time. AddressSanitizer catches the first two, and decoders copy
-    # values out of byte buffers, so they need no alignment.
+    # alignment checks take a quarter of the compile time. AddressSanitizer finds the same errors as the null and
+    # object-size checks. The alignment check is not needed, because decoders copy values out of byte buffers.
     add_compile_options(-fno-sanitize=vptr,null,object-size,alignment)
   endif()
   if(MUSTER_SANITIZE MATCHES "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

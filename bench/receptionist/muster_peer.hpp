@@ -13,7 +13,8 @@
 
 namespace muster::bench {
 
-/// A muster node that the measurements control. It accepts these commands, as does pg_peer.erl:
+/// A muster node that the measurements control. It accepts these commands, as does pg_peer.erl. PREFIX N stands for N
+/// numbered keys that begin with PREFIX:
 ///
 ///     members N          waits for N members
 ///     spawn N            starts N actors for the commands below
@@ -25,17 +26,18 @@ namespace muster::bench {
 ///     crowd KEY          registers all actors under one key
 ///     count PREFIX N     returns how many of these keys have an actor
 ///     sample PREFIX N M  follows M evenly spread keys, and waits until each has an actor
-///     gone PREFIX N      waits until all keys are empty; returns that time, and how many outlasted the followed ones
+///     gone PREFIX N      waits until these keys have no actor; returns that time, and how many keys still had an actor
+///                        when the keys of `sample` had none
 ///     lookup KEY N       does N lookups; returns nanoseconds and the number of actors
 ///     find KEY N         sends N find messages, one at a time; returns nanoseconds
 ///     churn N M          registers and deregisters N times, up to M at a time; returns nanoseconds
 ///     settle             returns free memory to the system
 ///     heap               returns the bytes in use
 ///     traffic            returns the frames, bytes and gossip bytes sent so far (muster only)
-///     clock              `offer_clock` (muster only)
-///     first              `time_messages` (muster only)
-///     host               `host_singleton` (muster only)
-///     singleton NODE     `await_singleton` (muster only)
+///     clock              registers an actor that answers with each message's arrival time (muster only)
+///     first              times messages to the `clock` actor of another node; returns `message_times` (muster only)
+///     host               hosts a singleton that answers with the name of its node (muster only)
+///     singleton NODE     waits until that singleton answers from NODE; returns that time (muster only)
 class muster_peer {
  public:
   explicit muster_peer(muster_node& at);

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstddef>
-// tidy: allow, because a thread that asks from outside the actors waits on a future. The kernel itself does not.
+// tidy: allow, because a thread that asks from outside the actors waits on a future. The actor kernel never does.
 #include <future>
 #include <memory>
 #include <string>
@@ -24,8 +24,8 @@ namespace muster {
 struct actor_system_options {
   /// The executor, such as `os::actor_pool`. Required. Several systems may share one.
   std::shared_ptr<actor_executor> runs_on{};
-  /// Must outlive the system. One thread at a time writes to it, with no lock held, so it may tell actors or block. The
-  /// default writes warnings to standard error; null turns logging off.
+  /// Must outlive the system. One thread at a time writes to it, with no lock held, so the log may send messages to
+  /// actors or block. The default writes warnings to standard error; null turns logging off.
   event_log* log{&standard_error_log()};
   /// The identity of this process. The default is the system's name, with incarnation 0.
   actor_node node{};
@@ -75,7 +75,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   }
 
   /// Sends `make_request(reply_to)` to `target` from outside any actor. The future holds the first answer or an error,
-  /// as for `actor_context::ask`. An actor should use that function and not wait on a future.
+  /// as for `actor_context::ask`. An actor should use `actor_context::ask` and not wait on a future.
   template <typename Reply, typename Request, typename MakeRequest>
   [[nodiscard]] std::future<result<Reply>> ask(const actor_ref<Request>& target, MakeRequest&& make_request,
                                                duration timeout) {
@@ -123,8 +123,8 @@ class actor_system : public actor_kernel::spawning<actor_system> {
 
   /// Starts the shutdown and returns immediately. The steps are:
   /// 1. In a cluster, withdraw registrations and wait for other nodes to stop sending (`drain_timeout` at most).
-  /// 2. Stop the actors below /user, each after its queued messages and its children. From this step on, only children
-  /// can be spawned.
+  /// 2. Stop the actors below /user, each after its queued messages and its children. From this step on, actors can
+  /// spawn children, but no top-level actor can be spawned.
   /// 3. Stop the actors below /system, one at a time.
   void begin_shutdown();
   [[nodiscard]] bool has_stopped() const noexcept;

@@ -56,7 +56,7 @@ TEST_F(dead_letter_reporting, names_the_alternative_that_a_variant_held) {
   EXPECT_EQ(reader.messages()[0].type, "shop.order");
 }
 
-TEST_F(dead_letter_reporting, drops_a_stopped_subscriber_without_looping) {
+TEST_F(dead_letter_reporting, does_not_loop_when_a_subscriber_has_stopped_or_its_mailbox_is_full) {
   probe<dead_letter> reader{t_.system};
   t_.system.dead_letters().subscribe(reader.ref());
   t_.system.stop(reader.ref());

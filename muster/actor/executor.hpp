@@ -9,7 +9,8 @@
 
 namespace muster {
 
-/// The kind of a turn. The executor uses it to choose the thread and the priority.
+/// The kind of a turn, which is one call of `runnable::run`. The executor uses it to choose the thread and the
+/// priority.
 enum class turn_kind : std::uint8_t {
   system,      ///< short, never blocks and calls no user code; has priority over user turns
   brief,       ///< user code that promises to be short and not to block
@@ -65,14 +66,14 @@ class actor_executor {
   /// again before this turn begins.
   virtual void execute(runnable& work) = 0;
   /// Like `execute`, but may run the turn inside this call, to avoid waking a thread. `work.suits_tellers()` must be
-  /// true. If that turn schedules other turns, the first of them may run inside this call too, under the same
-  /// condition. While `is_at_teller` is true, a turn handles only a few messages, calls no user code, and passes the
-  /// rest to `execute`.
+  /// true. If that turn schedules other turns, the first of them may run inside this call too, if its `suits_tellers()`
+  /// is true. While `is_at_teller` is true, a turn handles only a few messages, calls no user code, and passes the rest
+  /// to `execute`.
   virtual void execute_here(runnable& work) { execute(work); }
   /// True if the current turn runs inside `execute_here`.
   [[nodiscard]] virtual bool is_at_teller() const noexcept { return false; }
-  /// A brief turn calls this before it does more work. Any turn that waits to follow it on the same thread then moves
-  /// to another thread.
+  /// A turn that a brief turn has scheduled may be waiting to run next on the same thread (see `runnable::is_brief`).
+  /// If the brief turn has more work to do, it calls this, and the waiting turn moves to another thread.
   virtual void hand_over() {}
 
   [[nodiscard]] virtual instant now() const = 0;

@@ -18,7 +18,7 @@ RC_GTEST_PROP(change, is_decoded_as_it_was_encoded, ()) {
   RC_ASSERT(describe(*decoded) == describe(original));
 }
 
-TEST(change, keeps_every_member) {
+TEST(change, keeps_every_field_through_encoding_and_decoding) {
   const auto proxy = sample::direct({"name", "category"}, 10);
   const auto object = std::get<add_object>(decode(encode(add_object{"::Type", proxy})).value());
   EXPECT_EQ(object.type, "::Type");

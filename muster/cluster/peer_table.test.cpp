@@ -37,7 +37,7 @@ TEST(peer_table, clears_the_state_of_a_removed_peer) {
   EXPECT_EQ(all.next_old(), instant_never);
 }
 
-TEST(peer_table, lists_the_old_peers_whose_deadline_has_passed) {
+TEST(peer_table, lists_the_peers_from_before_a_rejoin_that_were_not_met_again_by_their_deadline) {
   peer_table all;
   for (const auto* const name : {"a", "b", "c"}) all.add(make_known_node(member_of(name, 1)));
   all.set_old("a", instant{seconds{3}});
@@ -55,7 +55,7 @@ TEST(known_node_pool, shares_one_object_per_member) {
   auto first = pool.share(member);
   EXPECT_EQ(pool.share(member), first);
   first.reset();
-  member = member_of("b", 2);  // perhaps at the same place in memory
+  member = member_of("b", 2);  // may reuse the memory address of member a
   EXPECT_EQ(pool.share(member)->node.name, "b");
 }
 

@@ -10,7 +10,8 @@
 
 namespace muster::cluster {
 
-/// The node's side of tenant.hpp: renews the tenants' lease and sends their news. The node actor owns it. Internal to
+/// Manages a cluster node's *tenants*: system actors that run work which only one node may run at a time (tenant.hpp).
+/// It renews the lease that lets them run that work, and sends them `tenant_news`. The node actor owns it. Internal to
 /// this folder.
 class tenancy {
  public:
@@ -19,14 +20,14 @@ class tenancy {
   void add(actor_ref<tenant_news> tenant);
   [[nodiscard]] const std::vector<actor_ref<tenant_news>>& tenants() const noexcept { return tenants_; }
 
-  /// Call it after each membership input.
+  /// Call it after each input to the membership protocol.
   void renew_lease();
-  /// Call it before the effects are carried out: their frames may let other nodes take over.
+  /// Call it before the frames in `effects` are sent: they may let other nodes take over the tenants' work.
   void handle_effects(const ready& effects);
-  /// Returns true if the letter was from one tenant to another.
+  /// Handles a message that could not be delivered to another node. Returns true if it was from one tenant to another.
   [[nodiscard]] bool handle_lost(const lost_letter& letter) const;
 
-  /// True if the node must call `hand_over` before it drains.
+  /// True if a node that wants to leave the cluster must first call `hand_over`.
   [[nodiscard]] bool delays_leave() const noexcept { return !tenants_.empty() && !has_ended_; }
   /// Asks the tenants to hand over their work. Calls `then` on any thread when they are done. Repeated calls do
   /// nothing.
@@ -44,7 +45,9 @@ class tenancy {
   std::vector<actor_ref<tenant_news>> tenants_;
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_holder_;
-  instant quorum_until_{instant::min()};  // never decreases, so tenants can stop cleanly if a voter leaves
+  // The latest `node_core::has_quorum_until` so far. It never decreases, so if a member that voted for this node
+  // leaves, the lease does not end at once and the tenants can stop cleanly.
+  instant quorum_until_{instant::min()};
   std::weak_ptr<void> leave_guard_;
   bool is_handing_over_{false};
   bool has_ended_{false};

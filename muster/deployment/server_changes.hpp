@@ -17,9 +17,10 @@ struct server_change {
 [[nodiscard]] by_name<std::vector<server_change>> changes_between(const catalog::state& before,
                                                                   const catalog::state& after);
 
-/// Returns a removal for the server if `state` lacks it, or else for each of its services that `state` lacks. A server
-/// that has moved to another node does not count as removed. Nothing is removed from an application with problems,
-/// because its expansion may be incomplete.
+/// Compares `former`, a server from an earlier state of the catalog, with `state`. Returns a removal for the server if
+/// `state` lacks it, or else for each of its IceBox services that `state` lacks. A server that has moved to another
+/// node does not count as removed. The result is empty if expanding the application's templates and variables gave
+/// errors (`problems`), because `state` may then lack servers that the descriptor still has.
 [[nodiscard]] std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& former,
                                                               const catalog::state& state);
 

@@ -39,7 +39,8 @@ inline wire::server_status active(const std::string& id) {
   return status;
 }
 
-/// The tracker of a serving master, in virtual time. The test plays the nodes; the fixture answers their pings.
+/// The `node_tracker` of a master that serves clients, in virtual time. The test plays the nodes, except that the
+/// fixture answers the tracker's pings for them.
 class tracker_fixture : public ::testing::Test {
  public:
   tracker_fixture() { restart(); }

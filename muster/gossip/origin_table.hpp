@@ -18,11 +18,12 @@
 
 namespace muster::gossip {
 
-/// The local copy of one origin.
+/// This node's copy of the registrations of one *origin*: the incarnation of a node that made them.
 struct origin_record {
   origin_id id;
   place at_place;
-  /// The origin's own mark for this version. The stored registrations match it if `complete`.
+  /// The version of this copy, with the count and checksum of the registrations that the origin had at that version.
+  /// The stored registrations match them if `complete`.
   mark now;
   std::uint64_t checksum{0};  ///< of the stored registrations
   registration_table::chain held;
@@ -77,7 +78,7 @@ class origin_table {
 
   [[nodiscard]] std::uint64_t root_hash() const noexcept { return root_; }
   [[nodiscard]] const std::array<std::uint64_t, bucket_count>& bucket_hashes() const noexcept { return buckets_; }
-  /// The records whose place is in this range, sorted by place and then by name.
+  /// The records whose `place` (the hash of the node's name) is in this range, sorted by place and then by name.
   [[nodiscard]] std::vector<const origin_record*> between(place first, place last) const;
   [[nodiscard]] std::size_t origin_count() const noexcept { return by_place_.size(); }
 

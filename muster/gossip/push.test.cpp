@@ -47,7 +47,7 @@ TEST_F(push, a_change_goes_to_every_peer_as_one_message_and_needs_no_timer) {
   }
 }
 
-TEST_F(push, several_changes_of_one_turn_travel_together) {
+TEST_F(push, changes_made_between_two_polls_travel_in_one_message) {
   net_.start_all(2);
   for (const char* const key : {"a", "b", "c"}) {
     ASSERT_TRUE(net_.gossip("A").add(key, some_entry("/user/a")));
@@ -72,7 +72,7 @@ TEST_F(push, a_redundant_add_or_remove_changes_nothing) {
   EXPECT_EQ(net_.at("A").changes, 1U);
 }
 
-TEST_F(push, opposite_changes_in_one_turn_cancel_but_raise_the_version) {
+TEST_F(push, an_add_and_its_remove_between_two_polls_cancel_but_raise_the_version) {
   net_.start_all(2);
   ASSERT_TRUE(net_.gossip("A").add("api", some_entry("/user/a")));
   ASSERT_TRUE(net_.gossip("A").remove("api", some_entry("/user/a")));
@@ -83,7 +83,7 @@ TEST_F(push, opposite_changes_in_one_turn_cancel_but_raise_the_version) {
   EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->at, version{2});
 }
 
-TEST_F(push, a_large_turn_is_cut_into_messages_within_the_bound) {
+TEST_F(push, many_changes_at_once_are_split_into_messages_within_the_size_limit) {
   net_.settings.message_bytes_max = 8192;
   net_.start_all(2);
   for (int i = 0; i < 2000; ++i) {
@@ -106,7 +106,7 @@ TEST_F(push, a_registration_from_before_joining_reaches_the_peers) {
   EXPECT_TRUE(net_.shows("B", "early"));
 }
 
-TEST_F(push, a_registration_made_while_joining_arrives_in_either_order_of_introduction) {
+TEST_F(push, a_registration_made_while_joining_arrives_whichever_node_learns_of_the_other_first) {
   for (const bool newcomer_first : {true, false}) {
     network g;
     g.start("A");
@@ -210,6 +210,7 @@ TEST_F(push, an_unreachable_peer_gets_nothing_and_keeps_its_registrations) {
   EXPECT_TRUE(net_.shows("C", "new"));
 }
 
+/// With more peers than `push_peers_max`, a node sends a change to only a few of them, which pass it on.
 class infection : public ::testing::Test {
  protected:
   static constexpr std::size_t nodes = 120;
@@ -246,7 +247,7 @@ TEST_F(infection, reaches_nearly_all_nodes_without_a_timer_and_then_stops) {
   EXPECT_EQ(to_origin_, 0U) << "updates are not relayed to their origin";
 }
 
-TEST_F(infection, is_completed_by_comparisons_when_messages_are_lost) {
+TEST_F(infection, reaches_all_nodes_through_periodic_state_comparisons_when_messages_are_lost) {
   net_.link_faults.lost_percent = 30;
   net_.add("A", "news");
   EXPECT_TRUE(net_.run_until([&] { return nodes_with("news") == nodes; }, seconds{15}));

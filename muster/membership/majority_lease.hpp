@@ -16,12 +16,14 @@
 
 namespace muster::membership {
 
-/// With `options::keep_majority`: decides whether this participant may serve, and which members have certainly stopped
-/// serving. Internal to this folder. All times come from the driver's clock, so they include pauses of the process.
+/// With `options::keep_majority`: decides whether this participant (the local member) may *serve*, that is, do work
+/// that only one side of a network split may do. It also decides which members are *silenced*, that is, have certainly
+/// stopped serving. Internal to this folder. All times come from the clock of the driver (the code that runs the
+/// participant), so they include pauses of the process.
 ///
-/// A lease is half of `majority_delay`. A participant serves while a majority has answered pings that it sent within
-/// the last lease, and none of these answers called it unreachable. Time counts from the ping, not from the answer, so
-/// a paused process cannot use answers that were queued during the pause.
+/// A *lease* is a time span of half of `majority_delay`. A participant serves while a majority has answered pings that
+/// it sent within the last lease, and none of these answers called it unreachable. Time counts from the ping, not from
+/// the answer, so a paused process cannot use answers that were queued during the pause.
 ///
 /// This majority decides which side of a split continues. Two members with different tables can each find a majority,
 /// so serving and silencing also need the consent of the `vote_ledger`.
@@ -33,7 +35,8 @@ class majority_lease {
 
   void add(slot index, const member_ptr& member, instant now);
   void remove(slot index, bool has_left, instant now);
-  /// Also called when an unreachable member's counter rises, which means that it was reachable elsewhere meanwhile.
+  /// Call it again when an unreachable member's `claim::counter` rises, which means that another member has reached it
+  /// meanwhile.
   void set_unreachable(slot index, instant now);
   void set_reachable(slot index, instant now);
   /// The member's host refuses connections. This is ignored for a new member, because the connection attempt may have
@@ -42,16 +45,16 @@ class majority_lease {
   [[nodiscard]] bool is_stopped(slot index) const { return voters_.at(index).is_stopped; }
 
   [[nodiscard]] vote_ledger& votes() noexcept { return votes_; }
-  /// Whether this participant's answer to `asker` may count as support.
+  /// Whether this participant, when it answers `asker`, may support it: vote that `asker` may serve.
   [[nodiscard]] bool may_support(const member& asker, instant now) const;
-  /// `options::former_size` for the next incarnation.
+  /// The number of members to pass as `options::former_size` when this process rejoins as a new incarnation.
   [[nodiscard]] std::size_t size_to_remember() const;
 
   struct question {
     std::uint64_t sequence{0};
     instant at;
-    bool is_ping{false};     ///< otherwise it is a `hello`, which carries no statements
-    bool is_partial{false};  ///< some statements did not fit
+    bool is_ping{false};     ///< otherwise it is a `hello`, which carries no `vote_ledger::statement`
+    bool is_partial{false};  ///< some statements did not fit into the ping
     std::vector<vote_ledger::statement> stated{};
   };
   /// The members to ask for their vote now. Call `note_asked` for each.
@@ -104,7 +107,7 @@ class majority_lease {
   /// Whether this participant knows the members from before the latest changes.
   [[nodiscard]] bool knows_established() const;
   [[nodiscard]] bool has_majority(instant from) const;
-  /// A newcomer's table may be incomplete, so a newcomer loses every tie.
+  /// While this participant is new (not `is_settled_`), its member table may be incomplete, so it loses a tied vote.
   [[nodiscard]] tie own_tie() const noexcept { return is_settled_ ? tie::lowest_address_wins : tie::loses; }
   [[nodiscard]] duration retry_interval() const noexcept { return lease_ / 20; }
   void settle(instant now);
@@ -118,8 +121,8 @@ class majority_lease {
   duration lease_;
   std::string own_address_;
   incarnation own_incarnation_;
-  duration newcomer_time_;        // a member that started this much earlier counts as established
-  bool may_serve_alone_;          // false after a removal, until this participant meets a member
+  duration newcomer_time_;        // a member that started this long before us counts as established
+  bool may_serve_alone_;          // false after this process has rejoined, until it meets a member
   std::map<slot, voter> voters_;  // all but this participant
   std::vector<absent> absent_;
   bool is_settled_{false};  // all members were reachable for a while, so all count as established

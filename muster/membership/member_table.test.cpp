@@ -58,7 +58,7 @@ RC_GTEST_PROP(member_table, finds_what_a_plain_map_finds_after_any_changes, ()) 
   std::size_t unreachable = 0;
   for (auto at = model.rbegin(); at != model.rend(); ++at) {
     const auto& entry = table.at(at->second);
-    // A suspected member counts as alive.
+    // In the digest, a suspected member counts as alive.
     const auto state = entry.standing == standing::suspect ? standing::alive : entry.standing;
     unreachable += state == standing::unreachable ? 1U : 0U;
     other.add(some_member(at->first), state, entry.counter, random);
@@ -168,7 +168,7 @@ TEST(incarnation, made_later_is_higher_and_never_below_the_given_minimum) {
 
 // --- departed members ---
 
-TEST(departed, are_remembered_until_the_horizon) {
+TEST(departed, are_remembered_until_their_records_expire) {
   departed gone{10};
   const instant now{};
   gone.add(some_member(1, 7), standing::removed, now + seconds{10});
@@ -309,7 +309,7 @@ TEST(suspicion, without_confirmation_waits_longest) {
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{1000}});
 }
 
-TEST(suspicion, confirmed_by_k_peers_waits_shortest_and_shrinks_with_each) {
+TEST(suspicion, timeout_shrinks_with_each_confirmation_down_to_the_minimum) {
   suspicion suspicion{with_times(), 10, incarnation{1}, instant{}};
   instant before = suspicion.deadline();
   for (std::uint64_t accuser = 2; accuser <= 4; ++accuser) {
@@ -328,7 +328,7 @@ TEST(suspicion, by_the_same_accuser_again_is_no_confirmation) {
   EXPECT_FALSE(suspicion.confirm(incarnation{2}));
 }
 
-TEST(suspicion, grows_with_the_logarithm_of_the_cluster) {
+TEST(suspicion, timeout_grows_with_the_logarithm_of_the_cluster_size) {
   suspicion suspicion{with_times(), 1000, incarnation{1}, instant{}};
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{3000}});
 }

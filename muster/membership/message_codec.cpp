@@ -25,7 +25,8 @@ enum class kind : std::uint8_t {
   removed_notice = 10,
 };
 
-// A claim's first byte: its standing, and whether address and meta follow.
+// A claim's first byte: the member's `standing` (alive, suspect and so on), and whether the member's address and
+// metadata follow.
 constexpr std::uint8_t standing_bits = 0x07;
 constexpr std::uint8_t has_details = 0x08;
 constexpr std::size_t claim_bytes_min = 1 + 2 + 8 + 1;

@@ -13,8 +13,8 @@ namespace muster::membership {
 /// The versions of the members' messages that this build speaks.
 inline constexpr version_range supported_versions{.min = 1, .max = 1};
 
-/// The first byte of `hello`, `refused` and `removed_notice`. Their layout is unversioned and only grows at the end, so
-/// any two builds can at least refuse each other.
+/// The version byte of `hello`, `refused` and `removed_notice`. It is the same in every build, and new fields are only
+/// added at the end of these messages. So even two builds without a common version can tell each other that.
 inline constexpr std::uint8_t handshake_version = 0;
 
 /// Writes version, kind, header, fields and news. The caller must keep the fields within their bounds, and uses

@@ -28,17 +28,19 @@ struct options {
   /// From `rejoin::invited_by`; may be empty. The first join attempt goes only to this address. After a split the seeds
   /// may be on the other side, and joining both sides at once would carry news of removals from one side to the other.
   std::string invited_by;
-  /// True if this process has never been a member. It then replaces a member with the same name, even if its clock
-  /// is behind. False after `ready::rejoin`, so that two processes do not keep replacing each other.
+  /// True if this process has never been a member. It then replaces a member with the same name, even if that member
+  /// has a higher incarnation, as happens when the clock was set back. False after `ready::rejoin`, so that two
+  /// processes do not keep replacing each other.
   bool has_just_started{true};
-  /// With keep_majority, after `ready::must_leave` or `ready::rejoin`: the last `status::size_to_remember`. The process
-  /// serves only after a member of the majority supports it, or after more than half of this number of members have
-  /// met.
+  /// With keep_majority, after `ready::must_leave` or `ready::rejoin`: the last `status::size_to_remember`. That is how
+  /// many members the cluster had. The process serves only after a member of the majority has voted for it, or after it
+  /// reaches more than half of that many members, itself included.
   std::size_t former_size{0};
-  /// If true, the side of a split without a majority of the previous members gets `ready::must_leave`. It stops serving
-  /// (`ready::serves`) before the other side may take over (`ready::silenced`). Every member pings every other one six
-  /// times per majority_delay, which suits tens of members, not thousands. Steady clocks must keep running while a
-  /// process is paused or its machine is suspended. docs/protocols/membership.md states the guarantee and its limits.
+  /// If true, the side of a split without a majority of the previous members gets `ready::must_leave`. That side stops
+  /// *serving*, that is, doing work that only one side may do (`ready::serves`), before the other side may take the
+  /// work over (`ready::silenced`). Every member pings every other one six times per majority_delay, which suits tens
+  /// of members, not thousands. Steady clocks must keep running while a process is paused or its machine is suspended.
+  /// docs/protocols/membership.md states the guarantee and its limits.
   bool keep_majority{false};
 
   // Failure detection.
@@ -55,7 +57,8 @@ struct options {
   std::size_t suspicion_confirmations{3};  ///< confirmations needed for the shortest timeout
   std::size_t awareness_max{8};            ///< a slow process multiplies its probe timeout by up to 1 + this
   duration removal_timeout{std::chrono::seconds{60}};  ///< an unreachable member is removed after this time
-  /// A process that misses a deadline by this much assumes that it was paused, and suspects no member for it.
+  /// A process that misses a deadline by this much assumes that it was paused, and suspects no member because of
+  /// answers that it missed meanwhile.
   duration pause_threshold{std::chrono::seconds{1}};
 
   // Dissemination.
@@ -65,7 +68,8 @@ struct options {
   duration sync_interval{std::chrono::seconds{10}};  ///< the time between table comparisons with a random member
   /// The time between attempts to contact unreachable members, removed members and seeds that are not members.
   duration heal_interval{std::chrono::seconds{5}};
-  /// How long a removed incarnation is remembered. Stale news must not circulate for longer.
+  /// How long a removed incarnation is remembered. Older gossip that calls it alive could add it again, so this must be
+  /// longer than gossip circulates.
   duration removed_horizon{std::chrono::hours{1}};
 
   // Joining, leaving, splits.

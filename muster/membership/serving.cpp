@@ -36,7 +36,8 @@ void participant::protocol::ask_for_vote(slot index) {
                    traffic::probe);
     return lease_->note_asked(index, std::move(asked));
   }
-  // The current counter shows the voter which accusations this participant has refuted.
+  // A member raises its counter to refute a claim that it is suspect or unreachable. Sending our current counter shows
+  // the voter which of these claims are out of date.
   const claim own{.standing = standing::alive,
                   .name = self_->name,
                   .incarnation = self_->incarnation,
@@ -84,7 +85,8 @@ std::optional<claim> participant::protocol::refusal_of_support(const member& ask
   if (phase_ != phase::leaving && table_.find(asker) != none && lease_->may_support(asker, driver_now_)) {
     return std::nullopt;
   }
-  // The claim has the lowest counter, so that the asker has to refute it at most once.
+  // Refuse the vote by calling the asker unreachable. The asker refutes such a claim by raising its own counter above
+  // the claim's. With counter 0, it has to do that at most once, however often it is refused.
   return claim{.standing = standing::unreachable, .name = asker.name, .incarnation = asker.incarnation, .counter = 0};
 }
 

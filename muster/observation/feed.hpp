@@ -28,12 +28,13 @@ struct ready {
 };
 
 /// Turns the successive states of one replica into a queue of notifications for each observer: first the whole state
-/// (`first_picture`), then each change once and in order. Sans-IO; owned by the strand.
+/// (`first_picture`), then each change once and in order. It does no I/O, and only the replica's strand may call it.
 ///
 /// An observer has at most one delivery in progress. Changes that happen meanwhile wait, and form its next delivery.
 class feed {
  public:
-  /// A change of an application keeps two descriptors alive, so it takes this many places in a queue.
+  /// A queued change of an application keeps the old and the new descriptor in memory. So it takes this many places in
+  /// an observer's queue, whereas any other change takes one.
   static constexpr std::size_t application_weight = 100;
 
   /// A subscription ends if a change arrives while a delivery is in progress and `queue_max` places of its queue are
@@ -45,8 +46,8 @@ class feed {
   void unsubscribe(subscription_id id);
   void handle_delivered(subscription_id id);
 
-  // Each call is one step for observers. A topic without observers is not compared, except for applications, whose
-  // serial must advance.
+  // Each of these compares the new state with the previous one, and queues the differences for the observers. It skips
+  // a topic without observers, except for applications, because `application_serial` must count every change.
   void handle_catalog(const catalog::state& contents);
   void handle_nodes(const deployment::picture& nodes);
   void handle_replicas(replica_hosts replicas, const locator::well_known& own);

@@ -19,17 +19,19 @@ struct actor_ended {
   actor_incarnation incarnation;
 };
 
-/// The parts of hosting that depend on the actor's class.
+/// The functions that a `region`, which runs singletons or entities on this node, needs for one actor class.
 struct actor_factory {
-  /// Creates the cell for a key, without running user code. The cell will send `actor_ended` to `region`.
+  /// Creates the cell (the kernel's object for one actor) for a key, without running user code. The cell will send
+  /// `actor_ended` to `region`.
   std::function<boost::intrusive_ptr<actor_kernel::cell>(actor_kernel::cell::init_args args, std::string_view key,
                                                          const actor_ref<actor_ended>& region)>
       make_cell;
   letter::opener open{nullptr};
 };
 
-/// Creates the instances for one key. The cell destroys this object after the last instance, so the destructor can
-/// report that the actor has ended. Using a watch for that would increase the memory of an entity by a third.
+/// Creates the instances of the actor class for one key: one at the start, and one at each restart. The cell destroys
+/// this object after the last instance, so the destructor can report that the actor has ended. Watching the actor
+/// instead would increase the memory for each actor by a third.
 template <typename M, typename Make>
 class keyed_source final : public actor_kernel::instance_source<M> {
  public:

@@ -132,7 +132,7 @@ TEST_F(published_rosters, may_be_read_by_any_thread_while_they_change) {
         const auto which = static_cast<std::size_t>(random.below(keys));
         const auto rows = all.find(names[which]);
         if (!rows) continue;
-        // Each roster has two rows of one generation.
+        // The writer gives both rows of a roster the same `incarnation / 2`, so a difference means a torn read.
         const std::uint64_t generation = rows->front().incarnation;
         rows->for_each([&](const row& one) { torn += one.incarnation / 2 != generation / 2 ? 1U : 0U; });
         older += generation < newest[which] ? 1U : 0U;

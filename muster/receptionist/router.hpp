@@ -17,8 +17,8 @@
 
 namespace muster {
 
-/// A token from `router::pick_least_in_flight`. The message counts as in flight until the last copy of the token
-/// is destroyed. Keep it until the answer arrives, for example in the callback of an `ask`.
+/// A token from `router::pick_least_in_flight`. One message to the chosen actor counts as in flight until the last copy
+/// of the token is destroyed. Keep it until the answer arrives, for example in the callback of an `ask`.
 using in_flight = std::shared_ptr<const void>;
 
 /// The base of `group_router` and `path_router`. It chooses among the routees (the possible recipients) and sends to
@@ -44,8 +44,9 @@ class router {
       return static_cast<std::size_t>(draw.below(refs.size()));
     };
   }
-  /// Sends messages with equal keys to the same actor, from every node. When an actor joins or leaves, only its keys
-  /// move (rendezvous hashing: Thaler and Ravishankar, 1998). `key_of(message)` returns a string.
+  /// Sends messages with equal keys to the same actor, from every node. When an actor is added or removed, only the
+  /// keys that it gains or loses change their actor (rendezvous hashing: Thaler and Ravishankar, 1998).
+  /// `key_of(message)` returns a string.
   template <std::invocable<const T&> KeyOf>
   [[nodiscard]] static choice by_hash(KeyOf key_of) {
     return [key_of = std::move(key_of)](auto refs, const T& message) {

@@ -60,7 +60,7 @@ TEST_F(subscribing, to_an_unused_key_brings_an_empty_listing) {
   EXPECT_EQ(heard(), std::vector<paths>(1));
 }
 
-TEST_F(subscribing, makes_one_listing_of_the_changes_of_a_turn) {
+TEST_F(subscribing, brings_one_listing_for_all_changes_that_the_receptionist_handles_in_one_turn) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   t_.run();
   (void)heard();
@@ -82,7 +82,7 @@ TEST_F(subscribing, sends_no_listing_when_a_registration_is_added_and_removed_in
   EXPECT_TRUE(heard().empty());
 }
 
-TEST_F(subscribing, and_registering_at_the_same_instant_notifies) {
+TEST_F(subscribing, just_before_or_after_a_registration_brings_a_listing_with_that_actor) {
   for (const bool subscribes_first : {true, false}) {
     const service_key<api_message> key{subscribes_first ? "first" : "second"};
     if (subscribes_first) receptionist_.tell(subscribe{key, subscriber_.ref()});
@@ -135,7 +135,7 @@ TEST_F(subscribing, over_the_bound_per_key_brings_one_rejection_and_nothing_afte
   EXPECT_EQ(others[0]->messages().size(), 2U);
 }
 
-TEST_F(subscribing, over_the_total_bound_says_so_unless_the_bound_per_key_is_exceeded_too) {
+TEST_F(subscribing, over_the_total_bound_names_that_bound_unless_the_bound_per_key_is_exceeded_too) {
   const auto some = fill(api_key, 3);
   const auto more = fill(service_key<api_message>{"other"}, 2);
   receptionist_.tell(subscribe{service_key<api_message>{"third"}, subscriber_.ref()});
@@ -273,7 +273,7 @@ TEST_F(subscribing, replaces_a_listing_that_still_waits_in_the_mailbox) {
   EXPECT_EQ(sizes.back(), 20U);
 }
 
-TEST_F(subscribing, delays_no_other_subscriber_when_it_is_slow) {
+TEST_F(subscribing, by_a_slow_actor_delays_no_other_subscriber) {
   probe<listing<api_message>> quick{t_.system};
   std::vector<std::size_t> heard_meanwhile;
   const auto slow = t_.system.spawn<std::variant<int, listing<api_message>>>(

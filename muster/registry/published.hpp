@@ -24,8 +24,8 @@ struct replica_list {
   }
 };
 
-/// Everything that a reader may see, at one instant. It is immutable: each commit and each change of the role or of the
-/// replicas makes a new one. A reader holds its pointer for as long as it reads.
+/// The state of this replica at one instant, for the threads that read it. It is immutable: each commit and each change
+/// of the role or of the replicas makes a new one. A reader holds its pointer for as long as it reads.
 struct published {
   locator::view view;
   deployment::picture nodes;

@@ -12,7 +12,8 @@
 namespace muster::replication {
 
 /// An in-memory copy of the recent changes in the store. They are numbered without gaps up to the last change of the
-/// database. A slave that missed a few changes catches up from the log, and a diverged tail is saved from it.
+/// database. A slave that missed a few changes catches up from the master's log. A replica that must discard its last
+/// changes, because the master does not have them, reads them from its own log to save them.
 class change_log {
  public:
   /// An empty log after change `last`.
@@ -43,10 +44,10 @@ class change_log {
     std::size_t entries_max{0};
     std::size_t bytes_max{0};
     std::size_t bytes_hard_max{0};
-    serial keep_after;    ///< changes after this one are still needed, and kept up to `bytes_hard_max`
+    serial keep_after;    ///< changes after this one are kept unless the log exceeds `bytes_hard_max`
     serial never_beyond;  ///< changes after this one are always kept
-    /// The most changes to remove at once, beyond the number of added ones. A long log that is no longer needed shrinks
-    /// step by step, so that no single commit has to erase all of it.
+    /// One trim removes at most this many changes more than were added, unless the log exceeds `bytes_hard_max`. A long
+    /// log that is no longer needed shrinks step by step, so that no single commit has to erase all of it.
     std::size_t trimmed_max{1000};
   };
   /// The serial below which to trim the log after appending `added`, so that it stays within `limits`.

@@ -14,15 +14,17 @@
 
 namespace muster::replication {
 
-/// A master's unanswered proposals. Each one first waits for a batch, is then part of the batch that is being
-/// committed, and finally waits for the slaves. It ends with exactly one completion.
+/// A master's unanswered proposals: the changes that callers have asked it to make. Each one first waits for a batch,
+/// is then part of the batch that is being committed, and finally waits for the slaves. Each is completed exactly once,
+/// which answers its caller.
 class proposals {
  public:
   explicit proposals(shared_state& shared) noexcept : shared_{shared} {}
 
   /// Queues a proposal, or completes it with `limit_exceeded`.
   void add(ticket id, bytes change);
-  /// Queues a barrier. It completes with the last change that was proposed before it.
+  /// Queues a barrier: a call that changes nothing. It completes once all earlier changes are acknowledged, and its
+  /// result is the serial of the last of them.
   void add_barrier(ticket id) { proposed_.push_back({.id = id, .change = {}, .is_barrier = true}); }
   /// Completes call `id` with `outcome` once all changes up to `after` are acknowledged.
   void answer_after(ticket id, serial after, result<serial> outcome);
@@ -38,8 +40,9 @@ class proposals {
     std::vector<row_write> rows;
   };
   /// Stages queued proposals on the state machine, in order: at most `changes_max` changes and about `bytes_max` bytes.
-  /// A refusal may depend on changes staged before it, so it is answered only once those are acknowledged. If the
-  /// commit fails, the caller gets the commit's error instead. If `entries` is empty, there is nothing to commit.
+  /// The state machine may refuse a proposal because of changes staged before it, so the caller gets the refusal only
+  /// once those are acknowledged. If the commit fails, the caller gets the commit's error instead. If `entries` is
+  /// empty, there is nothing to commit.
   [[nodiscard]] batch stage_batch(std::size_t changes_max, std::size_t bytes_max);
   void batch_succeeded();
   void batch_failed(const error& cause);
@@ -48,7 +51,8 @@ class proposals {
   std::size_t release(serial upto);
   /// Like `release`, but reports `cause` instead of each success.
   void release_failed(serial upto, const error& cause);
-  /// Answers all calls: those of uncommitted changes with `uncommitted`, the others with `committed`.
+  /// Fails all calls: those that wait for a batch with the error `uncommitted`, the others with `committed`. A refused
+  /// proposal that waits only for the slaves keeps its refusal.
   void fail_all(const error& uncommitted, const error& committed);
 
   [[nodiscard]] std::size_t size() const noexcept { return proposed_.size() + staged_.size() + waiting_.size(); }

@@ -98,7 +98,7 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
   from.time("majority-delay", membership.majority_delay);
   from.bytes("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
              fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
-  // These limits have no property, so raise them to fit one frame.
+  // The user cannot set these limits by a property, so raise them here until the largest frame fits.
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, node.frame_bytes_max);
   // The transport must accept the largest frame that the node sends.

@@ -115,7 +115,7 @@ void named_seeds::handle_found(const std::string& address, const result<std::vec
     log_->write(event{severity::warning, "seed_not_found"}.with("seed", address).with("why", hosts.error().message));
   }
   for (const auto& target : to) {
-    // A refused frame may be dropped, because the node retries its join.
+    // If the transport refuses a frame, dropping it is safe, because the node retries its join.
     for (const auto& [on, frame] : frames) (void)over_->send(target, on, frame);
   }
 }

@@ -43,7 +43,7 @@ class node {
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] node_index index() const noexcept { return index_; }
-  /// The machine's position on the network. It changes only while no process runs.
+  /// The index of the machine's network address. It changes only while no process runs.
   [[nodiscard]] node_index host() const noexcept { return host_; }
   void set_host(node_index to) noexcept { host_ = to; }
   [[nodiscard]] bool runs() const noexcept { return process_ != nullptr; }
@@ -68,9 +68,10 @@ class node {
   void connection_lost(node_index to_host);
   void connection_refused(node_index to_host);
 
-  /// Runs a function on the receptionist's turn. Does nothing if no process runs.
+  /// Runs a function on the receptionist's strand, as if the receptionist handled a message. Does nothing if no process
+  /// runs.
   void call(std::function<void(receptionist_driver&)> callback);
-  /// Sends a message to an actor on this incarnation of a node.
+  /// Sends a message to an actor on the node that `node` identifies by name and incarnation.
   void tell(const actor_node& node);
   /// Sends a message to a reachable actor listed under the key, if there is one. A non-empty `name` restricts the
   /// choice to the node of that name.
@@ -89,8 +90,8 @@ class node {
   [[nodiscard]] instant local_now() const;
   [[nodiscard]] std::uint64_t wall_clock_ms() const;
   void run_node(std::function<void(process&)> callback);
-  /// Runs a function on one of the process's two strands after a short delay, in call order. A pause delays it, and the
-  /// end of the process cancels it.
+  /// These run a function on the receptionist's strand or on the cluster node's strand, after a short delay and in call
+  /// order. The function waits while the process is paused, and is dropped if the process ends.
   void post_to_receptionist(std::function<void(process&)> callback);
   void post_to_node(std::function<void(process&)> callback);
   void post(instant& last, std::function<void(process&)> callback);
@@ -106,7 +107,7 @@ class node {
   /// Whether this is an actor message from a sender that has just become a member, or is not one yet.
   [[nodiscard]] bool is_of_newcomer(const bytes& frame) const;
   void end_receptionist_turn();
-  /// Sends a message like a caller that has just seen the listing.
+  /// Sends a message to `target`, as a caller does that has just found it in a listing of the receptionist.
   void tell_listed(const actor_address& target);
   static void tell(process& by, const actor_address& target, std::uint64_t number);
   void withdraw_all(process& p);

@@ -5,7 +5,8 @@
 namespace muster::sim::peers {
 
 namespace {
-/// Clocks drift by at most 5% in either direction.
+/// Simulated clocks drift by at most 5% in either direction, so a timeout may end after only this percentage of its
+/// length.
 constexpr int timeout_percent_min = 90;
 }  // namespace
 
@@ -48,7 +49,7 @@ void watch_checker::on_unwatch(node_index at, watch_number number) {
   const auto known = processes_[at].watches.find(number);
   if (known == processes_[at].watches.end() || !known->second.is_open) return;
   known->second.is_open = false;
-  // If the actor ended in the same turn, `terminated` may still come.
+  // If the watched actor has just ended, `terminated` may still come until the next `on_turn`.
   processes_[at].just_ended.insert(number);
 }
 

@@ -39,7 +39,7 @@ class HttpTest(unittest.TestCase):
             self.assertEqual(status, 200)
             self.assertEqual(replica.health()["master"], "Master")
         self.assertEqual((self.master.health()["role"], slave.health()["role"]), ("master", "slave"))
-        # A slave serves its copy without its master.
+        # A slave that has lost its master keeps answering clients from its copy of the database.
         self.master.kill()
         wait_until(lambda: slave.health()["master"] is None, "the slave has lost its master")
         self.assertEqual(ask(slave, "/health")[0], 200)

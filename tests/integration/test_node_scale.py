@@ -24,12 +24,12 @@ def memory_kib(process: Member) -> int:
 
 def children(process: Member) -> str:
     threads = Path(f"/proc/{process.process.pid}/task")
-    # A read fails if an idle thread ends meanwhile.
+    # Retry, because reading a thread's file fails if that thread has just ended.
     return "".join(wait_until(lambda: [file.read_text() for file in threads.glob("*/children")], "all files are read"))
 
 
 class ScaleTest(NodeTest):
-    def test_a_group_follows_ten_nodes_through_the_loss_of_five_and_of_the_master(self) -> None:
+    def test_a_slave_without_master_updates_a_replica_group_when_five_of_ten_nodes_die_and_return(self) -> None:
         master, slave = self.grid.add("Master").start(), self.grid.add("slave1").start()
         nodes = [self.grid.add_node(f"node{number}").start(wait=False) for number in range(10)]
         self.admin.addApplication(application(groups=[group()], **{node.name: [member(node.name)] for node in nodes}))

@@ -17,8 +17,8 @@ struct events_command_line {
   std::string database{};  ///< if empty, IceGrid.Registry.LMDB.Path is used
   bool follows{};
   bool writes_json{};
-  /// `--since` as a time, in the form `2026-01-31T14:30:00.000` or a prefix of it. A string comparison with an event's
-  /// time therefore gives the right order.
+  /// `--since` as a time, in the form `2026-01-31T14:30:00.000` or a prefix of it. The times of events have the same
+  /// form, so they can be compared with it as strings.
   std::string since_time{};
   std::optional<duration> since_age{};  ///< `--since` as a duration
   std::vector<std::pair<std::string, std::string>> properties{};

@@ -11,7 +11,8 @@
 namespace muster::descriptor::xml {
 namespace {
 
-/// Whether `qualifier` is the beginning of `application.node.server.service.` for this scope.
+/// A selected target may have a qualifier, as in `Shop.node1.debug`. Returns whether `qualifier` is a prefix of
+/// `application.node.server.service.`, written with the names of the elements that enclose `inside`.
 bool qualifies(std::string_view qualifier, const scope& inside) {
   constexpr std::string_view none;
   for (const std::string_view name :

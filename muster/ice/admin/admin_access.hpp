@@ -24,7 +24,8 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
 
   /// The proxy of a process's `Ice.Admin` object, for this session's owner.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> admin_of(const registry::process_name& process) const;
-  /// Null for a session through Glacier2, which routes callbacks itself.
+  /// The proxy for `AdminSession::getAdminCallbackTemplate`: servers reach the administrator's own objects through it.
+  /// Null for a session through Glacier2, because Glacier2 routes such callbacks.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> callback_template();
   void open_file(const registry::process_name& process, const node_protocol::file_read& wanted, file_reply response,
                  session_host::failed exception);
@@ -46,7 +47,7 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
   std::mutex mutex_;
   bool is_closed_{false};
   std::string callback_category_;
-  std::shared_ptr<callback_router> callbacks_;  ///< null until the template is asked for
+  std::shared_ptr<callback_router> callbacks_;  ///< null until `callback_template` is called
   std::set<Ice::Identity> iterators_;
 };
 

@@ -56,7 +56,8 @@ void answer_failure(const std::exception_ptr& thrown, const verdict_done& done) 
   }
 }
 
-// Sends the request. If even that fails, `done` gets the failure, so it is called exactly once.
+// Calls `start`, which sends the request to the verifier. `done` is called exactly once, even if `start` throws an Ice
+// exception.
 template <typename Start>
 void ask(const Start& start, verdict_done done) {
   const auto shared = std::make_shared<const verdict_done>(std::move(done));

@@ -15,8 +15,8 @@ inline constexpr std::string_view cluster_adapter = "MusterCluster";
 /// that the transport needs: no retries (they would reorder frames), no closing of idle connections, size and time
 /// limits, and one client thread per channel.
 ///
-/// With ssl, IceSSL.VerifyPeer is 2, so every peer needs a certificate from the cluster's authority. Fails with
-/// `invalid_argument` and a message that names the property, its value and the allowed values.
+/// With ssl, IceSSL.VerifyPeer is 2, so every peer needs a certificate from the cluster's authority. If a property is
+/// invalid, this fails with `invalid_argument` and a message that names the property, its value and the allowed values.
 [[nodiscard]] result<config::property_map> cluster_properties(const cluster_transport_options& options);
 
 }  // namespace muster::ice

@@ -24,8 +24,8 @@ class link_table {
   struct handlers {
     std::function<void(link_id, const Ice::ConnectionPtr&, byte_view message)> received{};
     std::function<void(link_id, std::string reason)> closed{};
-    /// Returns the id for a connection that a peer has opened. If this function is empty, messages are accepted only on
-    /// connections that were passed to `add`.
+    /// Returns a new link id for a connection that a peer has opened. If this function is empty, messages are accepted
+    /// only on connections that were passed to `add`.
     std::function<link_id()> accept{};
   };
 

@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::size_t threads_most = 1024;
 
-/// A thread that sends more often than this leaves the work to the pool, which then handles many messages in one turn.
+/// If a thread sends again within this time, `execute_here` does not run the receiver on that thread. It leaves the
+/// message to the pool, which then handles many messages in one turn.
 constexpr duration teller_pause{std::chrono::microseconds{15}};
 /// When this thread last entered or left `execute_here`.
 thread_local instant last_send_time{};
@@ -65,7 +66,8 @@ actor_pool::actor_pool(const options& settings, std::size_t threads)
 }
 
 actor_pool::~actor_pool() {
-  // Stop the keeper last: running turns may need another thread or a timeout in order to finish.
+  // Stop the keeper thread last. It fires the alarms and adds threads to the pool, and running turns may need either in
+  // order to finish.
   own_threads_->join();
   threads_->drain();
   {

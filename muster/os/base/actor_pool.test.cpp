@@ -41,7 +41,7 @@ TEST(actor_pool, answers_an_ask_from_outside) {
   EXPECT_EQ(answer.get().value(), 42);
 }
 
-TEST(actor_pool, runs_the_first_turn_that_a_brief_turn_schedules_on_the_same_thread) {
+TEST(actor_pool, reuses_the_thread_of_a_brief_turn_for_the_first_turn_that_it_schedules) {
   const auto pool = pool_of(4);
   std::thread::id brief_on;
   std::promise<std::thread::id> first_on;
@@ -59,7 +59,7 @@ TEST(actor_pool, runs_the_first_turn_that_a_brief_turn_schedules_on_the_same_thr
   EXPECT_EQ(first_on.get_future().get(), brief_on);
 }
 
-TEST(actor_pool, does_not_delay_the_successor_of_a_brief_turn_that_continues) {
+TEST(actor_pool, runs_a_scheduled_turn_on_another_thread_when_the_brief_turn_calls_hand_over) {
   const auto pool = pool_of(2);
   std::promise<void> told_done;
   some_turn told{false, [&] { told_done.set_value(); }};
@@ -158,7 +158,7 @@ TEST(actor_pool, lets_a_brief_system_actor_handle_a_message_inside_tell) {
   EXPECT_TRUE(system.shutdown(generous));
 }
 
-TEST(actor_pool, handles_only_marked_messages_on_the_senders_thread) {
+TEST(actor_pool, uses_the_senders_thread_only_if_message_type_actor_and_pool_all_allow_it) {
   constexpr int attempts = 200;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   actor_system other{"other", {.runs_on = actor_pool::make({.threads = 2, .tellers_help = false}).value()}};
@@ -183,7 +183,7 @@ TEST(actor_pool, runs_no_user_actor_on_the_senders_thread) {
   for (int i = 0; i < attempts; ++i) EXPECT_FALSE(is_handled_by_sender(passes_on));
 }
 
-TEST(actor_pool, continues_a_turn_on_a_pool_thread_in_message_order) {
+TEST(actor_pool, keeps_message_order_when_an_actor_moves_from_the_senders_thread_to_the_pool) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   std::array<std::promise<std::thread::id>, 3> handled_on;
   std::vector<int> order;
@@ -216,7 +216,7 @@ TEST(actor_pool, continues_a_turn_on_a_pool_thread_in_message_order) {
   EXPECT_NE(seen[2], told_on);
 }
 
-TEST(actor_pool, keeps_order_and_one_turn_at_a_time_when_tellers_help) {
+TEST(actor_pool, keeps_order_and_one_turn_at_a_time_when_turns_run_on_senders_threads) {
   constexpr int senders = 4;
   constexpr int each = 20'000;
   actor_system system{"pool", {.runs_on = pool_of(2)}};

@@ -7,7 +7,7 @@
 
 namespace muster::os {
 
-/// Reads the steady clock as an `instant`, the time type that the cores use. Thread-safe.
+/// Reads the steady clock as an `instant`, the time type of the code that does no I/O and reads no clock. Thread-safe.
 [[nodiscard]] inline instant now() noexcept {
   return instant{std::chrono::duration_cast<duration>(std::chrono::steady_clock::now().time_since_epoch())};
 }

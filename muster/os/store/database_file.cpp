@@ -115,7 +115,8 @@ result<void> for_each_record(MDB_txn* txn, const std::string& name, Take take) {
                                 : lmdb::failure(status, fmt::format("cannot read the database's table '{}'", name));
 }
 
-/// The names of the current generation's tables, by number.
+/// The names of the tables that hold the rows of `generation`, by table number. database_format.hpp explains
+/// generations.
 result<std::map<std::uint8_t, std::string>> present_tables(MDB_txn* txn, std::uint64_t generation) {
   std::vector<std::string> names;
   if (const int status = lmdb::environment::list_tables(txn, names); status != 0) {

@@ -23,7 +23,8 @@ namespace {
 
 /// LMDB's two meta pages at the start of the file. One of them points to the current commit.
 constexpr std::uint64_t meta_pages = 2;
-/// How many times a copy is attempted. An attempt fails if the database has outgrown this process's map.
+/// How many times a copy is attempted. An attempt fails if a running replica has grown the database beyond this
+/// process's memory map.
 constexpr int copy_attempts = 10;
 
 /// Opens a database, after a check that it is Muster's and not truncated.
@@ -108,7 +109,8 @@ int count_pages(MDB_txn* txn, database_report& out) {
   return lmdb::environment::count_free_pages(txn, out.pages_free);
 }
 
-/// Whether this is a lock file, which a former owner may have left. A directory with only such files counts as empty.
+/// Whether this is a lock file, which a registry that once used the directory may have left. A directory with only such
+/// files counts as empty.
 bool is_lock_file(const std::filesystem::path& name) {
   return name == "muster.lock" || name == "icedb.lock" || name == "lock.mdb";
 }
@@ -156,7 +158,7 @@ result<std::uint64_t> copy_database(lmdb::environment& env, const std::filesyste
   if (!out) return storage_failure(errno, describe());
   int status = copy_to(env, out.get(), MDB_CP_COMPACT);
   if (status == MDB_INCOMPATIBLE) {
-    // LMDB cannot compact a database with lost pages, so this copies page by page.
+    // LMDB cannot compact a database with lost pages (neither in use nor listed as free), so this copies page by page.
     status = copy_to(env, out.get(), 0);
   }
   struct stat found {};

@@ -116,7 +116,7 @@ class Node(Member):
         return self.data / "servers" / server
 
     def server_properties(self, server: str, file: str = "config") -> dict[str, str]:
-        """A configuration file of a server, as Ice reads it."""
+        """The properties in a server's configuration file, as Ice parses them."""
         properties = Ice.createProperties()
         properties.load(str(self.server_directory(server) / "config" / file))
         return properties.getPropertiesForPrefix("")
