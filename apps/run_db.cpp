@@ -21,7 +21,8 @@
 namespace muster::apps {
 namespace {
 
-// A diverged tail is at most as large as the log that it was part of.
+// The size limit for the file of `muster db diverged`. That file holds changes that a replica has dropped from the end
+// of its log, so it is at most as large as that log.
 constexpr std::size_t tail_bytes_max = std::size_t{1} << 30U;
 
 int refuse(std::string_view verb, const error& cause) {

@@ -1,7 +1,7 @@
 # bench/<name>.main.cpp is the program bin/bench-<name>, bench/main.cpp is bin/muster-bench, and *.bench.cpp are
-# micro-benchmarks in bin/bench-micro (Google Benchmark). The other sources are shared by these programs.
-# The same clients talk to muster and to the stock registry, through the stock C++ runtime. No test needs these
-# programs, so the target "benchmarks" builds them and "all" does not.
+# micro-benchmarks in bin/bench-micro (Google Benchmark). The other sources are shared by these programs. The same
+# clients talk to muster and to icegridregistry, through Ice's unmodified C++ runtime. No test needs these programs, so
+# the target "benchmarks" builds them and "all" does not.
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 file(GLOB mains CONFIGURE_DEPENDS *.main.cpp main.cpp)
 file(GLOB micro CONFIGURE_DEPENDS *.bench.cpp)

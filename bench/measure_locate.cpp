@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::uint64_t name_count = 1000;
 
-// A process that answers locate requests: a registry of either product, or the constant servant. It is idle unless it
-// is being measured.
+// A process that answers locate requests: Muster's registry, IceGrid's registry, or the *constant servant*, which
+// answers every request with the same proxy. The process is idle unless it is being measured.
 struct answerer {
   std::unique_ptr<registry> replica;  // null for the constant servant
   std::unique_ptr<process> constant;  // null for a registry

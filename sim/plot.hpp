@@ -19,7 +19,8 @@ struct plot_frame {
   double y_max{100};
 };
 
-/// Draws a plot as SVG, with both axes starting at 0. It suits light and dark pages. The output is deterministic.
+/// Draws a plot as SVG, with both axes starting at 0. It is readable on both light and dark backgrounds. The output is
+/// deterministic.
 [[nodiscard]] std::string svg_of(const plot_frame& frame, const std::vector<plot_line>& lines);
 
 }  // namespace muster::sim

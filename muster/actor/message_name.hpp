@@ -22,8 +22,8 @@ consteval std::string_view given_name() {
 
 }  // namespace actor_kernel
 
-/// The name that identifies type T between nodes: a Slice type id or any name you choose. Never change it, because
-/// nodes of different builds compare it. Declare it in the type,
+/// The name by which the nodes of a cluster recognise type T: a Slice type id or any name you choose. Never change it,
+/// because nodes of different builds compare it. Declare it in the type,
 ///
 ///     struct api_message { static constexpr std::string_view message_name = "shop.api"; std::string path; };
 ///
@@ -32,7 +32,8 @@ consteval std::string_view given_name() {
 ///     template <> inline constexpr std::string_view muster::message_name<api_message> = "::Shop::ApiMessage";
 ///
 /// A type without a declared name has an empty one, and cannot leave the process. The name is never derived from the
-/// C++ name or the members, so adding a field in a rolling upgrade does not create a different service.
+/// C++ name or the members, so adding a field in a rolling upgrade does not turn the type into a different one for the
+/// other nodes.
 template <typename T>
 inline constexpr std::string_view message_name = actor_kernel::given_name<T>();
 

@@ -111,7 +111,7 @@ class change_reader {
   }
 
   [[nodiscard]] result<void> finish() const {
-    // If the input ends too early, that is the real cause of an unreadable part.
+    // Check the length first. If the input ends too early, `error_` is only a consequence of that.
     if (auto finished = in_.finish("a change"); !finished) return finished;
     if (error_) return fail(errc::corrupt, "cannot decode a change: {}", error_->message);
     return {};

@@ -15,8 +15,8 @@ namespace muster::catalog {
 /// with the identity.
 class object final : public counted<object> {
  public:
-  /// An object that was registered directly, not by an application. `row_key` is the serial of the change that added
-  /// it.
+  /// An object that was registered directly, not by an application. `row_key` is the serial number of the change that
+  /// added it.
   [[nodiscard]] static ref<object> make(ref<interned> type, byte_view proxy, std::uint64_t row_key);
   /// An object of an application. It is stored as part of the application.
   [[nodiscard]] static ref<object> make_deployed(ref<interned> type, byte_view proxy, ref<interned> application);
@@ -35,7 +35,7 @@ class object final : public counted<object> {
   [[nodiscard]] std::string_view application() const noexcept {
     return is_deployed() ? owner_.application->text() : "";
   }
-  /// 0 for a deployed object.
+  /// 0 for an object of an application.
   [[nodiscard]] std::uint64_t row_key() const noexcept { return is_deployed() ? 0 : owner_.row_key; }
 
  private:

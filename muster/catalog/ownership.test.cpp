@@ -9,7 +9,8 @@
 namespace muster::catalog {
 namespace {
 
-/// A catalog whose log comes from a master that did not expand templates.
+/// A catalog that replays the log of a master that did not expand server templates. Such a master could not see that a
+/// templated server uses a name that is taken, so its log may contain clashes of names.
 class clashes : public ::testing::Test {
  protected:
   using described = std::shared_ptr<IceGrid::ApplicationDescriptor>;
@@ -46,7 +47,7 @@ class clashes : public ::testing::Test {
   std::uint64_t serial_{0};
 };
 
-TEST_F(clashes, leave_a_name_with_the_plain_entry_also_when_the_other_application_is_removed) {
+TEST_F(clashes, are_won_by_the_server_without_a_template_and_it_stays_when_the_loser_is_removed) {
   logged(templated("older", "S"));
   logged(plain("newer", "S"));
   EXPECT_EQ(problem_of("older"),
@@ -62,7 +63,7 @@ TEST_F(clashes, leave_a_name_with_the_plain_entry_also_when_the_other_applicatio
   EXPECT_EQ(state_.disputed(), nullptr);
 }
 
-TEST_F(clashes, end_when_the_owner_is_removed) {
+TEST_F(clashes, end_when_the_application_that_owns_the_name_is_removed) {
   logged(templated("older", "S"));
   logged(templated("newer", "T"));
   EXPECT_EQ(state_.find_server("T")->entry.problem,

@@ -32,7 +32,9 @@ class assignment : public tracker_fixture {
     return opened;
   }
 
-  /// The assignments since the last call: +plan, -dropped, !removed.
+  /// Describes the assignments that the node has received since the last call. `all` begins a complete list of its
+  /// servers. `+id` is a new or changed server, and `-id` a server that the node must give up while keeping its data.
+  /// `!id/service` deletes the data of a service, or of the whole server if `service` is empty.
   std::string received(link_number by) {
     names words;
     for (const auto& message : take<wire::assignment>(by)) {
@@ -62,7 +64,7 @@ class assignment : public tracker_fixture {
   std::map<link_number, std::uint64_t> numbers;
 };
 
-TEST_F(assignment, has_only_the_plans_that_changed) {
+TEST_F(assignment, lists_only_the_new_and_changed_servers_of_the_node) {
   deploy(application_with({{"a"}, {"b"}, {.adapter = "c", .node = "m"}}));
   EXPECT_EQ(received(node), "+b");
   auto changed = application_with({{"a"}, {"b"}});
@@ -116,7 +118,7 @@ TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_th
   EXPECT_EQ(received(subscribe("n")), "all");
 }
 
-TEST_F(assignment, holds_a_removal_for_a_returning_node_until_the_update_has_succeeded) {
+TEST_F(assignment, delays_a_removal_on_a_reconnected_node_until_the_update_has_succeeded) {
   const auto other = subscribe("m");
   disconnect(node);
   await(deploy(application_with({{.adapter = "b", .node = "m"}})));
@@ -126,7 +128,7 @@ TEST_F(assignment, holds_a_removal_for_a_returning_node_until_the_update_has_suc
   EXPECT_EQ(received(node), "!a/");
 }
 
-TEST_F(assignment, holds_a_removal_for_a_node_of_version_1_without_sending_it_a_notice) {
+TEST_F(assignment, delays_a_removal_but_sends_no_removal_notice_to_a_node_of_protocol_version_1) {
   say(node = ++last_link, wire::hello{.newest_version = 1, .incarnation = uuid{{1}}, .facts = {.name = "n"}});
   say(node, wire::report{});
   say(node, wire::subscription{});
@@ -246,7 +248,7 @@ TEST_F(rollout, waits_for_a_node_that_returns_to_a_restarted_master) {
   EXPECT_EQ(rolled_out.at(caller).unconfirmed, names{});
 }
 
-TEST_F(rollout, deletes_data_when_the_installing_node_stays_silent) {
+TEST_F(rollout, deletes_a_removed_servers_data_even_if_another_node_of_the_update_never_answers) {
   paused.insert(subscribe("m"));
   const auto caller = await(deploy(application_with({{.adapter = "b", .node = "m"}})));
   confirm(node);

@@ -7,7 +7,8 @@ namespace {
 
 using locator::node_presence;
 
-// The timeout of a server that its node has not reported yet. It equals the default of IceGrid.Node.WaitTime.
+// How long a start or stop may take if the node has not reported the server's own timeouts yet. It equals the default
+// of IceGrid.Node.WaitTime.
 constexpr duration default_server_timeout = std::chrono::seconds{60};
 
 // The id of the server whose process the command waits for. Null if the command waits for no process.
@@ -18,9 +19,9 @@ const std::string* awaited_server(const node_protocol::command& command) {
   return nullptr;
 }
 
-// A server that registers shows that its node runs. After a pause of this replica or of the network, the server may
-// arrive before its node, and a refusal would make the server exit. So the registration waits for the node, as a
-// request to a silent node does.
+// Whether the command is a registration by a server, which shows that the server's node is running. After a pause of
+// this replica or of the network, the registration may arrive before the node has reconnected, and a refusal would make
+// the server exit. So the registration waits for the node for up to `silence_timeout`.
 bool announces_node(const node_protocol::command& command) {
   if (const auto* adapter = std::get_if<node_protocol::register_adapter>(&command)) return !adapter->proxy.is_null();
   return std::holds_alternative<node_protocol::register_process>(command);
@@ -104,7 +105,8 @@ bool node_requests::advance(const std::string& node, pending& entry) {
   return false;
 }
 
-// Both timeouts count, because a start may have to wait for a stop, and a stop for a start.
+// A command that starts or stops a server gets both the server's activation timeout and its deactivation timeout,
+// because a start may have to wait for a stop, and a stop for a start.
 duration node_requests::time_for(const node_protocol::command& command) const {
   const auto basic = shared_.settings.request_timeout;
   if (const auto* inspect = std::get_if<node_protocol::inspect>(&command);

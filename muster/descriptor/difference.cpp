@@ -10,12 +10,14 @@ namespace muster::descriptor {
 
 namespace {
 
-/// Chooses the list for a server that exists both before and after the change.
+/// For a server that exists both before and after the change, returns the list that it belongs in: `untouched`,
+/// `changed` or `restarted`.
 [[nodiscard]] std::vector<std::string>& list_for(const server_entry& before, const server_entry& after,
                                                  difference& lists) {
   if (before == after) return lists.untouched;
   if (before.node != after.node) return lists.restarted;
-  // The result must hold on any machine and for any session, so both plans use placeholders for these values.
+  // The result must hold on any machine and for any session, so both calls of `plan_of` get placeholders for the values
+  // of the machine and of the session.
   const node_facts any{.name = after.node,
                        .os = "<node.os>",
                        .hostname = "<node.hostname>",

@@ -10,18 +10,20 @@
 namespace muster::descriptor {
 
 /// Returns the server's descriptor with the `${node.*}` variables filled in and escapes removed. `Admin::getServerInfo`
-/// returns this descriptor while the node runs, and `entry.server` otherwise. Fails with `invalid_argument` if the
-/// entry has a problem, or if the node's values make the descriptor too large.
+/// returns this descriptor while the node runs, and `entry.server` otherwise. Fails with `invalid_argument` if
+/// `entry.problem` is set, or if the node's values make the descriptor too large.
 [[nodiscard]] result<std::shared_ptr<IceGrid::ServerDescriptor>> resolved_descriptor(const server_entry& entry,
                                                                                      const node_facts& facts,
                                                                                      const std::string& session = {});
 
-/// Returns the plan for running the server on the node that `facts` describes. The node adds its locator, its
-/// overrides, the redirection of output and the server's `--Ice.Config` argument. Fails like `resolved_descriptor`.
+/// Returns the plan for running the server on the node that `facts` describes. The plan lacks what the node adds later:
+/// the node's locator, the node's property overrides, the redirection of output and the server's `--Ice.Config`
+/// argument. Fails like `resolved_descriptor`.
 [[nodiscard]] result<server_plan> plan_of(const server_entry& entry, const node_facts& facts,
                                           const server_owner& owner = {});
 
-/// Whether the server has `activation="session"`. Only the plan of such a server depends on its owner.
+/// Whether the server has `activation="session"`. Only the plan of such a server depends on `owner`, the client session
+/// that has allocated the server.
 [[nodiscard]] bool runs_for_sessions(const server_entry& entry);
 
 }  // namespace muster::descriptor

@@ -33,9 +33,9 @@ class variables {
   /// Leaves `${session.id}` to the second pass. Without this call, that variable is undefined.
   void defer_session_id() { define("session.id", ""); }
 
-  /// Replaces each `${name}` with its value, recursively. The result still contains escapes, and references to the
-  /// node's machine and to the session. With `use::id`, such a reference is an error. The error says what is wrong, but
-  /// not where.
+  /// Replaces each `${name}` with its value, recursively. The result still contains escapes, and the references that
+  /// only the second pass can resolve, such as `${node.os}` and `${session.id}`. With `use::id` (the text is an id),
+  /// such a reference is an error. The error says what is wrong, but not where.
   [[nodiscard]] result<std::string> substitute(std::string_view text, work_budget& budget, use as = use::text) const;
 
   /// Checks that the variables of this scope, used or not, form no cycle and do not nest too deeply.

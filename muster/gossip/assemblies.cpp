@@ -39,7 +39,8 @@ assemblies::taken assemblies::add(const origin_id& from, chunk chunk, instant no
   for (const registration& registration : chunk.content) {
     transfer.checksum += hash_of(registration.key.view(), registration.entry);
   }
-  // Keep one more than the bound, so that `origin_table::install` notices the excess.
+  // If the transfer has too many registrations, keep one more than the limit, so that `origin_table::install` notices
+  // the excess.
   const std::size_t room = options_.registrations_per_origin_max + 1 - transfer.kept;
   chunk.content.resize(std::min(chunk.content.size(), room));
   transfer.kept += chunk.content.size();

@@ -69,7 +69,7 @@ struct found_server {
   /// The pid of a server process that an earlier node process started and that still runs, or 0. The host watches that
   /// process as it watches its own children.
   std::int32_t pid{0};
-  std::int32_t deactivation_timeout_s{0};  ///< of the plan that this process was started with
+  std::int32_t deactivation_timeout_s{0};  ///< the value that the server had when the process `pid` was started
 };
 
 }  // namespace muster::grid_node

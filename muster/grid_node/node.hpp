@@ -22,7 +22,7 @@ class node {
   node(const node&) = delete;
   node& operator=(const node&) = delete;
 
-  /// A search has found a replica with these internal endpoints.
+  /// The search for replicas has found one with these internal endpoints.
   void handle_found(const catalog::encoded_proxy& internal, instant now);
   void handle_connected(link_id link, instant now);
   void handle_message(link_id link, node_protocol::to_node message, instant now);
@@ -42,7 +42,7 @@ class node {
   [[nodiscard]] ready poll_ready(instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
 
-  /// The node has carried out its first assignment.
+  /// The node has carried out its first `assignment`, the message in which a replica lists the servers to run.
   [[nodiscard]] bool has_servers() const noexcept { return has_servers_; }
   /// The process may end once the driver has performed the last effects.
   [[nodiscard]] bool has_stopped() const noexcept { return has_stopped_; }
@@ -95,10 +95,10 @@ class node {
   std::set<std::pair<instant, std::string>> deadlines_;
   std::set<std::string> advanced_;  ///< the servers that may have changed in this turn
   std::vector<unfinished_assignment> assignments_;
-  std::set<std::string> found_;      ///< the servers' directories at the start, until the first assignment
+  std::set<std::string> found_;      ///< servers found on disk at the start; the first assignment clears it
   std::set<std::string> noticed_;    ///< the servers of the last `removal_notice`, until the next assignment
-  std::set<std::string> undecided_;  ///< dropped servers whose removal may still follow
-  std::vector<link_id> informed_;    ///< the links that have had their first report
+  std::set<std::string> undecided_;  ///< dropped servers whose data a later assignment may still delete
+  std::vector<link_id> informed_;    ///< the links on which the node has sent its first report
 
   bool has_servers_{false};
   bool has_stopped_{false};

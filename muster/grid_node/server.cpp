@@ -15,7 +15,8 @@ constexpr duration restart_delay_first = std::chrono::milliseconds{500};
 constexpr duration restart_delay_max = std::chrono::seconds{30};
 /// A process that has run this long was not part of a crash loop.
 constexpr duration stable_run = std::chrono::seconds{10};
-/// This is longer than the time for which a replica holds a request for an unreachable node.
+/// How long after the end of a process its registrations may still arrive. This is longer than the time for which a
+/// replica holds a request for an unreachable node.
 constexpr duration registration_delay_max = std::chrono::seconds{10};
 
 std::string_view name_of(node_protocol::server_state state) {
@@ -32,7 +33,7 @@ std::string_view name_of(node_protocol::server_state state) {
   return {};
 }
 
-/// An empty name stands for the data of the whole server.
+/// An empty `service` stands for the data of the whole server.
 bool uses_data(const descriptor::server_plan& plan, const std::string& service) {
   return service.empty() || std::ranges::any_of(plan.communicators, [&](const auto& communicator) {
            return communicator.service == service;
@@ -56,7 +57,7 @@ void server::assign(shared_plan plan) {
   if (plan && wanted_ && *plan == *wanted_) return;
   const bool is_other_server = !plan || !wanted_ || descriptor::needs_restart(*wanted_, *plan);
   wanted_ = std::move(plan);
-  // The new plan may have removed the cause of earlier failures.
+  // The server's new settings may have removed the cause of earlier failures.
   disabled_until_.reset();
   restart_at_.reset();
   restarts_.reset();
@@ -142,7 +143,7 @@ void server::take_next_step() {
     return;
   }
   if (!wanted_ || shared_.is_stopping) return;
-  // A failed installation is tried again with each start.
+  // If the installation has failed, try it again each time that the server is to start.
   if (installed_ != wanted_ || (!install_failure_.empty() && wants_start())) {
     installed_ = with_account_ = wanted_;
     install_failure_.clear();
@@ -199,7 +200,7 @@ void server::finish_spawn(const action_done& done) {
   pid_ = done.pid;
   log(severity::info, "server_started").with("pid", pid_);
   deadline_ = shared_.now + timeout(running_->activation_timeout_s);
-  check_activation();  // The server's registrations may have overtaken the host's answer.
+  check_activation();  // The process may have registered before this report of its start arrived.
 }
 
 void server::check_activation() {
@@ -290,8 +291,8 @@ void server::handle(const action_done& done) {
   }
   const auto finished = done.ticket == step_ticket_ ? std::exchange(step_, step::none) : step::none;
   if (finished == step::spawning) return finish_spawn(done);
-  // Erasing the directory also erases the stored "disabled" mark. The flag changes only here, so that it follows the
-  // order of the host's actions.
+  // Erasing the directory also erases the stored "disabled" mark. `is_disabled_` is cleared here, and not when the
+  // erasure is requested, so that it changes in the same order as the mark on disk.
   if (finished == step::erasing_all && !done.failure) is_disabled_ = false;
   if (!done.failure) return;
   if (finished == step::installing) return fail_install(*done.failure);
@@ -319,8 +320,8 @@ void server::handle(const process_ended& ended) {
       .with("pid", pid_)
       .with("cause", ended.cause);
   if (!is_expected) fail_start({errc::unavailable, "the server terminated unexpectedly with " + ended.cause});
-  // Refuse late registrations for a while, unless the process exited successfully without being asked to. Such a
-  // process may be a script that has started the real server in the background.
+  // Registrations from the ended process may still arrive, so refuse them for a while. The exception is a process that
+  // exited successfully without being asked to: it may be a script that has started the real server in the background.
   expects_late_until_ = shared_.now + (is_expected || ended.has_failed ? registration_delay_max : duration{});
   if (ended.has_failed) disable_after_failure();
   become_inactive();

@@ -23,7 +23,7 @@ constexpr std::string_view user_account_mapper_type = "::IceGrid::UserAccountMap
 constexpr std::string_view session_manager_type = "::Glacier2::SessionManager";
 constexpr std::string_view ssl_session_manager_type = "::Glacier2::SSLSessionManager";
 
-// Builds the objects of one instance.
+// Builds the registry's own well-known objects, such as `<instance>/Locator`, for one IceGrid.InstanceName.
 class builder {
  public:
   builder(std::string_view instance, std::span<const active_replica> replicas) : instance_{instance} {
@@ -35,7 +35,7 @@ class builder {
   }
 
   // A twoway proxy with the endpoints of all replicas. `member` selects the adapter, such as `client`. If `first` is
-  // set, its endpoints come first.
+  // set, the endpoints of that replica come first.
   [[nodiscard]] encoded_proxy of_all(std::string_view name, endpoint_of member, const active_replica* first) const {
     std::vector<catalog::proxy_view> several;
     if (first != nullptr) several.push_back((first->*member).view());

@@ -41,7 +41,7 @@ void participant::protocol::merge_about_self(const claim& claim, claim_source so
   if (phase_ == phase::leaving) return;
   if (claim.standing == standing::alive) {
     if (claim.counter > counter) {
-      // Only this participant should raise its counter. If a higher one circulates anyway, adopt it.
+      // Only this process should raise its own refutation counter. If a higher one circulates anyway, adopt it.
       table_.set(member_table::self, standing::alive, claim.counter);
     }
     return;
@@ -69,23 +69,27 @@ void participant::protocol::refute(std::uint32_t counter) {
 
 void participant::protocol::merge_final(const claim& claim, claim_source source) {
   if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
-    // The table may come from the other side of a long split, which has removed this side. So a table cannot remove a
-    // member that is reachable here. If the removal is to take effect, the other side notifies that member directly.
+    // Unless the claim is recent gossip, it may come from the member table of the other side of a long network split,
+    // which has removed the members of this side. So such a claim does not remove a member that is reachable here. If
+    // the removal is to take effect, the other side notifies that member directly.
     if (source == claim_source::news || claim.standing == standing::left ||
         table_.at(index).standing == standing::unreachable) {
       remove(index, claim.standing);
     }
     return;
   }
-  // Remember even an unknown member's removal, so that older news cannot add it. A removal from a table keeps the
-  // sender's expiry time; otherwise two tables would renew each other's record for ever.
+  // Remember even an unknown member's removal, so that older gossip cannot add the member. If the claim comes from
+  // another member's table, keep the sender's expiry time. Otherwise two members would renew each other's record of the
+  // removal for ever.
   const duration sender_horizon = std::chrono::seconds{claim.remembered_s};
   const auto member = make_member(claim.name, claim.incarnation, {}, {});
   const bool has_room = departed_.size() < options_.removed_max;
   departed_.add(member, claim.standing,
                 now_ + (source == claim_source::news ? options_.removed_horizon
                                                      : std::min(options_.removed_horizon, sender_horizon)));
-  if (source == claim_source::news && has_room) {  // a full list could forget the claim and gossip it again, for ever
+  if (source == claim_source::news && has_room) {
+    // This needs room in `departed_`. Without room, this process could forget the claim, treat it as new when it comes
+    // back, and gossip it again, for ever.
     announce_departure(member, claim.standing);
   }
 }
@@ -108,7 +112,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
         if (!newer && known.standing == standing::alive) {
           challenge(known.member);
         } else if (newer) {
-          set_alive(index, claim.counter);  // it has refuted the older claim; a new suspicion would arrive as gossip
+          set_alive(index, claim.counter);  // accept the higher counter, but believe a suspicion only from gossip
         }
       } else if (!newer && known.standing == standing::suspect) {
         if (auto& ongoing = suspicions_.at(index); claim.accuser.value() != 0 && ongoing.confirm(claim.accuser)) {
@@ -120,8 +124,8 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
       }
       break;
     case standing::unreachable:
-      // After a split, the other side's table lists this side as unreachable. Accepting that would make members flap,
-      // so a member that is alive here is asked to refute it.
+      // After a split, the other side's member table lists the members of this side as unreachable. Accepting that
+      // would make members flap, so a member that is alive here is asked to refute the claim.
       if (source != claim_source::news && !newer && known.standing == standing::alive) {
         challenge(known.member);
       } else if (newer || known.standing != standing::unreachable) {
@@ -148,7 +152,8 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
       return;
     }
   }
-  // Check this participant first. If the claim replaces it, it ends, and the other holder must stay in the table.
+  // The claim's name and address may belong to two different members. Check first whether one of them is this process.
+  // If so, this process ends or rejoins, and the other member must stay in the table.
   for (const slot holder : {same_name, same_address}) {
     if (holder == member_table::self && replace_holder(holder, claim)) return;
   }
@@ -206,7 +211,7 @@ void participant::protocol::set_alive(slot index, std::uint32_t counter) {
   if (was_unreachable) {
     if (lease_) lease_->set_reachable(index, driver_now_);
     changed();
-    // The driver has not seen this entry yet, and it is no longer true.
+    // If `out_.silenced` still holds an unsent report that this member has stopped serving, withdraw it.
     std::erase(out_.silenced, table_.at(index).member);
     emit(event_kind::reachable, table_.at(index).member);
     if (watched_ != none) consider_watching(index);
@@ -226,8 +231,8 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
     ++counters_.suspicions;
     start_probe(index, false);  // the probe carries the suspicion, so the suspect can refute it immediately
   } else {
-    // A few members probe the suspect too, regardless of the cluster's size. They confirm the suspicion or get a
-    // refutation.
+    // Besides the accuser, a few random members ping the suspect. Their expected number does not depend on the
+    // cluster's size. They confirm the suspicion or get a refutation.
     if (random_.chance(std::min<std::uint64_t>(table_.size(), options_.suspicion_confirmations + 1), table_.size())) {
       start_probe(index, false);
     }
@@ -235,8 +240,8 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
 }
 
 void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool is_news) {
-  // A higher counter means that the member was reachable elsewhere meanwhile, so the votes that silenced it are
-  // invalid.
+  // A higher counter means that the member was reachable elsewhere meanwhile, so the votes that declared it *silenced*
+  // (certain to have stopped serving) are invalid.
   if (lease_ && counter != table_.at(index).counter && lease_->votes().has_silenced(*table_.at(index).member)) {
     set_alive(index, counter);
   }
@@ -254,7 +259,7 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
   }
   if (is_news) announce(index);
   if (was_reachable && lease_ && !lease_->is_stopped(index)) {
-    start_probe(index, true);  // if its host refuses the probe, it is silenced without the usual wait
+    start_probe(index, true);  // if the member's host refuses the ping, the member counts as silenced sooner
   } else if (was_reachable && !lease_) {
     out_.silenced.push_back(table_.at(index).member);
   }

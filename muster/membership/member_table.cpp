@@ -31,7 +31,8 @@ member_table::slot member_table::add(member_ptr member, standing state, std::uin
   ++size_;
   count(entry, true);
   if (index != self) {
-    // Insert at a random position in the rest of this round (SWIM, section 4.3).
+    // Members are pinged in rounds, in the order of `order_`. Insert the new member at a random position among those
+    // that this round has not pinged yet (SWIM, section 4.3).
     reserve_one_more(order_);
     order_.push_back(index);
     const std::size_t place = order_at_ + random.below(order_.size() - order_at_);

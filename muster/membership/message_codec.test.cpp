@@ -208,7 +208,7 @@ TEST(message_bytes, the_digest_of_an_identity_is_the_same_in_every_build) {
 
 // --- invalid input ---
 
-TEST(message_codec, reads_a_handshake_that_a_later_program_made_longer) {
+TEST(message_codec, accepts_extra_bytes_from_a_newer_version_after_a_hello_but_not_after_a_ping) {
   bytes content = encode({.from = a_to_b, .body = hello{hello_purpose::join, 7, of_a, 0}, .news = {}});
   content.insert(content.end(), {1, 2, 3});
   EXPECT_TRUE(decode(content));

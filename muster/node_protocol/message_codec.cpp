@@ -87,7 +87,7 @@ class message_reader {
     duration::rep count = 0;
     get(count);
     value = duration{count};
-    // The receiver adds several such durations to an instant, which must not overflow.
+    // Limit the duration: the receiver adds several such durations to an instant, and the sum must not overflow.
     require(count >= 0 && value <= std::chrono::seconds{std::numeric_limits<std::int32_t>::max()});
   }
   void get(std::string& text) { text = in_.string(); }
@@ -106,7 +106,7 @@ class message_reader {
       std::uint32_t bits = 0;
       get(bits);
       average = std::bit_cast<float>(bits);
-      require(std::isfinite(average));  // Replicas sort nodes by their load.
+      require(std::isfinite(average));  // Replicas sort nodes by their load, and a NaN would break the sort.
     }
   }
   template <typename T>

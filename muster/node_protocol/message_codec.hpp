@@ -14,7 +14,8 @@ namespace muster::node_protocol {
 [[nodiscard]] result<to_replica> decode_to_replica(byte_view input);
 [[nodiscard]] result<to_node> decode_to_node(byte_view input);
 
-/// An inspection alone, as a master sends it to a slave.
+/// An `inspection` asks to read a file or to call an admin facet. These two functions handle one that is not wrapped in
+/// a message to a node: a master sends it to a slave in this form.
 [[nodiscard]] bytes encode_inspection(const inspection& wanted);
 [[nodiscard]] result<inspection> decode_inspection(byte_view input);
 

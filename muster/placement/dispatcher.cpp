@@ -80,7 +80,8 @@ tell_outcome dispatcher::send(key_endpoint& to, letter_ptr& item) {
 }
 
 bool dispatcher::has_room(const state& locked, std::string_view key, std::size_t size_bytes) const {
-  // The messages that already wait for this entity count twice. So a stuck entity can fill only half of the queue.
+  // `waiting_max` limits the waiting messages of all entities together. The messages that already wait for this entity
+  // count twice against it, so one stuck entity can use only half of the limit.
   const auto own_queue = locked.waiting.find(key);
   const std::size_t extra =
       setup_.kind == layout::entities && own_queue != locked.waiting.end() ? own_queue->second.size() : 0;
@@ -128,7 +129,7 @@ void dispatcher::flush() {
 void dispatcher::close() {
   set_lease(nullptr);
   (void)vacate(~slot_set{});
-  // The factory holds the user's arguments, so destroy it outside the lock.
+  // Destroy `actors` outside the lock. Its factory holds the user's arguments, whose destructors are user code.
   const auto actors = state_.with([](state& locked) {
     locked.is_closed = true;
     return std::move(locked.actors);
@@ -162,7 +163,7 @@ void dispatcher::set_routes(const slot_set& local, remote_slots remote) {
 slot_set dispatcher::vacate(const slot_set& slots) {
   slot_set empty;
   if (slots.none()) return empty;
-  // Lock once for each slot, so that senders can run in between.
+  // Release the lock after each slot (a group of keys), so that senders can run in between.
   for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
     if (!slots[slot]) continue;
     state_.with([&](state& locked) {
@@ -184,7 +185,7 @@ void dispatcher::handle_ended(const actor_ended& notice) {
 }
 
 void dispatcher::stop_idle() {
-  // Lock once for each slot, so that senders can run in between.
+  // Release the lock after each slot, so that senders can run in between.
   for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
     state_.with([&](state& locked) { locked.actors->stop_idle(slot); });
   }

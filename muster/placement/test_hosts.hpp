@@ -69,7 +69,7 @@ class hosts : public ::testing::Test {
     nodes_.settings.membership.majority_delay = seconds{4};
   }
 
-  /// Starts a node that only sends.
+  /// Starts a node that can send to the singleton and the entities, but runs none of them until `host` is called.
   void start_sender(const std::string& name) {
     auto& process = nodes_.start(name, seeds_.empty() ? nodes_.running() : seeds_);
     singletons_.insert_or_assign(

@@ -11,7 +11,7 @@ constexpr std::size_t buckets_least = 16;
 published::published() : table_{new table{buckets_least}} {}
 
 published::~published() {
-  // No readers are left. Free the tables, then the retired objects.
+  // No readers are left. Free the tables, then the replaced objects that `grace_` has kept alive for readers.
   for (table* remaining = table_.load(); remaining != nullptr;) {
     const std::unique_ptr<table> last{std::exchange(remaining, remaining->next.load())};
     for (auto& bucket : last->buckets) {
@@ -52,7 +52,8 @@ const roster* published::find_in(table& in, const any_key& key, std::memory_orde
 roster_ptr published::find(const any_key& key) const {
   const grace::reading here{grace_};
   roster_ptr rows{find_in(*table_.load(std::memory_order_seq_cst), key, std::memory_order_seq_cst)};
-  // Load this after the rows: the writer publishes the set first, so the set is at least as new as the rows.
+  // Load the set of unreachable nodes after the rows. The writer publishes a set before any rows that are built with
+  // it, so the loaded set is at least as new as the rows.
   const unreachable_origins* const now = unreachable_.load(std::memory_order_seq_cst);
   if (!rows || !reach_differs(*rows, now)) return rows;
   return seen_with(rows, unreachable_ptr{now});
@@ -118,7 +119,7 @@ void published::put(const any_key& key, roster_ptr now) {
 
 void published::resize(std::size_t buckets) {
   table& present = *table_.load(std::memory_order_relaxed);
-  // A resize is in progress. A later `put` tries again.
+  // Do nothing while an earlier resize is in progress. A later `put` tries again.
   if (present.next.load(std::memory_order_relaxed) != nullptr) return;
   present.next.store(new table{buckets}, std::memory_order_seq_cst);
 }

@@ -13,7 +13,8 @@
 namespace muster::registry {
 
 /// The catalog as the replicated state machine: it decodes and applies the changes that are opaque bytes to the
-/// replication core. Owned by the strand. The published state is an immutable value.
+/// replication core. Owned by the strand. The *published* state is the catalog after the last committed batch of
+/// changes. It is an immutable value.
 class catalog_machine final : public replication::state_machine {
  public:
   /// Called with each new published state, before `publish` or `install` returns.
@@ -21,8 +22,8 @@ class catalog_machine final : public replication::state_machine {
 
   void observe(observer on_published) { on_published_ = std::move(on_published); }
 
-  /// While this is on, the state after each change of a batch is kept, so a change cannot modify the previous state in
-  /// place.
+  /// Sets whether the state after each change of a batch is kept for `steps`. Keeping them has a cost: a change cannot
+  /// modify the previous state in place.
   void keep_steps(bool is_wanted) noexcept { keeps_steps_ = is_wanted; }
   /// For the observer: the kept states of the batch that is being published, the oldest first.
   [[nodiscard]] const std::vector<catalog::state>& steps() const noexcept { return steps_; }
@@ -33,7 +34,7 @@ class catalog_machine final : public replication::state_machine {
   [[nodiscard]] result<void> finish_load();
 
   [[nodiscard]] const catalog::state& published() const noexcept { return published_; }
-  /// The published state with the changes of the batch that is being committed.
+  /// The published state plus the changes of the batch that is being committed.
   [[nodiscard]] const catalog::state& staged() const noexcept { return staged_; }
 
   [[nodiscard]] result<void> stage(replication::serial number, byte_view change,

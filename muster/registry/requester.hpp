@@ -6,7 +6,7 @@
 
 namespace muster::registry {
 
-/// The origin of a request. A server that registers an adapter has no session, so it has only an address.
+/// Who has sent a request. A server that registers an adapter has no session, so it has only an address.
 struct requester {
   session::session_id id{};
   std::string user{};

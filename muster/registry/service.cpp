@@ -86,7 +86,7 @@ void service::stop(std::function<void()> done) {
   });
 }
 
-// --- The loop: the inputs of this turn become effects. ---
+// --- After each batch of inputs (a turn of the strand), perform the effects that they have caused. ---
 
 void service::turn() {
   if (stopped_) {
@@ -104,7 +104,8 @@ void service::turn() {
   publisher_.republish_if_trouble_changed();
   const bool opens = !opened_ && driver_.serves();
   if (opens) publisher_.republish();
-  // The first client must already see which nodes are awaited.
+  // Do this before `on_serving` admits clients. The first client must already see which nodes are expected to report
+  // soon.
   nodes_.turn(current(), driver_.replica().history());
   allocations_->turn();
   if (opens) {

@@ -14,8 +14,8 @@
 
 namespace muster::registry {
 
-/// The client and administrative sessions of this replica, and the update lock. Servants call it from any thread. The
-/// strand performs the calls in order and runs their callbacks.
+/// The client and administrative sessions of this replica, and the lock that `AdminSession::startUpdate` takes.
+/// Servants call this class from any thread. The strand performs the calls in order and runs their callbacks.
 ///
 /// A session ends exactly once: its owner destroys it, its connection closes, its time runs out, or the replica shuts
 /// down. The strand then calls `request::ended`.
@@ -48,7 +48,7 @@ class session_registry {
   void acquire_lock(session::session_id id, lock_done answer);
   void release_lock(session::session_id id, lock_done answer);
   /// Runs `allowed` on the strand, or `denied` if another session holds the lock. A change that `allowed` proposes may
-  /// still be in progress when another session acquires the lock; `service::settle` waits for it.
+  /// still be in progress when another session acquires the lock; `service::settle` waits for such a change.
   void when_not_locked(session::session_id id, task allowed, std::function<void(session::access_denied)> denied);
   /// The same check, for a caller on the strand.
   [[nodiscard]] session::update_lock::outcome check_lock(session::session_id id) const { return lock_.check(id); }

@@ -68,11 +68,13 @@ void leader::look_for_others(instant now) {
 instant leader::batch_due() const {
   // A commit costs each replica about the same, however many changes it has, and slaves handle one batch at a time.
   // Without a delay, callers that wait for their answers would split into two groups that take turns, which doubles the
-  // commits on every replica. So while the slaves work on a batch, new proposals wait until it is acknowledged. They
-  // then wait briefly for the next proposals of that batch's callers.
+  // commits on every replica. So while the slaves work on a batch, new proposals wait until it is acknowledged. After
+  // that they wait a little longer, so that the callers who were just answered can add their next proposals to the same
+  // batch.
   if (!slaves_.answers_wait_for_slaves() || proposals_.proposed() >= batch_changes_max_) return instant::min();
   if (proposals_.committed() > 0) {
-    // This wait is short, even for a slave that does not answer: `shipping` decides when to drop such a slave.
+    // New proposals wait for at most `batch_wait_max`, even if a slave does not answer. `shipping` has its own time
+    // limits for dropping such a slave.
     return shipped_ + shared_.options.batch_wait_max;
   }
   return proposals_.proposed() < expected_after_answer_ ? gather_until_ : instant::min();
@@ -132,14 +134,15 @@ void leader::advance(instant now) {
   if (!shared_.is_master_now()) return;
   const std::size_t active = slaves_.active_count();
   if (active < std::exchange(active_seen_, active)) {
-    // A slave has left and may follow another master now, so look for one soon.
+    // A slave has left and may follow another master now, so search for other masters soon.
     constexpr duration between_looks = std::chrono::seconds{1};
     watch_due_ = std::min(watch_due_, std::max(now, watched_ + between_looks));
   }
   if (doubts_) return;
   const serial held = slaves_.held_by_all();
   if (shared_.phase == phase::showing) {
-    // A read-only start must not mark changes as acknowledged: a slave's database may end with unacknowledged ones.
+    // A master that was started with --readonly must not mark changes as acknowledged. It may run on the database of a
+    // former slave, whose last changes may never have been acknowledged.
     answer(now);
     return;
   }
@@ -158,8 +161,8 @@ void leader::advance(instant now) {
 
 void leader::answer(instant now) {
   if (const std::size_t answered = proposals_.release(shared_.position().acknowledged); answered > 0) {
-    // Wait at most half as long as the last batch took. A caller that sends no further change then costs the others
-    // little time.
+    // The next batch waits for further changes from the callers who were just answered, but at most half as long as the
+    // last batch took. A caller that sends no further change then costs the others little time.
     gather_until_ = now + std::min((now - begun_) / 2, shared_.options.gather_time_max);
     expected_after_answer_ = answered + proposals_.proposed();
   }

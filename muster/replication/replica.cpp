@@ -156,7 +156,7 @@ class replica::state {
     if (halted()) return;
     halt(refusal::asked_to_leave,
          {errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)}, now);
-    // Stores noted values that no commit has stored yet.
+    // Store the values that were passed to the journal's `note_*` functions and that no commit has stored yet.
     if (shared_.stepping == step_owner::none && shared_.journal.flush_due() != instant_never && !copier_) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
@@ -220,9 +220,9 @@ class replica::state {
   }
 
  private:
-  /// Called before each input. A master that knows other replicas sets its timers well within `master_silence_timeout`.
-  /// So if it gets no input for that long, its process was paused or had no processor time, and another master may have
-  /// taken over.
+  /// Called before each input. A master that knows other replicas gets a tick at least twice per
+  /// `master_silence_timeout`. So if it gets no input for that whole timeout, its process was paused or had no
+  /// processor time, and another master may have taken over.
   void notice(instant now) {
     const bool was_paused = now - noticed_ > shared_.options.master_silence_timeout;
     if (was_paused && may_be_replaced()) leader_->doubt(now);
@@ -245,7 +245,7 @@ class replica::state {
     if (shared_.is_master_now()) return std::nullopt;
     if (shared_.phase == phase::failed) return error{errc::io_error, shared_.trouble};
     if (shared_.options.role == role::slave) {
-      // The first words are those of the stock registry, because users search for them.
+      // The message begins with the same words as icegridregistry's, because users search for them.
       const auto master = current_master();
       const std::string last = follower_ ? follower_->last_master() : std::string{};
       return error{
@@ -324,7 +324,7 @@ class replica::state {
     if (follower_) follower_->observe(other, now);
   }
 
-  /// Begins all work that the last input has made possible: the next phase, and the next step to the store.
+  /// Begins all work that the last input has made possible: the next phase, and the next write to the store.
   void proceed(instant now) {
     if (halted()) return;
     if (copier_ && copier_->copied() && shared_.stepping == step_owner::none) {

@@ -17,8 +17,8 @@
 
 namespace muster::replication {
 
-/// The sending end of sessions. A master sends its changes to its slaves, and any replica sends its database to
-/// replicas that copy it.
+/// The sending end of replication sessions, in each of which one replica receives another's data. A master sends its
+/// changes to its slaves, and any replica sends its database to replicas that copy it.
 ///
 /// This class admits and refuses sessions, helps slaves to catch up, sends them all durable changes, and drops those
 /// that exceed their time limit. It does not answer callers: `leader` does that, depending on `held_by_all`.
@@ -29,7 +29,7 @@ class shipping {
   void handle_open(peer_id from, const open& received, instant now);
   void handle_appended(peer_id from, const appended& received, instant now);
   void handle_snapshot_received(peer_id from, const snapshot_received& received, instant now);
-  /// False if the session is not one of these.
+  /// False if this object does not have the session that `received` names.
   bool handle_closed(peer_id from, const closed& received, instant now);
   void handle_peer_gone(peer_id peer, instant now);
   void handle_tick(instant now);
@@ -37,16 +37,17 @@ class shipping {
 
   /// Sends new durable changes to all slaves that are ready for them.
   void ship_all(instant now);
-  /// Updates the roster and announces it. Called when this replica begins to serve as master, when its endpoints
-  /// change, and when its active slaves change.
+  /// Updates the `roster`, the list of the master and its active slaves, and announces it. Called when this replica
+  /// begins to serve as master, when its endpoints change, and when its active slaves change.
   void refresh_roster(instant now);
   void close_all(refusal reason, const std::string& sentence);
 
-  /// The last change that is held by every slave for which callers wait. If there is no such slave, the last change.
+  /// The master answers the caller of a change only when its active and joining slaves hold that change. This is the
+  /// last change that all these slaves hold. Without such slaves, it is this replica's last change.
   [[nodiscard]] serial held_by_all() const;
   [[nodiscard]] bool answers_wait_for_slaves() const;
   [[nodiscard]] std::size_t active_count() const;
-  /// The serial after which at least one slave still needs the log.
+  /// The log must keep the changes after this serial, because at least one slave still needs them.
   [[nodiscard]] serial log_needed_after() const;
   [[nodiscard]] std::vector<slave_status> slaves() const;
   [[nodiscard]] bool is_active(peer_id peer) const;
@@ -78,9 +79,9 @@ class shipping {
   /// Whether the slave holds every change that was confirmed to a caller.
   [[nodiscard]] bool may_be_active(const slave_session& slave, instant now) const;
   void become_active(slave_session& slave, instant now);
-  /// When the slave exceeds a time limit: the one for its next answer, or the one for the oldest change that it has not
-  /// acknowledged. The second limit is for a slave that answers each message in time but still falls behind. Without
-  /// it, callers could wait forever.
+  /// The time at which the slave will exceed one of two time limits. The first limit is for its next answer, and the
+  /// second for the oldest change that it has not acknowledged. The second limit catches a slave that answers each
+  /// message in time but still falls behind. Without it, callers could wait forever.
   [[nodiscard]] instant overdue_at(const slave_session& slave) const;
   void forget_delivered_commits();
   void remember_trouble(const std::string& name, instant now);
@@ -99,10 +100,11 @@ class shipping {
 
   shared_state& shared_;
   sessions sessions_;
-  /// Commits that some slave may still delay, with the time when each became durable here; the oldest first.
+  /// Commits whose callers may still be waiting for a slave, with the time when each became durable here; the oldest
+  /// first.
   std::deque<committed> undelivered_;
-  /// Slaves, by name, that recently could not store or apply changes. Until the given time callers do not wait for them
-  /// while they join.
+  /// Slaves, by name, that recently could not store or apply changes. Until the given time, callers do not wait for
+  /// such a slave while it catches up.
   std::map<std::string, instant> troubled_;
   /// The last reported refusal for each name. A refused slave keeps retrying, but each refusal is reported only once.
   std::map<std::string, std::string> reported_refusals_;

@@ -42,7 +42,7 @@ class cluster {
     std::optional<commit> storing;
     instant stored_at{};
     roster replicas;
-    // Collected from all processes so far:
+    // Collected from all processes that have run on this node:
     std::vector<event> events;
     std::map<std::uint64_t, result<serial>> answers;
     std::vector<save_tail> tails;
@@ -52,7 +52,7 @@ class cluster {
     std::uint64_t lost_percent{0};
     std::uint64_t doubled_percent{0};
     duration delay_max{std::chrono::milliseconds{1}};  ///< delays are random up to this, so messages may be reordered
-    duration store_max{0};                             ///< maximum time for a step to the store; 0: no time
+    duration store_max{0};                             ///< maximum duration of a commit to disk; 0: immediate
   };
 
   fault_options faults;
@@ -105,7 +105,7 @@ class cluster {
     return true;
   }
 
-  /// Like kill -9. A store step that was in progress may or may not have reached the disk.
+  /// Like kill -9. A commit that was in progress may or may not have reached the disk.
   void crash(const std::string& name, bool connections_break = true) {
     node& target = nodes_.at(name);
     if (!target.replica) return;
@@ -153,7 +153,7 @@ class cluster {
             [this, &target, number, change] { target.replica->handle_proposal(ticket{number}, text(change), now_); });
     return number;
   }
-  /// Several proposals in one turn of the strand.
+  /// Passes several proposals to the replica before its effects are polled, so that it can commit them in one batch.
   std::vector<std::uint64_t> propose_together(const std::string& name, const std::vector<std::string>& changes) {
     std::vector<std::uint64_t> numbers;
     node& target = nodes_.at(name);
@@ -181,7 +181,7 @@ class cluster {
     node& target = nodes_.at(to);
     deliver(target, [this, &target, from, message] { target.replica->handle_message(from, message, now_); });
   }
-  /// The messages to peers that are not nodes.
+  /// The messages to peer ids that belong to no running replica, such as an id that a test has passed to `inject`.
   std::vector<outgoing> sent_elsewhere;
 
   void run(duration how_long) {
@@ -219,7 +219,7 @@ class cluster {
 
   /// Called for each message that a replica sends to another.
   std::function<void(const std::string& from, const std::string& to, const message&)> on_send;
-  /// Called after each turn of a replica.
+  /// Called each time that a batch of a replica's effects has been performed.
   std::function<void(node&)> after_turn;
   std::function<void(node&, const completion&)> on_answer;
 
@@ -285,7 +285,8 @@ class cluster {
       }
     }
     if (faults.lost_percent == 0 && cuts_.empty() && all_reachable) {
-      // A driver knows when all replicas have answered. All answers arrive within twice the maximum delay.
+      // In production, the transport tells the replica when all other replicas have answered. Imitate that with a
+      // timer: all answers arrive within twice the maximum delay.
       later_.emplace_back(
           now_ + 2 * faults.delay_max + std::chrono::microseconds{1}, [this, &target, round = ask.question.round] {
             deliver(target, [this, &target, round] { target.replica->handle_discovery_complete(round, now_); });

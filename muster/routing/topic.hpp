@@ -13,8 +13,8 @@
 
 namespace muster {
 
-/// Publishes messages to all subscribers in the cluster, with one frame for each node that has subscribers. A
-/// subscriber gets each message at most once, and gets the messages of one publisher in order.
+/// Publishes messages to all subscribers in the cluster, and sends each message only once to each node that has
+/// subscribers. A subscriber gets each message at most once, and gets the messages of one publisher in order.
 ///
 ///     muster::topic<price> prices{receptionist, "prices"};
 ///     auto subscribed = prices.subscribe(ticker);
@@ -67,7 +67,8 @@ class topic {
       visit(relay);
       ++count;
     }
-    // Look up the local relay directly, because it appears in the listing only some time after `subscribe`.
+    // A relay is the actor that copies messages to the subscribers on its node. Look up this node's relay directly,
+    // because the receptionist lists it only some time after `subscribe`.
     if (const auto relay = receptionist::ref_for<T>(local_->relay(id_))) {
       visit(relay);
       ++count;

@@ -10,15 +10,16 @@
 
 namespace muster::routing {
 
-/// The message of a relay's timer. The registrar then stops the relay if it is unused, or else repeats a failed
-/// registration.
+/// A *relay* is the actor that copies a topic's messages to the subscribers on its node. The `topic_registrar` keeps a
+/// timer for each relay, which sends it this message. The registrar then stops the relay if the topic has no local
+/// subscribers. Otherwise it registers the relay again if the last attempt has failed.
 struct relay_timeout {
   static constexpr bool dies_with_actor = true;
   topic_id id;
 };
 
-/// The system actor that watches a node's subscribers, and keeps a topic's relay registered as long as the topic has
-/// local subscribers. Internal to this folder.
+/// The system actor that watches a node's subscribers, and keeps a topic's relay registered with the receptionist as
+/// long as the topic has local subscribers. Internal to this folder.
 class topic_registrar final : public actor<std::variant<subscription_changed, relay_timeout>> {
  public:
   explicit topic_registrar(std::shared_ptr<local_topics> topics) : topics_{std::move(topics)} {}

@@ -11,7 +11,7 @@ namespace muster::session {
 /// Decides whether an allocation by type may choose a server's objects. An allocation by identity ignores it.
 enum class availability : std::uint8_t {
   ready,
-  awaited,      ///< its node is about to report, so requests wait
+  awaited,      ///< the server's node is expected to report its state soon, so allocation requests wait
   unreachable,  ///< chosen only while no server of the type is ready or awaited
   disabled,
 };
@@ -25,7 +25,7 @@ struct offered_object {
 
 struct offered_server {
   std::string id{};
-  bool is_exclusive{false};  ///< while one session holds one of its objects, no other session gets any
+  bool is_exclusive{false};  ///< only one session at a time can hold objects of this server
   availability state{availability::ready};
   std::vector<offered_object> objects{};
 

@@ -34,9 +34,9 @@ struct filter_call {
 /// Computes the calls that keep a router's filters equal to the entries that a session may use. Sans-IO.
 class router_filter {
  public:
-  /// `permanent` must not be empty. It is never removed, because empty filters would let every request pass. A call has
-  /// at most `call_bytes_max` bytes of entries, unless a single entry is larger. This keeps a call below the router's
-  /// `Ice.MessageSizeMax`.
+  /// `permanent` must not be empty. Its entries are never removed from the router, because empty filters would let
+  /// every request pass. A call has at most `call_bytes_max` bytes of entries, unless a single entry is larger. This
+  /// keeps a call below the router's `Ice.MessageSizeMax`.
   explicit router_filter(filter_entries permanent, std::size_t call_bytes_max = 64UL * 1024)
       : permanent_{std::move(permanent)}, call_bytes_max_{call_bytes_max} {}
 

@@ -21,7 +21,8 @@ std::uint64_t share_of_row(std::string_view key, const listing_checker::row_id& 
 
 namespace {
 
-/// An unreachable row gets a different hash.
+/// Returns what a row adds to the checksum of a listing. `share` is the row's hash, which is altered if the row's node
+/// is unreachable.
 std::uint64_t listed(std::uint64_t share, bool is_reachable) { return is_reachable ? share : share * 3; }
 
 }  // namespace

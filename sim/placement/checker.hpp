@@ -9,7 +9,8 @@
 
 namespace muster::sim::placement {
 
-/// Checks the promises of singletons and entities. The singleton counts as one more key.
+/// Checks the promises of singletons and entities. Each entity has a key, and the singleton is checked like an entity
+/// with a key of its own.
 class checker {
  public:
   /// With `is_exclusive`, a key must have at most one running actor even during faults.

@@ -11,8 +11,8 @@
 #include "sim/programs/process_executor.hpp"
 #include "sim/trace.hpp"
 
-/// Runs whole programs in virtual time, with real actor systems and nodes on an in-memory network. Each world adds a
-/// `workload`.
+/// Runs whole programs in virtual time, with real actor systems and nodes on an in-memory network. Each simulation that
+/// builds on this, such as sim/routing, adds a `workload`.
 namespace muster::sim::programs {
 
 /// One process of a program, from its start to its end. The object exists until the end of the run.
@@ -20,7 +20,7 @@ struct process {
   enum class life : std::uint8_t {
     running,
     stopping,  ///< it shuts down gracefully, or has done so
-    killed,    ///< it is cut off and shuts down; checkers must ignore its actors from here on
+    killed,    ///< it is cut off from the network; its actors still shut down, but checkers must ignore them
   };
 
   std::string name;
@@ -37,7 +37,7 @@ struct site {
   trace log;
   std::size_t node_count{0};
   bool keeps_majority{false};
-  bool pauses_stop_clocks{false};  ///< set by a sabotage
+  bool pauses_stop_clocks{false};  ///< a deliberate defect: the clock of a paused process stands still
   scheduler clock{};
   std::deque<process> processes{};
   /// The periods from each fault until the cluster has recovered. A graceful restart is not a fault.
@@ -69,7 +69,7 @@ class workload {
   virtual void act(process& on) = 0;
   /// Called for each running process when the faults are over and the cluster is quiet.
   virtual void probe(process& from) = 0;
-  /// Called two seconds after the probes.
+  /// Called two seconds after the calls of `probe`.
   virtual void check_at_end() = 0;
 };
 

@@ -8,14 +8,14 @@
 
 namespace muster::sim::replicas {
 
-/// Causes the faults of the scenario, and acts as its operator: restarts and promotes replicas. Each fault schedules
-/// its own end.
+/// Causes the faults of the scenario, and plays the human operator, who restarts and promotes replicas. Each fault
+/// schedules its own end.
 class fault_injector {
  public:
   fault_injector(cluster& simulation, sabotage defect);
 
   void begin();
-  /// Stops injecting new faults. `recovery` ends the faults that are still active.
+  /// Stops injecting new faults. The class `recovery` ends the faults that are still active.
   void end() noexcept { active_ = false; }
 
  private:
@@ -39,7 +39,7 @@ class fault_injector {
 
   [[nodiscard]] node_index any() { return cluster_.random().below(cluster_.size()); }
   [[nodiscard]] duration random_length();
-  /// The node that the operator wants as master; the first one if there are several.
+  /// The replica that the operator wants as master; the first one if there are several.
   [[nodiscard]] node_index intended_master();
   void note(node_index index, std::string_view text);
 

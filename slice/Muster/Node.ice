@@ -8,8 +8,8 @@ module Muster
     /// A part of one message of docs/protocols/nodes.md.
     sequence<byte> Fragment;
 
-    /// A replica serves this on its internal endpoints, as `<instance>/MusterNodeLink`. A node serves it only on the
-    /// connections that it has opened.
+    /// A replica implements this interface on its internal endpoints, as `<instance>/MusterNodeLink`. A node implements
+    /// it too, but accepts calls only on the connections that the node has opened.
     interface NodeLink
     {
         /// Delivers one fragment. `isLast` marks the last fragment of a message. Messages are split so that

@@ -17,8 +17,9 @@ from support.ice_client import IceGrid, communicator, locator_of
 from support.objects import (TYPE, Stream, add, administration, duration_s, locate, names, target, wait_active_slaves)
 from test_stock_cpp import Pinger
 
-# The master waits for a slave for at most Muster.Registry.ReplicationTimeout, which is 2 s. The first time limit is for
-# a call that waits for one such timeout. The second is for a call that waits for none, and takes milliseconds.
+# The master waits for a slave for at most Muster.Registry.ReplicationTimeout, which is 2 s. ONE_WAIT_S is the time
+# limit for a call that waits for one such timeout. NO_WAIT_S is the limit for a call that waits for no timeout, and so
+# normally takes milliseconds.
 ONE_WAIT_S = 4
 NO_WAIT_S = 1
 
@@ -87,7 +88,7 @@ class StoppedSlaveTest(unittest.TestCase):
 
 
 class KilledSlaveTest(unittest.TestCase):
-    def test_a_killed_slave_is_noticed_by_its_connection_and_delays_no_change(self):
+    def test_a_killed_slave_is_dropped_when_its_connection_closes_and_delays_no_change(self):
         # The timeout is longer than this test allows, so the test fails if the master waits for it.
         with Grid(properties={"Muster.Registry.ReplicationTimeout": "30000"}) as grid:
             master, slave = grid.add("Master").start(), grid.add("slave1").start()
@@ -144,7 +145,7 @@ class SilentConnectionTest(unittest.TestCase):
 
 
 class SilentPeersTest(unittest.TestCase):
-    END_S = 20  # By default the run time waits a minute for a silent peer to close its connection.
+    END_S = 20  # By default the Ice run time waits a minute for a silent peer to close its connection.
 
     def test_a_master_ends_despite_a_suspended_slave_and_client_and_answers_waiting_callers(self):
         with Grid(properties={"Muster.Registry.ReplicationTimeout": "60000"}) as grid:
@@ -191,7 +192,7 @@ class FullMapTest(unittest.TestCase):
     SETTINGS = {
         "IceGrid.Registry.LMDB.MapSize": "1",
         "Muster.Registry.LMDB.MapSizeMax": "4",
-        # One of these 4 MiB is reserved for deletions.
+        # Of the 4 MiB of MapSizeMax, 1 MiB is reserved for deletions.
         "Muster.Registry.LMDB.MapWarnPercent": "50",
         "Ice.MessageSizeMax": "0",
         "Muster.Registry.Log.MaxBytes": "65536",
@@ -386,7 +387,7 @@ class BackupTest(unittest.TestCase):
             add(restored, "after")
             self.assertIn("after", names(restored))
 
-    def test_a_master_restored_by_cp_does_not_mix_its_changes_with_those_of_a_slave(self):
+    def test_a_master_restored_with_cp_begins_a_new_term_and_refuses_a_slave_with_later_changes(self):
         with Grid() as grid:
             master, slave = grid.add("Master").start(), grid.add("slave1").start()
             wait_active_slaves(master, 1)
@@ -418,7 +419,7 @@ class BackupTest(unittest.TestCase):
             master.start()
             self.assertEqual(master.health()["term"], 2, "the database no longer counts as a copy")
 
-    def test_a_slave_with_changes_after_the_backup_does_not_confuse_them_with_others(self):
+    def test_a_restored_master_refuses_a_slave_that_has_changes_made_after_the_backup(self):
         with Grid() as grid:
             master, slave = grid.add("Master").start(), grid.add("slave1").start()
             wait_active_slaves(master, 1)
@@ -432,7 +433,8 @@ class BackupTest(unittest.TestCase):
             shutil.rmtree(master.database)
             self.db("restore", copy, master.database)
             master.start()
-            # The number of changes is the same, so that only the term differs.
+            # Give the restored master as many changes as the slave has. Their histories then differ only in the term,
+            # which the restore has raised.
             for name in ("instead", "instead as well"):
                 add(master, name)
             slave.start(wait=False)

@@ -1,4 +1,4 @@
-"""Unmodified clients and servers of the stock Python run time, with both replicas in `Ice.Default.Locator`."""
+"""Unmodified clients and servers of Ice's Python run time, which use a master and a slave as their locator."""
 
 import contextlib
 import unittest

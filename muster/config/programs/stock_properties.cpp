@@ -45,8 +45,8 @@ void replace_crypt_plugin(property_map& properties, std::vector<std::string>& wa
   const auto uses_passwords = [&](const char* kind) {
     return properties.contains(passwords(kind)) && !properties.contains(verifier(kind));
   };
-  // A stock registry loads the plug-in implicitly if it has a password file, so the plug-in's properties apply then
-  // too.
+  // icegridregistry loads the plug-in implicitly if it has a password file. In that case the plug-in's properties apply
+  // even though no Ice.Plugin property names it.
   if (!remove_crypt_plugin(properties) && !uses_passwords("") && !uses_passwords("Admin")) return;
   const auto drop = [&](const std::string& ignored, const std::string& effective) {
     if (properties.erase(ignored) != 0) {

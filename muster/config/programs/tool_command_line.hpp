@@ -68,7 +68,7 @@ struct check_database {
 };
 struct show_diverged_tail {
   std::string file;
-  bool applies{};                   ///< --apply: propose the changes to the master that the properties name
+  bool applies{};                   ///< --apply: make the changes again, on the master found via `properties`
   std::vector<std::uint64_t> only;  ///< --only: the numbers of the changes; empty for all
   std::vector<std::pair<std::string, std::string>> properties;
 };
@@ -83,8 +83,10 @@ using command = std::variant<show_text, show_version, run_registry, run_node, ru
                              backup_database, restore_database, export_database, import_database, show_database,
                              check_database, show_diverged_tail, ping_replica>;
 
-/// Parses all arguments after the program's name. Without arguments, and with --help at any place, the result is a text
-/// to show. `invalid_argument` describes the error in one sentence and says which command shows the help.
+/// Parses all arguments after the program's name. If there are no arguments, or if they ask for help, the result is
+/// `show_text`. The exceptions are the `run_*` commands, which keep their arguments, including --help, for their own
+/// parsers. Wrong usage gives `invalid_argument`, whose message describes the error in one sentence and says which
+/// command shows the help.
 [[nodiscard]] result<command> parse_command_line(std::span<const std::string> arguments);
 
 }  // namespace muster::config

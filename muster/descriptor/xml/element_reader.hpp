@@ -10,9 +10,10 @@
 
 namespace muster::descriptor::xml {
 
-/// Gives a rule the attributes and the content of one element. A rule (see grammar.hpp) first asks for every attribute
-/// that it knows, and then reads the content once. At that point, any attribute that it has not asked for is an error.
-/// After an error, a function reports it to the traversal and returns an empty value.
+/// Gives access to the attributes and the content of one XML element. Its user is a *rule*: the function in grammar.hpp
+/// that handles this kind of element. A rule first asks for every attribute that it knows, and then reads the content
+/// once. At that point, any attribute that it has not asked for is an error. A member function that finds an error
+/// reports it to the `traversal` and returns an empty value.
 class element_reader {
  public:
   element_reader(traversal& pass, const element& source) : pass_{pass}, element_{source} {}

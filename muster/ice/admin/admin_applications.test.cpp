@@ -38,7 +38,7 @@ TEST_F(admin_applications, are_added_as_icegridadmin_adds_them) {
   EXPECT_EQ(admin_->getObjectInfo({"app-single", ""}).type, "::Demo::Other");
 }
 
-TEST_F(admin_applications, are_returned_as_they_were_added_with_all_their_classes) {
+TEST_F(admin_applications, are_returned_with_the_derived_descriptor_classes_that_they_were_added_with) {
   const auto rich = descriptor::sample::rich_application("rich");
   admin_->addApplication(rich);
   const auto back = admin_->getApplicationInfo("rich").descriptor;
@@ -113,7 +113,7 @@ TEST_F(admin_applications, that_are_invalid_are_refused_with_a_reason_and_change
   EXPECT_EQ(admin_->getApplicationInfo("app").revision, 1);
 }
 
-TEST_F(admin_applications, protect_their_objects_and_adapters) {
+TEST_F(admin_applications, own_objects_and_adapters_that_cannot_be_changed_or_removed_directly) {
   admin_->addApplication(app_);
   const std::string object =
       " object `app-single' is not allowed: the object was added with the application "
@@ -133,7 +133,7 @@ TEST_F(admin_applications, protect_their_objects_and_adapters) {
   EXPECT_THROW((void)admin_->getAdapterInfo("app-group"), IceGrid::AdapterNotExistException);
 }
 
-TEST_F(admin_applications, have_servers_on_unreachable_nodes) {
+TEST_F(admin_applications, list_their_servers_but_refuse_commands_while_the_node_is_unreachable) {
   admin_->addApplication(app_);
   EXPECT_THAT(admin_->getAllServerIds(), ElementsAre("app-server1", "app-server2"));
   EXPECT_THAT(admin_->getAllNodeNames(), ElementsAre("node1"));

@@ -15,7 +15,8 @@ class facet_log final : public event_log {
  public:
   explicit facet_log(event_log& log) : log_{log} {}
 
-  /// Takes the logger of a communicator that writes to this log. Pass null before the communicator is destroyed.
+  /// Sets the communicator's logger, through which events reach the facet. That logger writes its messages back to this
+  /// log, which does not record an event twice. Pass null before the communicator is destroyed.
   void show_in(std::shared_ptr<Ice::Logger> logger);
 
   [[nodiscard]] bool wants(severity level) const noexcept override { return log_.wants(level); }

@@ -19,7 +19,8 @@ Ice::StringSeq to_chunk_lines(std::string_view text) {
   return lines;
 }
 
-/// Clients ask for as many bytes as their Ice.MessageSizeMax allows, so the registry must leave room for the headers.
+/// Clients ask for as many bytes as their Ice.MessageSizeMax allows, so the registry returns a little less, to leave
+/// room for the headers of the reply.
 std::uint32_t chunk_bytes_for(int size) {
   constexpr std::uint32_t least_message_bytes = 1024;
   constexpr std::uint32_t header_bytes = 64;

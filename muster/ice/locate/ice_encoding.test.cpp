@@ -1,5 +1,5 @@
-// Compares the encoders and decoders of the fast paths with those of the Ice run time: both must write and read the
-// same bytes, in encodings 1.0 and 1.1.
+// Compares the locator's own encoders and decoders (muster/locator) with those of the Ice run time: both must write and
+// read the same bytes, in encodings 1.0 and 1.1.
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -97,7 +97,8 @@ RC_GTEST_PROP(ice_encoding, of_a_proxy_is_rewritten_as_the_runtime_writes_it, ()
   RC_ASSERT(from_1_1.at_end());
   RC_ASSERT(out == in_1_0);
 
-  // A proxy in encoding 1.0 has no versions. The run time fills in defaults, and so must the stored form.
+  // A proxy in encoding 1.0 has no fields for its protocol and encoding versions. The run time fills in defaults, and
+  // `transcode_proxy` must fill in the same ones.
   Ice::InputStream in{communicator(), Ice::Encoding_1_0, in_1_0};
   std::shared_ptr<Ice::ObjectPrx> understood;
   in.read(understood);

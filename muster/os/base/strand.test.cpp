@@ -71,7 +71,7 @@ TEST(strand, runs_functions_in_the_order_of_their_posting) {
   EXPECT_TRUE(std::is_sorted(seen.begin(), seen.end()));
 }
 
-TEST(strand, keeps_each_posters_order_among_many) {
+TEST(strand, keeps_the_order_of_each_thread_when_several_threads_post) {
   strand on{{.name = "posters"}};
   std::vector<std::vector<int>> seen(4);
   {

@@ -24,7 +24,8 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-/// Runs a function in a daemon. Returns how the command that started it ended, and what it printed.
+/// Runs a function in a daemon. `run` returns the exit status of the command that started the daemon, and what both
+/// have printed on that command's standard error.
 class daemon_start : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -39,7 +40,8 @@ class daemon_start : public ::testing::Test {
     std::string shown;
   };
 
-  /// If the daemon keeps its descriptors, this also waits for it to end, because it holds the write end of the pipe.
+  /// If the daemon keeps its descriptors, this function returns only when the daemon has ended, because the daemon then
+  /// holds the write end of the pipe `shown`.
   outcome run(const daemon_options& options, const std::function<void(daemon_link&)>& as_daemon) {
     int shown[2];
     EXPECT_EQ(::pipe(shown), 0);
@@ -89,7 +91,7 @@ TEST_F(daemon_start, ends_the_command_with_success_once_the_daemon_is_ready) {
   EXPECT_EQ(end.shown, "");
 }
 
-TEST_F(daemon_start, leaves_session_and_directory_and_writes_the_pid_file) {
+TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_file) {
   int done[2];
   ASSERT_EQ(::pipe(done), 0);
   // With --noclose the daemon keeps the pipe open, so the test can wait for the daemon's end.

@@ -12,7 +12,7 @@
 namespace muster::os {
 namespace {
 
-TEST(job_queues, keep_the_order_of_a_queue_across_lanes) {
+TEST(job_queues, run_the_jobs_of_a_queue_in_order_even_if_they_name_different_lanes) {
   std::array<std::vector<std::size_t>, 20> seen;
   job_queues jobs;
   ASSERT_TRUE(jobs.start());

@@ -15,8 +15,9 @@ class server_files {
  public:
   explicit server_files(const node_directory& node) : servers_{node.servers}, trash_{node.trash} {}
 
-  /// Makes missing directories, writes changed configuration files and removes those of former services. Nothing is
-  /// synced to disk, because a node installs all servers again when it starts.
+  /// Makes missing directories, writes changed configuration files and removes the configuration files of services that
+  /// the server does not have any more. Nothing is synced to disk, because a node installs all servers again when it
+  /// starts.
   [[nodiscard]] result<void> install(const descriptor::server_plan& plan, const std::optional<account>& owner) const;
 
   /// Installs the server if its configuration is missing, and makes sure that its files belong to `owner`.
@@ -25,7 +26,7 @@ class server_files {
 
   [[nodiscard]] std::string configuration_path(const std::string& server) const;
 
-  /// Moves the server's directory, or the data of one service, to the trash.
+  /// Moves the data of one service to the trash, or the server's whole directory if `service` is empty.
   [[nodiscard]] result<void> erase(const std::string& server, const std::string& service) const;
 
   /// Deletes the content of the trash, which may take a long time. If some files remain, the next call tries again.

@@ -24,10 +24,11 @@ struct spawn_request {
   file_descriptor standard_output{};  ///< if not open, it is inherited from this process
   file_descriptor standard_error{};   ///< likewise
   rlimit open_files{};
-  /// The child appends its /proc/self/stat to this file before it closes the files that it has inherited. If the parent
-  /// is killed, the child holds the parent's file locks until then, so the next node sees a complete record.
+  /// The child appends its /proc/self/stat to this file before it closes the files that it has inherited. The inherited
+  /// files include the parent's file locks. So if the parent (a node daemon) is killed, a restarted node gets those
+  /// locks only after the child has written this file.
   file_descriptor record{};
-  std::string configuration{};  ///< a file that the program will probably read
+  std::string configuration{};  ///< the program's configuration file; the child tests if it can read it
 };
 
 struct spawned_process {

@@ -21,7 +21,7 @@ void add_router_commands(member& self) {
                                   [name = self.node->self().name](const routed_job& job) { job.reply_to.tell(name); });
     return "null";
   };
-  // Makes the router that "routees" and "load jobs" use.
+  // Makes a router, and adds the commands that use it: "routees", "load jobs" and "load brief-jobs".
   self.commands["route"] = [&self](const std::string& role) {
     const path_router<routed_job> workers{self.system, self.node, well_known_path<routed_job>{"/user/worker"}, role};
     self.commands["routees"] = [workers](const std::string&) -> std::string {
@@ -35,7 +35,7 @@ void add_router_commands(member& self) {
       return self.system.ask<std::string>(workers.pick({}), make_job, timeout).get();
     };
     self.requests["jobs"] = std::bind_front(request, std::chrono::seconds{20});
-    // For tests with faults, where a lost answer must not hold up the load.
+    // The short timeout is for tests with faults, where a lost answer must not delay the following requests for long.
     self.requests["brief-jobs"] = std::bind_front(request, std::chrono::seconds{1});
     return "null";
   };
