@@ -67,7 +67,8 @@ std::string group_name(std::uint64_t number) { return numbered(located_kind::gro
 start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& proxies, located_kind kind,
                         std::uint64_t count) {
   const std::string operation = kind == located_kind::object ? "findObjectById" : "findAdapterById";
-  // One buffer per lane is enough, because Ice copies it before the call returns.
+  // A lane makes one call at a time (see load.hpp). One buffer per lane is enough, because Ice copies the buffer before
+  // `ice_invokeAsync` returns.
   auto requests = std::make_shared<std::vector<locate_request>>(lanes_max, locate_request{kind});
   return [proxies, count, operation, requests](std::size_t lane, std::uint64_t number, auto answered, auto failed) {
     constexpr std::uint64_t stride = 7919;  // a prime, so that every name is visited

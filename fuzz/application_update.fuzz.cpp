@@ -1,5 +1,5 @@
-// Fuzzes the encoded update of an application with templates. The update is applied both as a proposal and as an entry
-// in the log of an earlier version.
+// Fuzzes the encoded update of an application with templates. The update is applied in two ways: as a master applies an
+// administrator's request, and as a slave applies a log entry that an earlier Muster version has written.
 
 #include <cstddef>
 #include <cstdint>

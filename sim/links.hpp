@@ -22,8 +22,8 @@ struct link_quality {
   std::uint32_t doubled_per_thousand{0};
 };
 
-/// The links between machines: cuts in either direction, and random delay, loss and duplication. Each world builds its
-/// network on this.
+/// The links between machines: cuts in either direction, and random delay, loss and duplication. Each simulation builds
+/// its network on this.
 class links {
  public:
   links(std::size_t nodes, prng& random) : nodes_{nodes}, random_{random}, cuts_(nodes * nodes, false) {}

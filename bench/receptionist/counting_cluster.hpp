@@ -39,7 +39,8 @@ struct counting_cluster {
     return nodes[index].system().spawn<work>(name, [this](work) { ++received; });
   }
 
-  /// Returns the mean nanoseconds per handled message. Bursts keep the queues within their bounds.
+  /// Returns the mean nanoseconds per handled message. It waits after each burst of messages until all are handled, so
+  /// that no queue overflows.
   template <typename Target>
   double time_messages(const Target& destination, std::size_t bursts) {
     constexpr std::size_t burst_size = 5000;

@@ -9,7 +9,8 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// The most messages that a sender's thread handles before `tell` returns.
+/// Some actors may run on the sender's thread (the *teller*), inside `tell`; see `spawn_options::is_brief`. This is the
+/// most messages that such an actor handles before `tell` returns.
 constexpr std::size_t teller_batch_max = 8;
 
 class stop_signal final : public envelope {
@@ -162,7 +163,8 @@ void cell::run() noexcept {
   const bool at_teller = is_at_teller();
   std::size_t budget = at_teller ? std::min(batch_max_, teller_batch_max) : batch_max_;
   while (true) {
-    // A sender's thread never starts or stops an actor, even if a stop is requested meanwhile.
+    // A turn that runs inside `tell` never starts or stops the actor. If a stop is requested during such a turn, a
+    // later turn on the executor carries it out.
     if (at_teller) {
       if (!may_run_on_sender()) return executor_.execute(*this);
     } else {
@@ -183,7 +185,7 @@ void cell::run() noexcept {
         // Touch no member once the mailbox is idle: another turn may already have destroyed the cell.
         if (mailbox_.rest()) return;
         if (mailbox_.closed()) {
-          // The system gave up on this actor and on its children, so do not wait for them.
+          // The system's shutdown has timed out (see `give_up`), so stop without waiting for the children.
           children_.clear();
           stop_asked_ = true;
         }

@@ -32,7 +32,8 @@ remote_target::~remote_target() {
     [[nodiscard]] std::string_view name() const override { return unanswered_name; }
     void write(byte_writer&) const override {}
   };
-  // If this notice is lost, the asker only has to wait for its timeout.
+  // This is the `reply_to` of an ask, and it was dropped without an answer, so notify the asker. If the notice is lost,
+  // the ask fails later, at its timeout.
   if (const auto route = kernel_->route()) (void)route->tell({node_, path(), incarnation()}, unanswered{});
 }
 

@@ -15,8 +15,8 @@ class executor {
   executor& operator=(const executor&) = delete;
   virtual ~executor() = default;
 
-  /// Posts new work from outside. Fails with `limit_exceeded` if the queue is full and with `unavailable` after
-  /// shutdown; the function is then destroyed. Any thread may call it.
+  /// Posts new work, such as a client's request. Fails with `limit_exceeded` if the queue is full and with
+  /// `unavailable` after shutdown; the function is then destroyed. Any thread may call it.
   [[nodiscard]] virtual result<void> try_post(task function) = 0;
 
   /// Posts a continuation of work that was already accepted, ignoring the queue limit. After shutdown it returns false

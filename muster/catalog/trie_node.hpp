@@ -66,7 +66,8 @@ class trie_node {
   /// Creates a node with `slots` empty slots and one reference. If memory runs out, the process ends, because a
   /// half-applied change would be worse.
   [[nodiscard]] static trie_node* make(std::uint32_t bitmap, std::size_t slots, std::size_t records) noexcept {
-    // The allocator rounds up to 16 bytes, so an odd number of slots after the header wastes nothing.
+    // glibc's allocator gives blocks of 16 n + 8 usable bytes, and a slot has 8 bytes. So rounding the capacity up to
+    // an odd number costs no memory.
     const auto capacity = static_cast<std::uint32_t>(slots | 1U);
     void* memory = ::operator new(sizeof(trie_node) + capacity * sizeof(slot));
     return new (memory) trie_node{bitmap, static_cast<std::uint32_t>(records), capacity};
@@ -136,8 +137,8 @@ class trie_node {
   }
 
  private:
-  /// The children are rarely in the processor's cache, and each atomic increment would wait for its own child. So this
-  /// function prefetches all of them first.
+  /// Called before the reference counts of all children are changed. The children are rarely in the processor's cache,
+  /// so without prefetching, the atomic operations would wait for one cache miss after another.
   void prefetch_all() const noexcept {
     for (std::size_t i = 0, end = slots(); i != end; ++i) at(i).prefetch();
   }

@@ -53,7 +53,8 @@ class chaos {
     for (const auto& name : c_.running()) {
       EXPECT_EQ(c_.sees(name).reachable_keys(), truth) << name << ", seed " << seed;
     }
-    // Versions may still differ for an origin without registrations, until the nodes next compare their hashes.
+    // Nodes may still hold different version numbers for a node that has no registrations, until they next compare
+    // their hashes.
     c_.run(seconds{20});
     const auto root = c_.look("A", [](const node_core& n) { return n.registrations().root_hash(); });
     for (const auto& name : c_.running()) {

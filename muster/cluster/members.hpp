@@ -22,7 +22,7 @@ struct member {
   bool is_reachable{true};
   std::vector<std::string> roles{};  ///< the member's `options::roles`
 
-  /// Every member has the empty role.
+  /// Always true if `role` is empty.
   [[nodiscard]] bool has_role(std::string_view role) const noexcept;
 
   friend bool operator==(const member&, const member&) = default;
@@ -36,8 +36,8 @@ struct member_snapshot {
   actor_node self;
   cluster::phase phase{cluster::phase::joining};
   std::string why_ended;  ///< in `ended`: the reason; empty after a graceful leave
-  /// False with `keep_majority` while this node has had no recent contact with a majority. Listings then have no
-  /// `refs`.
+  /// False only if the option `keep_majority` is set and this node has had no recent contact with a majority. The
+  /// receptionist's listings on this node then have no `refs`.
   bool serves{true};
   std::vector<member> members;
 
@@ -52,7 +52,8 @@ struct member_event {
   friend bool operator==(const member_event&, const member_event&) = default;
 };
 
-/// The message to subscribers: first the current snapshot without events, then one for each change.
+/// The message to subscribers. The first message has the current snapshot and no events. Another message follows each
+/// change.
 struct member_news {
   static constexpr std::string_view message_name = "muster.cluster.member_news";
   static constexpr bool dies_with_actor = true;  ///< the node learns of a subscriber's end only a moment later

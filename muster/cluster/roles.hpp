@@ -7,7 +7,8 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 
-/// A member's roles are appended to membership's meta, which nodes of every version pass on unchanged.
+/// Each member of a cluster has a *meta*: opaque bytes that the membership protocol sends to all other members. The
+/// member's roles are appended to its meta, because nodes of every version pass these bytes on unchanged.
 namespace muster::cluster {
 
 struct meta_and_roles {

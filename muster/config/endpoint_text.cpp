@@ -21,8 +21,8 @@ struct word {
   bool quoted{};
 };
 
-/// Splits a text at blanks. Blanks and colons within '…' and "…" do not split, and a backslash escapes the next
-/// character. Stops before an unquoted character of `stops`.
+/// Splits a text at blanks. Blanks and colons within '…' and "…" do not split, and a backslash there escapes the
+/// closing quote. Stops before an unquoted character of `stops`.
 class word_reader {
  public:
   explicit word_reader(std::string_view input) : input_{input} {}

@@ -18,15 +18,18 @@ struct options {
   duration ping_interval{std::chrono::seconds{1}};
   /// A node that misses this many pings in a row is silent: its requests fail, but its session continues.
   unsigned missed_pings_max{3};
-  /// A node has this long to answer a ping when another process claims its name.
+  /// If another process claims the name of a connected node, that node is pinged. It keeps its session only if it
+  /// answers within this time.
   duration challenge_timeout{std::chrono::seconds{2}};
-  /// How long requests wait for a node's first report: after the replica begins to serve, and after the node's hello.
+  /// How long requests wait for a node's first report of its servers. The wait starts when the replica begins to serve,
+  /// and again when the node opens a session.
   duration arrival_timeout{std::chrono::seconds{5}};
   /// How long a request waits for a node that is silent already.
   duration silence_timeout{std::chrono::seconds{2}};
   /// How long a responsive node may take for a request, in addition to the timeouts of the server concerned.
   duration request_timeout{std::chrono::seconds{10}};
-  /// How long a responsive node may take for an assignment, in addition to the deactivation timeouts of its servers.
+  /// How long a responsive node may take to install and remove servers after a change of applications, in addition to
+  /// the longest deactivation timeout of its servers.
   duration assignment_timeout{std::chrono::seconds{30}};
   /// How long the master waits for a slave to store a change (Muster.Registry.ReplicationTimeout).
   duration replication_timeout{std::chrono::seconds{2}};
@@ -36,7 +39,8 @@ struct options {
   duration failure_pause{std::chrono::seconds{5}};
 
   std::size_t nodes_max{10'000};
-  /// Limits, for each node, both the servers that it reports and the removals that wait for it.
+  /// Limits, for each node, both the servers that it reports and the removed servers and services whose data it has yet
+  /// to delete.
   std::size_t servers_max{100'000};
   std::size_t requests_max{20'000};  ///< for each node
   std::size_t waiting_locates_max{100'000};

@@ -5,7 +5,7 @@ namespace {
 
 using node_picture = tracker_fixture;
 
-TEST_F(node_picture, shows_an_adapter_whether_the_report_or_the_catalog_comes_first) {
+TEST_F(node_picture, shows_an_adapter_whether_its_node_reports_it_before_or_after_it_is_deployed) {
   const auto node = connect("n", {active("a")});
   EXPECT_TRUE(seen.activity.adapters.empty());
   deploy(application_with({{"a"}, {"b"}}));

@@ -12,8 +12,9 @@ namespace muster::deployment {
 /// Tracks each change of applications until the affected nodes have carried it out. First the nodes stop and
 /// install servers. If the change succeeds, they then delete the data of removed servers and services.
 ///
-/// A caller calls `await` only after the slaves have stored its change. So a change has succeeded when `await` was
-/// called and no installation has failed. The latest outcomes are kept, because the nodes may finish before that call.
+/// A change succeeds if the slaves store it and no installation fails. The caller that made the change calls `await`
+/// only after the slaves have stored it, so that call tells this class that the first condition holds. The latest
+/// outcomes are kept, because the nodes may finish before that call.
 class rollouts {
  public:
   rollouts(shared_state& shared, const picture_builder& pictures, assignments& assigned)
@@ -42,7 +43,8 @@ class rollouts {
   };
 
   [[nodiscard]] duration time_for(const std::string& node, const rollout& change) const;
-  /// Releases or cancels the removals of a change whose installations are over, if its success is known by now.
+  /// Called when the installations of a change are over. If the change has succeeded, lets the nodes delete the data of
+  /// removed servers and services. If it has failed, cancels the deletion. Does nothing while the result is unknown.
   void decide_removals(rollout& change);
   void answer_finished();
 

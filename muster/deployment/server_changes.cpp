@@ -9,7 +9,7 @@ name_set services_of(const descriptor::server_entry& entry) {
   name_set names;
   if (const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(entry.server.get())) {
     for (const auto& service : box->services) {
-      // An empty name in a removal would mean the whole server.
+      // Skip empty names: a `node_protocol::removal` with an empty service name removes the whole server.
       if (service.descriptor && !service.descriptor->name.empty()) names.insert(service.descriptor->name);
     }
   }

@@ -22,7 +22,7 @@ TEST(difference, classifies_servers_by_the_effect_of_the_change) {
                                                                        .untouched = {"app-box"}}));
 }
 
-TEST(difference, restarts_a_server_for_another_node_endpoint_or_service_entry) {
+TEST(difference, restarts_a_server_if_its_node_its_endpoints_or_a_service_entry_point_changes) {
   auto described = sample::rich_application("app");
   const auto before = contents_of(described);
   std::swap(described.nodes["node2"], described.nodes["node3"]);

@@ -7,7 +7,8 @@
 #include "muster/descriptor/merge.hpp"
 #include "muster/descriptor/update.hpp"
 
-// The rules in this file are part of the format of the log. They must not change, even where they differ from Ice's.
+// This file applies the application updates that earlier Muster versions have written to the replication log. Its rules
+// are part of the log's format, so they must not change, even where they differ from Ice's.
 namespace muster::descriptor {
 
 namespace {
@@ -79,8 +80,8 @@ class logged_variables {
   return scope.substitute(server->id);
 }
 
-/// The ids of both old and new entries are expanded with the updated variables. An entry whose id cannot be expanded is
-/// kept.
+/// Applies the update to the servers and server instances of a node. The ids of both the existing and the new ones are
+/// expanded with the updated variables. One whose id cannot be expanded is kept.
 void replay_servers(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
                     const IceGrid::NodeUpdateDescriptor& update) {
   const auto outer = logged_scope(nullptr, "application", after.name, after.variables);

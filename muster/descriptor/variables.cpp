@@ -68,7 +68,7 @@ struct text_piece {
 
 }  // namespace
 
-/// The first pass over one text.
+/// Runs `substitute` on one text. This is the first pass of expansion; `finish_text` is the second.
 class variables::substitution {
  public:
   substitution(const variables& scope, work_budget& budget, use as) : scope_{scope}, budget_{budget}, as_{as} {}

@@ -13,7 +13,8 @@ std::uint32_t turn_counters::take(std::string_view group) noexcept {
   for (std::size_t probe = 0; probe < probes_max; ++probe) {
     place& here = (*places_)[(home + probe) % places];
     std::uint64_t owner = here.group.load(std::memory_order_relaxed);
-    // If another thread was faster, the exchange stores its group in `owner`. That may be this same group.
+    // If another thread has taken the place first, the exchange fails and sets `owner` to the hash of that thread's
+    // group, which may equal `hash`.
     if (owner == 0 && here.group.compare_exchange_strong(owner, hash, std::memory_order_relaxed)) owner = hash;
     if (owner == hash) return here.turns.fetch_add(1, std::memory_order_relaxed);
   }

@@ -12,8 +12,9 @@
 
 namespace muster::membership {
 
-/// The claims that a participant still has to gossip, at most one per incarnation. The least-sent item goes first, then
-/// the newest (SWIM, section 4.1). An item is dropped once it has been sent often enough.
+/// The news that the local member still has to gossip. Each item is a `claim` about the state of a member, and there is
+/// at most one item for each incarnation (run) of a member. The least-sent item goes first, then the newest (SWIM,
+/// section 4.1). An item is dropped once it has been sent often enough.
 ///
 /// A mass join queues every new member here, so an item takes only about 60 bytes and an empty queue frees its memory.
 /// Internal to this folder.

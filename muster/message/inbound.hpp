@@ -17,8 +17,9 @@ namespace muster::cluster {
 class inbound_codecs;
 }
 
-/// The process-wide table of message types that can be decoded. It is filled before `main` with the type of every
-/// service key in the program, and of every ref inside a serialised message.
+/// The process-wide table of message types that can be decoded. It is filled before `main` with the message type of
+/// every service key in the program, and with the message type of every actor ref that a serialised message can
+/// contain.
 namespace muster::message {
 
 /// Decodes and delivers one message type. `hand_over` returns nullopt on success, or else the reason for the failure.
@@ -35,8 +36,8 @@ void add_inbound(const inbound_type& entry);
 /// Returns null if the table has no type with this name.
 [[nodiscard]] const inbound_type* find_inbound(std::string_view name);
 
-/// Returns codecs for `cluster::attachment` that cover the whole table, including types added later. Without streams,
-/// messages that hold a proxy or a Slice class instance cannot be decoded.
+/// Returns codecs for `cluster::attachment` that cover the whole table, including types added later. If `streams` is
+/// null, messages that hold a proxy or a Slice class instance cannot be decoded.
 [[nodiscard]] std::shared_ptr<const cluster::inbound_codecs> inbound_messages(
     std::shared_ptr<const ice_streams> streams = {});
 
@@ -46,7 +47,8 @@ template <sendable A>
   const auto target = system.resolve<A>(to);
   if (!target) return target.error().code == errc::incompatible ? cluster::fate::unhandled : cluster::fate::stopped;
   reader from{content, &system, streams};
-  // Decode even for a stopped actor: dropping a `reply_to` in the message notifies the asker.
+  // Decode even for a stopped actor. If the message holds the `reply_to` of an ask, destroying the decoded ref tells
+  // the asker that no answer will come.
   std::optional<A> message = content_codec<A>::read(from);
   if (target->is_stopped()) return cluster::fate::stopped;
   if (!message) return cluster::fate::undecodable;

@@ -11,13 +11,13 @@ namespace muster::registry {
 
 class replication_driver;
 
-/// Routes an inspection to its target replica. Only a master reaches other replicas, and a slave answers only
-/// its master. Any thread may call it.
+/// Routes an *inspection* (an administrator's call to an admin facet, or read of a file) to its target replica. Only a
+/// master reaches other replicas, and a slave answers only its master. Any thread may call it.
 ///
 /// `outcome_unknown` means that the replica was not reached. Other errors are the replica's answer.
 class replica_inspections {
  public:
-  /// Port: inspects this process. It must not block.
+  /// Carries out an inspection of this process. It must not block.
   using inspector = std::function<void(const node_protocol::inspection&, const node_protocol::inspection_done&)>;
 
   replica_inspections(std::string own_name, executor& strand, replication_driver& driver, transport& peers)

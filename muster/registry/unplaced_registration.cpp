@@ -53,7 +53,8 @@ registration_done or_search(node_protocol::command registration, const publisher
 
 registration_done or_ask_nodes(const adapter_registration& registration, const publisher& states, node_registry& nodes,
                                registration_done done) {
-  // A deregistration may come from an earlier process, and must not remove the endpoints of the present one.
+  // A null proxy unregisters the adapter. Such a request is not passed to the nodes: it may come from an earlier
+  // process of the server, and must not remove the endpoints of the present process.
   if (registration.proxy.is_null()) return done;
   return or_search(node_protocol::register_adapter{"", registration.adapter_id, registration.proxy}, states, nodes,
                    std::move(done));

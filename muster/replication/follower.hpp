@@ -17,11 +17,13 @@
 
 namespace muster::replication {
 
-/// The receiving end of a session. It has two uses. A slave looks for the master of the highest term and follows it.
-/// With `copy_from`, any replica copies the database of another one, once.
+/// The receiving end of a replication session. It has two uses. A slave looks for the master with the highest *term* (a
+/// master's period in office; each promotion begins a new one) and follows it. With `copy_from`, any replica copies the
+/// database of another one, once.
 ///
 /// It applies changes in order, acknowledges only durable and published ones, and refuses a master whose history would
-/// overwrite changes that may be acknowledged. After the end of a session it pauses and searches again.
+/// overwrite changes that callers may have been told succeeded. After the end of a session it pauses and searches
+/// again.
 class follower {
  public:
   explicit follower(shared_state& shared) : shared_{shared} {}
@@ -48,7 +50,7 @@ class follower {
   /// Announces this replica's new endpoints.
   void announce_endpoints(instant now);
   void stop();
-  /// Continues with work that waited for the store.
+  /// Continues with work that had to wait while the store was busy with another write.
   void begin_steps(instant now);
 
   [[nodiscard]] std::optional<replica_info> current_master() const;
@@ -91,8 +93,8 @@ class follower {
   void search(instant now);
   void rest(instant now);
   void finish_search(instant now);
-  /// Whether this master serves this replica's database in a term that is not lower than this replica's. If this
-  /// replica has no database, any serving master is suitable.
+  /// Whether `master` is a serving master with the same database id as this replica, and its term is not lower than
+  /// this replica's term. If this replica has no database, any serving master is suitable.
   [[nodiscard]] bool suits(const self_description& master) const;
   [[nodiscard]] std::optional<discovery::answer> choose(instant now);
   [[nodiscard]] std::optional<discovery::answer> choose_source(instant now);

@@ -15,7 +15,8 @@
 
 namespace muster::replication {
 
-/// The durable position and log of this replica, and the store *step* (one `commit`) that may be in progress.
+/// The log of this replica, its *position* (a `history`: which changes it has stored), and the write to the store that
+/// may be in progress. One such write, a `commit`, is called a *step*.
 ///
 /// `position().last` and the log always equal the store's content. Some other values, such as the acknowledged serial
 /// and the known replicas, may be newer here than in the store. The next step stores them. If none comes before
@@ -42,12 +43,13 @@ class journal {
   /// This replica has met another one, or knows new endpoints of it. The other becomes the last of the known replicas.
   /// This is stored immediately, because the next start needs it and it happens rarely.
   void note_replica(const replica_info& replica, instant now);
-  /// A slave follows the present term, which can therefore no longer be taken back.
+  /// A slave follows this master in its present term. So the term must stay in this replica's history, even if the
+  /// replica restarts as a slave (see `durable_meta::terms_before`).
   void note_followed(instant now);
   /// When to begin a step that stores the values passed to `note_*`; `instant_never` if all are stored.
   [[nodiscard]] instant flush_due() const noexcept;
 
-  /// These functions begin a step. `after` is the meta that the step stores: pass a modified copy of `meta()`.
+  /// These functions begin a step. `after` is the metadata that the step stores: pass a modified copy of `meta()`.
   /// `log_read_after` is the serial after which a slave still needs the log.
   [[nodiscard]] commit begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
                                      serial log_read_after);

@@ -15,12 +15,13 @@
 
 namespace muster::replication {
 
-/// The progress of a slave's session, in this order. `copying` is skipped if the log reaches back far enough.
+/// The stages of a slave's session, in order. `copying` is skipped if the master's log has all changes that the slave
+/// lacks. "Callers wait for a slave" means that the master answers a change only when that slave has acknowledged it.
 enum class session_stage : std::uint8_t {
   waiting,  ///< opened; the master sends nothing before the slave's first acknowledgement
   copying,  ///< the slave receives a snapshot
   reading,  ///< the slave catches up from the log
-  joining,  ///< the last message reached the end of the log; callers wait for this slave, but only briefly
+  joining,  ///< the slave has been sent the whole log; callers wait for it, but only briefly
   active,   ///< the slave holds every answered change; callers wait for it, up to a time limit
 };
 

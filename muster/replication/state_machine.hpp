@@ -32,8 +32,8 @@ class snapshot_sink {
   [[nodiscard]] virtual result<void> finish() = 0;
 };
 
-/// Port: applies the replicated changes. Implemented by the registry's catalog and by the tests. Only `replica` calls
-/// it, on the strand and never re-entrantly.
+/// The interface that applies the replicated changes. Implemented by the registry's catalog and by the tests. Only
+/// `replica` calls it, on the strand and never re-entrantly.
 ///
 /// There are two states. Readers see the *published* state. The *staged* state also includes the changes of the batch
 /// that is being committed. Outside a batch both are equal.
@@ -47,7 +47,8 @@ class state_machine {
   /// same state into the same state and rows on every replica.
   [[nodiscard]] virtual result<void> stage(serial number, byte_view change, std::vector<row_write>& rows) = 0;
   /// Like `stage`, for a change that a caller proposes to the master. It may validate more strictly, and may replace
-  /// `change` with the form for the log. `stage` must give the same state and rows for that form.
+  /// `change` with a different form, which is then written to the log. For that form, `stage` must give the same state
+  /// and rows as this call.
   [[nodiscard]] virtual result<void> stage_proposal(serial number, bytes& change, std::vector<row_write>& rows) {
     return stage(number, change, rows);
   }

@@ -23,12 +23,13 @@ struct subscription_changed {
   any_ref subscriber;
 };
 
-/// The untyped part of all topics of one node: their subscribers and relays. A *relay* is the actor that copies a
-/// topic's messages to the local subscribers. Any thread may use this class. Internal to this folder.
+/// The subscribers and relays of all topics on one node. The class does not depend on the topics' message types. A
+/// *relay* is the actor that copies a topic's messages to the local subscribers. Any thread may use this class.
+/// Internal to this folder.
 class local_topics final : public actor_kernel::spawning<local_topics>,
                            public std::enable_shared_from_this<local_topics> {
  public:
-  /// Spawns a relay with these options, and returns the request that would register it.
+  /// Spawns a relay with these options, and returns a request, not yet sent, that registers it with the receptionist.
   using relay_factory = std::function<result<receptionist::register_>(const spawn_options&)>;
 
   /// Returns the instance that belongs to this receptionist, and creates it if necessary.

@@ -25,7 +25,7 @@ struct topic_id {
 
 using subscriber_list = std::shared_ptr<const std::vector<any_ref>>;
 
-/// The local subscribers of all topics. The receptionist's limits on subscribers apply to them. It does no I/O.
+/// The local subscribers of all topics. The receptionist's limits on subscribers apply to them. The class does no I/O.
 /// Internal to this folder.
 class subscriber_table {
  public:

@@ -41,8 +41,8 @@ struct proxy_notation {
 /// The lists are sorted, so equal catalogs give equal data.
 [[nodiscard]] registry_data data_of(const catalog::state& state, const proxy_notation& proxies);
 
-/// Builds a catalog with these applications, including invalid ones. They get the row keys 1, 2, and so on. Fails with
-/// `corrupt` if two applications have the same name.
+/// Builds a catalog with these applications, including invalid ones. The keys of their database rows are 1, 2, and so
+/// on. Fails with `corrupt` if two applications have the same name.
 [[nodiscard]] result<catalog::state> catalog_of(const std::vector<IceGrid::ApplicationInfo>& applications);
 
 struct validated_data {

@@ -10,8 +10,8 @@
 
 namespace muster::sim::programs {
 
-/// Runs the turns of one process in virtual time. Each turn starts after a random delay, as on a thread pool. The
-/// executor must exist as long as the scheduler runs.
+/// Runs the actors of one process in virtual time. A *turn* is one run of an actor, in which it handles some messages.
+/// Each turn starts after a random delay, as on a thread pool. The executor must exist as long as the scheduler runs.
 class process_executor final : public actor_executor {
  public:
   process_executor(scheduler& clock, std::uint64_t seed) noexcept : clock_{clock}, random_{seed} {}
@@ -19,7 +19,7 @@ class process_executor final : public actor_executor {
   /// SIGSTOP, and SIGCONT after `length`.
   void pause(duration length) noexcept { paused_until_ = clock_.now() + length; }
   [[nodiscard]] bool is_paused() const noexcept { return clock_.now() < paused_until_; }
-  /// For a sabotage: sets the process's clock back by `length`.
+  /// A deliberate defect, to test the simulation's checker: sets the process's clock back by `length`.
   void lose_time(duration length) noexcept { lost_ += length; }
 
   void execute(runnable& work) override;

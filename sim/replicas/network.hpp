@@ -36,7 +36,7 @@ class network {
   struct options {
     std::size_t nodes{0};
     network::style style{network::style::datagrams};
-    /// How often the other ends of the connections learn that a process has ended. Otherwise they notice only silence.
+    /// The chance, in percent, that the peers of a process learn that it has ended. Otherwise they notice only silence.
     std::uint32_t ends_noticed_percent{100};
     /// A stream breaks after a cut of this length.
     duration stalled_stream_timeout{std::chrono::seconds{8}};
@@ -64,7 +64,7 @@ class network {
  private:
   struct end {
     node_index node{0};
-    std::uint64_t life{0};       ///< the number of the process; 0 until a process accepts the connection
+    std::uint64_t life{0};       ///< the process's number (see `lives_`); 0 until a process accepts the connection
     bool told{false};            ///< this end knows that the connection is broken, and receives nothing any more
     std::deque<bytes> arriving;  ///< streams: the messages in flight to this end
     instant last_arrival{};

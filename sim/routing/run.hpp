@@ -8,7 +8,7 @@
 
 namespace muster::sim::routing {
 
-/// Defects of the simulated programs. They show that each rule of the checker can fail.
+/// Deliberate defects of the simulated programs. They show that each rule of the checker can detect a violation.
 enum class sabotage : std::uint8_t {
   none,
   ignores_role,

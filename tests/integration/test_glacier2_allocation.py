@@ -96,7 +96,7 @@ class FilterTest(AllocationTest):
         self.connect(FILTERS, **{"Glacier2.Server.Endpoints": ""}).allocateObjectById(SEAT).ice_ping()
         self.master.wait_log("set Glacier2.Server.Endpoints")
 
-    def test_a_suspended_router_blocks_no_other_client_and_loses_objects_that_it_cannot_filter(self) -> None:
+    def test_an_object_goes_to_the_next_client_if_a_suspended_router_cannot_update_its_filters(self) -> None:
         routed = self.connect({**FILTERS, "Muster.Registry.VerifierTimeout": "3000"})
         ann, = self.sessions("ann")
         ann.allocateObjectById(SEAT)

@@ -178,7 +178,7 @@ class PromotionTest(unittest.TestCase):
         self.old.replica_name = "slave9"
         self.old.start(**{"Ice.Default.Locator": self.grid.locator_of(self.new)})
         tail, = glob.glob(os.path.join(self.old.database, "diverged-*"))
-        # The first change takes longer than the session timeout.
+        # The new master waits 5 s for this suspended slave, so the first change outlasts the session timeout of 2 s.
         self.old.suspend()
         done = subprocess.run([MUSTER, "db", "diverged", tail, "--apply",
                                f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"],
@@ -212,7 +212,7 @@ class PromotionTest(unittest.TestCase):
             add(self.old, "too-late")
         add(self.new, "undisturbed")
 
-    def test_the_promoted_master_restarts_and_is_copied_while_the_old_master_still_runs(self):
+    def test_the_promoted_master_can_restart_and_new_slaves_copy_it_while_the_old_master_still_runs(self):
         self.lose_a_tail_and_promote(silence=lambda old: old.suspend())
         add(self.new, "after")
         self.old.resume()

@@ -44,7 +44,8 @@ const property_row* find_suffix(std::span<const std::string_view> owners, std::s
   return nullptr;
 }
 
-/// Each adapter has two properties that hold a proxy. They take the suffixes of proxies.
+/// Each adapter has two properties that hold a proxy, `Locator` and `Router`. Their names can be followed by the same
+/// suffixes as any proxy property, as in `<adapter>.Locator.PreferSecure`.
 const property_row* find_adapters_proxy_suffix(std::span<const std::string_view> adapters, std::string_view name) {
   for (const std::string_view adapter : adapters) {
     const auto suffix = suffix_after(name, adapter);

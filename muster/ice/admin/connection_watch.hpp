@@ -17,10 +17,12 @@ namespace muster::ice {
 /// callbacks.
 ///
 /// Each request or heartbeat on a client's connection keeps all of its sessions alive, and the replica answers with
-/// heartbeats. It must not send them on a timer: a client with `HeartbeatOnIdle` would then never send its own.
+/// heartbeats. The replica must not send heartbeats on a timer: a client with `HeartbeatOnIdle` would then never find
+/// the connection idle, and so never send its own.
 class connection_watch : public std::enable_shared_from_this<connection_watch> {
  public:
-  /// `sessions` outlives the run time's last callback. A zero `timeout` means that sessions do not time out.
+  /// `sessions` must live until Ice's run time has made its last callback. A zero `timeout` means that sessions do not
+  /// time out.
   connection_watch(registry::session_registry& sessions, duration timeout) : sessions_{sessions}, timeout_{timeout} {}
 
   // Only the strand adds and removes sessions.
@@ -32,8 +34,8 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
 
   /// Counts a client's request as a sign of life. Any thread may call it.
   void handle_request(const Ice::Current& current);
-  /// Counts a client's answer to a callback as a sign of life. Like a request, the answer delays the client's next
-  /// heartbeat.
+  /// Counts a client's answer to a callback as a sign of life. This is needed because a client with `HeartbeatOnIdle`
+  /// postpones its next heartbeat whenever it sends an answer or a request.
   void handle_answer(const Ice::ConnectionPtr& connection) { renew(connection); }
 
  private:

@@ -21,12 +21,13 @@ struct session_router {
 ///
 /// - The router's `SessionControl` (its control) is pinged after each `check_interval` without a request, and when the
 ///   router's connection closes. Two failures in a row end the session.
-/// - Without a control, the session ends if the router's connection closes and no request comes on another one.
+/// - Without a control, the session ends if the router's connection closes and no request comes on another connection
+///   in time: within `check_interval`, or within 24 hours after a graceful close.
 ///
 /// Only the strand uses this object, except for `handle_request`. It never waits for the router.
 class routed_session : public std::enable_shared_from_this<routed_session> {
  public:
-  /// The references outlive the run time's last callback.
+  /// `service` and `log` must live until Ice's run time has made its last callback.
   struct ports {
     registry::service& service;
     event_log& log;
@@ -42,7 +43,8 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
   void handle_silence();
   void handle_ended();
 
-  /// From the next update on, the router passes only `permanent` and the session's allocations.
+  /// From the next `update_filters` on, the router lets the client call only what `permanent` lists and what the
+  /// session has allocated.
   void enable_filters(session::filter_entries permanent);
   /// See `filter_updates::update`. Without filters it succeeds immediately. A failure ends the session.
   void update_filters(filter_updates::updated done);

@@ -8,11 +8,12 @@
 
 namespace muster::ice {
 
-/// Encodes a proxy. The run time's proxies belong to a communicator, so the rest of the program keeps their bytes.
+/// Encodes a proxy. An `Ice::ObjectPrx` is tied to a communicator, so code that does not use Ice's run time holds
+/// proxies in this encoded form.
 [[nodiscard]] catalog::encoded_proxy to_encoded(const std::shared_ptr<Ice::ObjectPrx>& proxy);
 
-/// A direct proxy with the published endpoints of an adapter. The proxies of well-known objects are made from it, so
-/// its own identity is a placeholder. Null for a null adapter.
+/// A direct proxy with the published endpoints of an adapter. Its identity is a placeholder: the proxy of a well-known
+/// object is made from it by replacing the identity. Null for a null adapter.
 [[nodiscard]] catalog::encoded_proxy published_endpoints(const Ice::ObjectAdapterPtr& adapter);
 
 }  // namespace muster::ice

@@ -12,9 +12,9 @@
 
 namespace muster::ice {
 
-/// Serves `<instance>/LocatorRegistry` (`Ice::LocatorRegistry`), where servers register their adapters. The strand puts
-/// the registrations in order. A registration is answered once it is durable and every active replica has it. A refused
-/// one is answered with the reason.
+/// Serves `<instance>/LocatorRegistry` (`Ice::LocatorRegistry`), where servers register their adapters. The registry's
+/// strand handles the registrations one at a time. A registration is answered once it is durable and every active
+/// replica has it. A refused one is answered with the reason.
 class locator_registry_servant final : public Ice::BlobjectArrayAsync {
  public:
   /// `logs_registrations`: whether to log successful registrations. The service always logs the refused ones.

@@ -72,7 +72,7 @@ void replica_search::ask(const std::string& endpoint, const std::shared_ptr<Ice:
       [this](const std::shared_ptr<Ice::ObjectPrx>& all) {
         if (all) add(all);
       },
-      [](const std::exception_ptr&) {});  // The first request reports the failure.
+      [](const std::exception_ptr&) {});  // The request for `MusterReplica` above reports failures.
 }
 
 void replica_search::finish(const std::string& endpoint, const std::string& failure) {

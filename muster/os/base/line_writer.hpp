@@ -15,8 +15,8 @@
 namespace muster::os {
 
 /// Writes lines to a descriptor on its own thread, so that the caller never waits for a slow reader. The buffer is
-/// bounded, and a line that does not fit is refused whole. It does not make the descriptor non-blocking, because
-/// another process, such as a shell, may share it.
+/// bounded, and a line that does not fit is refused whole. The writer does not make the descriptor non-blocking,
+/// because another process, such as a shell, may share the descriptor.
 class line_writer {
  public:
   struct options {

@@ -19,20 +19,21 @@
 
 namespace muster::os {
 
-/// The threads that actors share, and the lock of their schedule. Thread-safe.
+/// The threads that actors share, and the lock that guards their `turn_schedule`. A *turn* is one call of
+/// `runnable::run`, in which an actor handles some messages. Thread-safe.
 ///
 /// A separate keeper thread calls `tend` to start threads and find long turns, so this work never delays `execute`.
 class turn_threads {
  public:
   struct options {
     std::string name;
-    std::size_t shared{1};    ///< parallel user turns
-    std::size_t blocking{1};  ///< parallel blocking turns
+    std::size_t shared{1};    ///< the most turns of ordinary user actors that run at once
+    std::size_t blocking{1};  ///< the most turns of the kind `turn_kind::blocking` that run at once
     /// An extra thread exits after being idle for this long.
     duration spare_max{std::chrono::seconds{5}};
   };
-  /// `pool` identifies the owner to `turn_chain`. `call_keeper` requests a call of `tend`. It runs under the lock and
-  /// must not call back.
+  /// `pool` is the owner's address; `turn_chain` uses it to tell pools apart. `call_keeper` must make the keeper call
+  /// `tend`. It runs under the lock, so it must not call this object itself.
   turn_threads(options settings, const void* pool, std::function<void()> call_keeper);
   turn_threads(const turn_threads&) = delete;
   turn_threads& operator=(const turn_threads&) = delete;
@@ -61,13 +62,14 @@ class turn_threads {
   void work() noexcept;
   /// Sleeps until there is work. Returns false if the thread should exit.
   [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
-  /// Releases an idle thread. The caller wakes it after unlocking.
+  /// Takes a thread from the stack of idle threads. The caller wakes that thread after unlocking.
   [[nodiscard]] const thread_sleep* call_idle();
   /// Call this after each change of the schedule. Calls the keeper if needed, and returns a thread to wake, or null.
   [[nodiscard]] const thread_sleep* keep_up();
   /// Returns false if the system refuses another thread.
   [[nodiscard]] bool make_thread(std::unique_lock<std::mutex>& lock);
-  /// Makes long turns lend their slots. Returns whether any did.
+  /// A user turn needs one of a fixed number of *slots* to run (see `turn_schedule`). This function *lends* the slots
+  /// of long turns to waiting turns, while the long turns keep running. Returns whether it lent any.
   bool lend_slots(std::unique_lock<std::mutex>& lock);
 
   const void* const pool_;

@@ -10,7 +10,7 @@ namespace muster::os {
 
 struct daemon_options {
   std::string program{"muster"};   ///< the program's name in error messages
-  std::filesystem::path pid_file;  ///< empty if there is none; relative to the command's working directory
+  std::filesystem::path pid_file;  ///< empty if there is none; relative to where the program was started
   bool keeps_descriptors{};        ///< --noclose
   bool keeps_directory{};          ///< --nochdir
   bool redirects_output{};         ///< standard output will go to a file, and stays open
@@ -27,11 +27,11 @@ class daemon_link {
   ~daemon_link();
 
   /// Writes this process's id to the pid file. If the file names a running process, the write is deferred until
-  /// `ready`, because this start may still fail.
+  /// `ready`: if this daemon fails to start, the file must still name that process.
   [[nodiscard]] result<void> write_pid();
 
-  /// Reports that the replica is serving, so the command exits with status 0. From then on standard output and error
-  /// are discarded, unless descriptors are kept.
+  /// Reports that the daemon has started successfully, so the command exits with status 0. From then on standard output
+  /// and error are discarded, except with `keeps_descriptors` or if they are redirected to a file.
   void ready();
 
   /// Reports that the start has failed and that the daemon has printed the reason. The command exits with status 1, and

@@ -23,7 +23,8 @@ class process_records {
  public:
   explicit process_records(const directory& files);
 
-  /// Writes the first part of a record, for `spawn_request::record`.
+  /// Creates a record with the boot id and the timeout. Pass the result as `spawn_request::record`: the child process
+  /// appends the rest.
   [[nodiscard]] result<file_descriptor> begin(const std::string& server, std::int32_t deactivation_timeout_s) const;
   void remove(const std::string& server) const;
 

@@ -39,7 +39,7 @@ void process_table::report_ends(const end_handler& ended) const {
     }
     if (ready.data.ptr == nullptr) return;
     std::unique_lock lock{mutex_};
-    // The entry may be gone before the handler returns.
+    // Copy the name, because `reap` may remove the entry while `ended` runs.
     const std::string server = static_cast<entry_map::value_type*>(ready.data.ptr)->first;
     lock.unlock();
     ended(server);
