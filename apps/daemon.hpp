@@ -20,7 +20,7 @@ namespace muster::apps {
 /// Lets a daemon's main thread wait for steps of the start, and for the request to end. Any thread may call it.
 class lifetime {
  public:
-  /// A step of the start that the main thread can wait for. Only `lifetime` accesses its member.
+  /// A step of the start that the main thread can wait for. Only `lifetime` accesses `is_reached`.
   struct milestone {
     bool is_reached{false};
   };
@@ -51,8 +51,8 @@ class daemon_process {
   /// Stops cleanly, within a bounded time, and closes everything that was opened.
   virtual ~daemon_process() = default;
 
-  /// Checks everything that the settings refer to, and locks the data. After an error the process cannot start.
-  /// `on_ready` is called when the process begins to serve, on any thread.
+  /// Checks everything that the settings refer to, and locks the data directory. After an error the process cannot
+  /// start. `on_ready` is called, on any thread, when the process begins to serve.
   [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;
   /// Starts serving, after `open`.
   virtual void begin() = 0;

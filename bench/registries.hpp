@@ -25,14 +25,14 @@ struct programs {
   std::string stock_node = "icegridnode";
   std::string muster;
   std::string server;  // bench-server, which the nodes start
-  std::string own;     // this program, for the constant servant
+  std::string own;     // this program, which is started again to run `serve_constant` (constant_servant.hpp)
 };
 
 /// A typical client communicator. Its heartbeats keep a session alive as long as the connection lasts.
 [[nodiscard]] Ice::CommunicatorPtr make_client();
 
-/// One replica of either product on loopback, with its own database. Both products get the same configuration, and keep
-/// their default thread pools.
+/// One replica of IceGrid (`product::stock`) or of Muster on loopback, with its own database. Both products get the
+/// same configuration, and keep their default thread pools.
 class registry {
  public:
   struct options {

@@ -50,7 +50,7 @@ struct ticket {
 
 struct ticket_request {
   static constexpr std::string_view message_name = "example.ticket_request";
-  std::int64_t above{0};  // the highest number that the asking node has seen
+  std::int64_t above{0};  // the highest ticket number that the asking node has seen
   muster::actor_ref<ticket> reply_to;
 };
 

@@ -1,6 +1,6 @@
 // Fuzzes the calls that keep a Glacier2 router's filters up to date, and applies them to a model of the router. Each
-// line of the input is the next set of entries that a session may reach. Each word is one entry: its first byte selects
-// the kind, and `/` ends the name.
+// line of the input is the next set of entries that a session may reach. Each word is one `filter_entry`: its first
+// byte selects the `filter_kind`, the text up to the next `/` is the name, and the rest is the category.
 
 #include "muster/session/router_filter.hpp"
 

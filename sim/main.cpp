@@ -1,4 +1,5 @@
-// muster-sim runs the cores on a simulated network, disk and clock with seeded faults. See docs/simulation.md.
+// muster-sim runs Muster's protocol logic on a simulated network, disk and clock with seeded faults. See
+// docs/simulation.md.
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -73,7 +74,8 @@ bool run_many(const world& simulated, std::size_t defect, const arguments& given
   return out.failures.empty();
 }
 
-/// The index of the requested sabotage in this world, if it has one of that name.
+/// The index of the defect that `--sabotage` names, among those that this simulated system can inject. Nothing if it
+/// has no defect of that name.
 std::optional<std::size_t> find_defect(const world& simulated, const arguments& given) {
   const auto found = std::ranges::find(simulated.sabotages, std::string_view{given.sabotage_name});
   if (found == simulated.sabotages.end()) return std::nullopt;

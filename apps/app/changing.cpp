@@ -1,4 +1,4 @@
-// The verbs that change the registry, and their dry runs.
+// The verbs of `muster app` that change the registry, and their dry runs.
 
 #include <algorithm>
 #include <memory>
@@ -133,7 +133,8 @@ void report_step(const config::app_command_line& line, const step& next, report&
   list("restarted", "restarted", next.servers.restarted);
   list("untouched", "left alone", next.servers.untouched);
   summary["servers"] = std::move(servers);
-  // Only a dry run shows values. They may be secrets, which should not end up in the log of a real deployment.
+  // Only a dry run shows the changed values of the descriptor. They may be secrets, which should not end up in the log
+  // of a real deployment.
   if (line.is_dry_run) {
     summary["changes"] = changed_values(next);
     text += changes_text(summary["changes"].as_array());

@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::size_t sampled_keys = 100;
 
-// The time from the kill until the survivor lists none of the dead node's registrations as reachable. The time is
-// measured by subscribing to a sample of the keys. Afterwards all keys are checked.
+// Kills one node, and returns the milliseconds until a surviving node lists none of its registrations as reachable. The
+// survivor measures this by subscribing to a sample of the keys. Afterwards it checks all keys.
 double lose_a_node(receptionist_context& env, side contender, std::size_t count) {
   peer_group nodes{env, contender};
   auto& lost = nodes[2];

@@ -18,9 +18,9 @@ namespace muster::actor_kernel {
 /// A pending `ask`. Any thread may use it. It ends once, at the first of these events:
 /// - An answer arrives, or the timeout expires.
 /// - The request is refused, or the target's node is unreachable.
-/// - The target has stopped and no copy of `reply_to` is left.
+/// - The target has stopped and no copy is left of `reply_to`, the ref that the request carries for the answer.
 ///
-/// It then behaves like a stopped actor: a late answer is a dead letter.
+/// After the question has ended, `reply_to` behaves like a ref to a stopped actor: a late answer is a dead letter.
 class question : public endpoint {
  public:
   [[nodiscard]] actor_node node() const final;
@@ -95,7 +95,8 @@ class typed_question final : public question {
   Complete complete_;
 };
 
-/// The target of `reply_to`. It forwards to the question, and is destroyed with the last local copy of `reply_to`.
+/// The endpoint that `reply_to` refers to. It forwards to the question, and is destroyed with the last local copy of
+/// `reply_to`.
 template <typename Reply, typename Asked>
 class reply_endpoint final : public endpoint {
  public:

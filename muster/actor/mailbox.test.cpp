@@ -99,7 +99,7 @@ TEST(mailbox, keeps_each_writers_order_and_loses_nothing_under_contention) {
       if (list == nullptr) {
         if (!box.rest()) continue;
         ++rests;
-        // An idle reader is woken exactly once, so only one turn is scheduled.
+        // Exactly one `push` returns `wake` for an idle reader, so an actor would be scheduled only once. Wait for it.
         while (wakes.load() < rests) std::this_thread::yield();
         continue;
       }

@@ -11,7 +11,8 @@
 
 namespace muster::catalog {
 
-/// Rebuilds a state from its rows, in any order. Used to load the store at the start, and snapshots on a slave.
+/// Rebuilds a `state` from its rows, which may come in any order. A replica uses it to load its store at the start, and
+/// a slave uses it to load a snapshot from the master.
 class loader {
  public:
   /// Fails with `corrupt` for an invalid row; the message names its table and key. The loader is unusable after an

@@ -8,11 +8,11 @@
 namespace muster::catalog {
 
 /// Returns the rows of a state one by one, for a snapshot or a backup. It holds its own copy of the state, so the
-/// catalog may change meanwhile. The rows are ordered by table, then by hash.
+/// catalog may change meanwhile. The rows are ordered by table, then by the hash of their identity, id or name.
 class row_cursor {
  public:
   explicit row_cursor(state from);
-  // A move is safe, because the iterators point to the state's nodes, which are on the heap.
+  // A move is safe, because the iterators point to the tree nodes of the state's maps, which are on the heap.
   row_cursor(const row_cursor&) = delete;
   row_cursor& operator=(const row_cursor&) = delete;
   row_cursor(row_cursor&&) noexcept = default;

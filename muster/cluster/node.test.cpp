@@ -223,7 +223,7 @@ TEST(node, rejoins_when_a_member_refuses_its_incarnation) {
   EXPECT_TRUE(c.everywhere("api", 1));
 }
 
-TEST(node, that_rejoined_ignores_stale_news_of_an_earlier_incarnation) {
+TEST(node, that_rejoined_ignores_stale_news_of_an_earlier_incarnation_of_a_peer) {
   test_cluster c;
   c.start_all(3);
   // Only A learns of C's next incarnation. Then B forces A to rejoin.
@@ -246,8 +246,8 @@ TEST(node, that_rejoined_ignores_stale_news_of_an_earlier_incarnation) {
   })) << "B's news of the earlier incarnation is stale";
 }
 
-/// Only A knows a dead incarnation of C, whose clock was ahead. Only B knows the live, lower incarnation. A then
-/// rejoins through B. Returns the live and the dead incarnation.
+/// Sets up two incarnations of C. Only A knows the dead one, which has the higher number because its clock was ahead.
+/// Only B knows the live one. A then rejoins through B. Returns the live and the dead incarnation.
 std::pair<actor_node, actor_node> rejoin_knowing_a_dead_later_incarnation(test_cluster& c) {
   c.start_all(2);
   c.network.cut("at-A", "at-B");
@@ -270,7 +270,7 @@ std::pair<actor_node, actor_node> rejoin_knowing_a_dead_later_incarnation(test_c
   return {alive, unmet};
 }
 
-TEST(node, that_rejoined_accepts_a_lower_incarnation_when_the_higher_one_expires) {
+TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_when_the_higher_one_is_removed) {
   test_cluster c;
   const auto [alive, unmet] = rejoin_knowing_a_dead_later_incarnation(c);
   c.network.heal_all();
@@ -284,7 +284,7 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_when_the_higher_one_expires
   EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal() && c.everywhere("api", 1); }, seconds{5}));
 }
 
-TEST(node, that_rejoined_accepts_a_lower_incarnation_that_is_unreachable) {
+TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_even_while_it_is_unreachable) {
   test_cluster c;
   const auto [alive, unmet] = rejoin_knowing_a_dead_later_incarnation(c);
   c.run(c.settings.membership.removal_timeout - seconds{4});
@@ -298,8 +298,8 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_that_is_unreachable) {
   EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal() && c.everywhere("api", 1); }, minutes{1}));
 }
 
-// If a message went out under the new incarnation with an old sequence number, a later message with that number would
-// be dropped as a duplicate.
+// Sequence numbers start again with a node's new incarnation. If a message went out under the new incarnation with an
+// old sequence number, a later message with that number would be dropped as a duplicate.
 TEST(node, that_sends_while_rejoining_loses_no_later_message) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     test_cluster c{seed};
@@ -546,7 +546,7 @@ TEST(node, accepts_gossip_and_messages_only_from_members) {
                            .name = "B",
                            .incarnation = earlier.incarnation.value() - 1};
   c.network.inject("at-A", encode_frame(ghost, bytes{1}));
-  c.run(seconds{3});  // for as long as a frame waits for news of its sender
+  c.run(seconds{3});  // a frame from an unknown sender is held for a while before it is dropped
   EXPECT_EQ(c.look("A", [](const node_core& n) { return n.counted().from_strangers; }), 2U);
 }
 

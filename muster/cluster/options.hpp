@@ -31,9 +31,11 @@ struct options {
   /// What this node is for, such as "worker". Shown to all members. The roles count towards the size of `meta`.
   std::vector<std::string> roles{};
 
-  /// Timing and bounds. The node overwrites name, incarnation, address, cluster, seeds and meta.
+  /// The timing and limits of the membership protocol. The node overwrites the fields `name`, `incarnation`, `address`,
+  /// `cluster`, `seeds` and `meta`.
   membership::options membership;
-  /// The node caps `forgotten_horizon` at membership's horizon, so that gossip accepts every member.
+  /// The node lowers `gossip.forgotten_horizon` if it exceeds `membership.removed_horizon`. Otherwise gossip could
+  /// still refuse a removed node that membership has accepted again.
   gossip::options gossip;
 
   // Actors of other nodes.
@@ -51,10 +53,11 @@ struct options {
   /// A watched actor counts as terminated if its node stays unknown for this long.
   duration unknown_node_timeout{std::chrono::seconds{10}};
   /// Before leaving, a node withdraws its registrations and serves until no message has been sent or received for
-  /// `drain_quiet`, but at most for `drain_timeout`. With 0, the node leaves immediately.
+  /// `drain_quiet`, but at most for `drain_timeout`. With a `drain_timeout` of 0, the node leaves immediately.
   duration drain_quiet{std::chrono::milliseconds{200}};
   duration drain_timeout{std::chrono::seconds{2}};
-  /// After this node rejoins, a previous member becomes unreachable unless it is met again within this time.
+  /// After this node rejoins with a new incarnation, it keeps the members that it knew. One that it does not meet again
+  /// within this time becomes unreachable.
   duration reunion_timeout{std::chrono::seconds{3}};
 
   /// Shared by the nodes of a simulation, like `membership.pool`. If null, every node creates its own `known_node`

@@ -54,7 +54,7 @@ TEST_F(node_session, outlasts_a_pause_of_the_replica) {
   EXPECT_TRUE(closed.empty());
 }
 
-TEST_F(node_session, of_the_same_incarnation_is_replaced_immediately) {
+TEST_F(node_session, is_replaced_immediately_when_the_same_node_process_connects_again) {
   const auto first = connect("n");
   const auto second = connect("n");
   EXPECT_EQ(closed, std::set{first});
@@ -63,7 +63,7 @@ TEST_F(node_session, of_the_same_incarnation_is_replaced_immediately) {
   EXPECT_EQ(seen.nodes.find("n")->address, "address 2");
 }
 
-TEST_F(node_session, of_a_live_node_stays_and_the_refusal_of_a_rival_names_its_address) {
+TEST_F(node_session, of_a_live_node_stays_and_a_rival_with_the_same_name_is_refused_with_that_nodes_address) {
   connect("n");
   const auto rival = send_hello("n", 2);
   const auto reason = take<wire::refusal>(rival).at(0).reason;
@@ -102,7 +102,7 @@ TEST_F(node_session, stays_when_the_rival_leaves) {
   EXPECT_TRUE(closed.empty());
 }
 
-TEST_F(node_session, gets_a_status_for_a_new_replica_but_not_for_each_change) {
+TEST_F(node_session, gets_a_replica_status_when_a_replica_joins_but_not_when_an_application_changes) {
   const auto node = connect("n");
   deploy(application_with({{"a"}}));
   EXPECT_TRUE(take<wire::replica_status>(node).empty());

@@ -6,7 +6,7 @@
 namespace muster::deployment {
 namespace {
 
-// All time limits are seconds long, so one periodic sweep is precise enough for all of them.
+// All time limits last seconds, so it is precise enough to check them all together at this interval.
 constexpr duration sweep_interval = std::chrono::milliseconds{250};
 
 bool is_same_term(const node_protocol::position& left, const node_protocol::position& right) {

@@ -158,7 +158,7 @@ class descriptor_reader {
 
   template <typename Class, typename Wanted>
   void try_read(std::shared_ptr<Wanted>& instance, bool is_this_class) {
-    // A class that is not allowed here counts as unknown.
+    // A class that does not derive from `Wanted` leaves `instance` null, so the read fails as for an unknown tag.
     if constexpr (std::derived_from<Class, Wanted>) {
       if (!is_this_class) return;
       auto read_instance = std::make_shared<Class>();

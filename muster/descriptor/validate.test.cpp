@@ -112,7 +112,7 @@ TEST(validate, bounds_the_size_of_a_value_a_server_and_an_application) {
             at_application + "the application expands to more than 128 MiB");
 }
 
-TEST(validate, refuses_names_that_would_leave_their_directory) {
+TEST(validate, refuses_names_that_are_unsafe_as_directory_names) {
   for (const auto& name :
        std::vector<std::string>{".", "..", "../x", "/x", {"..\0x", 4}, "a\nb", std::string(231, 'x')}) {
     for (const auto& sentence : {refusal([&](auto& app) { first_server(app).id = name; }),

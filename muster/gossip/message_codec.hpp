@@ -14,7 +14,7 @@ inline constexpr std::uint8_t wire_version = 1;
 
 /// No text on the wire is longer, whatever the options say.
 inline constexpr std::size_t wire_text_bytes_max = 65'535;
-/// No transfer has more chunks.
+/// The largest number of `chunk` messages in the transfer of one node's registrations.
 inline constexpr std::uint32_t wire_chunks_max = 1U << 20U;
 
 /// Encodes a message as a version byte, a kind byte (the index in the variant) and the fields. Integers are LEB128,
@@ -30,7 +30,8 @@ inline constexpr std::uint32_t wire_chunks_max = 1U << 20U;
 [[nodiscard]] std::size_t encoded_bytes_max(const registration& registration) noexcept;
 [[nodiscard]] std::size_t encoded_bytes_max(const origin_id& origin) noexcept;
 
-/// An upper bound on the size of a one-part message, excluding its items and its origin's name.
+/// An upper bound on the fixed overhead of a message. It excludes the operations or other list items, and the name of
+/// the node that they are about. A message with several `origin_update`s needs this much for each.
 inline constexpr std::size_t frame_bytes = 64;
 
 }  // namespace muster::gossip

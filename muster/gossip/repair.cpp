@@ -1,4 +1,5 @@
-// Anti-entropy: comparing the state of two nodes, and requesting and sending the difference.
+// Anti-entropy: comparing the state of two nodes, and requesting and sending the difference. An *origin* is one
+// incarnation of a node, and owns the registrations made there. messages.hpp explains the messages and their terms.
 
 #include <algorithm>
 #include <tuple>
@@ -17,7 +18,8 @@ namespace {
 /// With more origins than this, the hashes of buckets take fewer bytes than digests of all origins.
 constexpr std::size_t origins_without_buckets_max = 64;
 
-/// How long digests list a forgotten incarnation, for peers that have not learned of the removal yet.
+/// How long digests list the incarnation of a removed node as forgotten, for peers that have not learned of the removal
+/// yet.
 constexpr duration forgotten_listed_for{std::chrono::minutes{1}};
 
 constexpr place last_place{~std::uint64_t{0}};
@@ -77,7 +79,8 @@ void replicator::state::send_digests(const origin_id& to, place first, place las
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const auto& [at, line] = lines[i];
     filled += encoded_bytes_max(line.origin) + 10;
-    // Never split between equal places: both digests would cover that place, and each would seem to lack an origin.
+    // Never split the digest between two origins with the same `place` (the hash of the node's name). Both parts would
+    // cover that place, and each would seem to lack one of the origins.
     if (filled > options_.message_bytes_max && i > 0 && at != lines[i - 1].first) {
       part.last = place{at.value() - 1};
       send(to, std::exchange(part, digest{at, last, {}}));
@@ -168,7 +171,8 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
     send_missing(to, origin, have, budget_bytes, now);
     return;
   }
-  // Send an update without operations at this version. A peer that is behind sees a gap, and other peers ignore it.
+  // Peers accept this origin's registrations only from the origin itself. So send an update that has only the version
+  // and no operations. A peer that is behind sees a gap and asks the origin; other peers ignore the update.
   const std::size_t size = frame_bytes + encoded_bytes_max(origin.id);
   if (size <= budget_bytes) {
     budget_bytes -= size;
@@ -250,7 +254,8 @@ void replicator::state::heal(instant now) {
         table_.registrations().key_count() + lacking > options_.keys_max) {
       continue;
     }
-    // Prefer the origin itself. The delay limits the cost of an origin whose marks are always wrong.
+    // Prefer to ask the origin itself. `retry_delay` limits the traffic if the registrations of an origin never match
+    // its `mark`, the count and checksum that it announces.
     const auto others = members_.pick(1, random_, self_, record->id);
     if (members_.is_up(record->id) || (!others.empty() && is_trusted_source(others.front(), record->id))) {
       not_before = now + retry_delay;

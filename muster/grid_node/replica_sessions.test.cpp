@@ -34,7 +34,7 @@ TEST(sessions, a_silent_replica_gets_a_new_link) {
   EXPECT_EQ(grid.new_links.size(), 2U);
 }
 
-TEST(sessions, two_addresses_of_one_replica_do_not_replace_each_other_forever) {
+TEST(sessions, a_node_does_not_reopen_its_old_link_to_a_replica_that_it_reaches_at_another_address) {
   test_node grid;
   const auto former = grid.connect(1);
   grid.connect(2, {.is_master = true, .replicas = {{"Master", proxy_at(2)}}});
@@ -50,7 +50,7 @@ TEST(sessions, a_new_session_gets_the_state_of_all_servers) {
   EXPECT_EQ(grid.reported().state, server_state::active);
 }
 
-TEST(sessions, a_taken_name_ends_only_a_node_that_has_no_servers_yet) {
+TEST(sessions, a_node_whose_name_is_taken_stops_only_if_it_has_no_servers_yet) {
   const refusal taken{{errc::already_exists, "the name is taken"}};
   test_node second;
   second.connect(1);
@@ -86,7 +86,7 @@ TEST(source, a_master_of_an_earlier_term_is_not_obeyed) {
   EXPECT_EQ(grid.steps(), "");
 }
 
-TEST(source, a_deposed_master_deletes_no_data_even_if_no_other_replica_is_reachable) {
+TEST(source, a_node_deletes_no_data_for_a_deposed_master_even_if_no_other_replica_is_reachable) {
   test_node grid;
   const auto successor = grid.connect(1, {.is_master = true, .at = {.term = 2}});
   grid.receive(assignment{.at = {.term = 2}, .is_complete = true, .servers = {test_plan()}});

@@ -11,8 +11,9 @@ void participant::protocol::probe_next() {
     return;
   }
   next_probe_ = now_ + options_.probe_interval;
-  // Random probing can leave a member unprobed for seconds. So every second probe goes to the next member on a ring.
-  // Each member then has a permanent watcher, which limits the detection time.
+  // Random probing can leave a member unprobed for seconds. So every second probe goes to this node's successor on a
+  // ring of all members. Each member is then probed regularly by its predecessor, which limits the time to detect a
+  // failure.
   const slot neighbour = watch_turn_ ? watched() : none;
   watch_turn_ = !watch_turn_;
   if (const slot index = neighbour != none ? neighbour : table_.next_to_probe(random_); index != none) {
@@ -44,7 +45,8 @@ void participant::protocol::start_probe(slot index, bool urgent, bool challenge)
   const std::uint64_t sequence = ++sequence_;
   probe& made = probes_[sequence];
   made.target = target.member;
-  // A member that does not know us would drop a ping. A challenge needs a ping, because `hello` carries no claim.
+  // A member that does not know us would drop a ping, so it gets a `hello` instead. The exception is a *challenge*: a
+  // probe that carries a suspicion for the member to refute. Only a ping can carry that.
   made.introduced = !target.knows_us && !challenge;
   made.challenge = challenge;
   probe_of_.emplace(target.member.get(), sequence);
@@ -92,15 +94,17 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   if (found == probes_.end() || found->second.asked) return;
   probe& probe = found->second;
   const member_ptr target = probe.target;
-  // An unreachable member is probed indirectly only to confirm a refused connection. Otherwise that is useless, because
-  // only its own refutation makes it reachable again.
+  // An unreachable member is probed indirectly only with `keep_majority`, to confirm that it refuses connections and so
+  // has stopped. In other cases the probe is useless: the member becomes reachable again only when it refutes the claim
+  // that it is unreachable.
   const slot subject = table_.find(*target);
   const bool is_unreachable = subject != none && table_.at(subject).standing == standing::unreachable;
   if (subject == none || (is_unreachable && !(lease_ && probe.refused))) return;
   probe.asked = true;
   const auto fits = [&](slot index) {
     const auto& entry = table_.at(index);
-    // Skip a member whose own probe is failing: it may have died of the same cause.
+    // Do not use a member as a relay if our probe of it is failing too: it may have died of the same cause as the
+    // target.
     const auto probing = probe_of_.find(entry.member.get());
     return entry.standing == standing::alive && *entry.member != *target &&
            (probing == probe_of_.end() || !probes_.at(probing->second).asked) &&
@@ -139,8 +143,8 @@ void participant::protocol::probe_failed(std::uint64_t sequence) {
   table_.set_knows_us(index, false);
   switch (table_.at(index).standing) {
     case standing::alive: {
-      // A healthy relay answers with `nack`. Each missing answer suggests that the fault is local (Lifeguard, section
-      // IV-A).
+      // A healthy relay that cannot reach the target answers with `nack`. Each relay that sent no answer suggests that
+      // the fault is at this node (Lifeguard, section IV-A).
       const auto silent = static_cast<std::size_t>(std::ranges::count_if(
           failed.relays, [](const relay& relay) { return relay.said == relay::answer::waiting; }));
       awareness_.worse(failed.relays.empty() ? 1 : silent);
@@ -180,7 +184,8 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   end_probe(sequence);
   if (index != none && lease_) lease_->set_stopped(index, driver_now_);
   if (index != none && table_.at(index).standing != standing::unreachable) {
-    // Every relay found that no process listens there, so skip the suspicion.
+    // Every relay that answered found that no process listens at the target's address. So the target becomes
+    // unreachable at once, without being a suspect first.
     table_.set_knows_us(index, false);
     set_unreachable(index, table_.at(index).counter);
   }

@@ -1,5 +1,5 @@
-// Slice types as messages, compared with the output of Ice's own streams. Values that need a communicator are read in
-// muster/ice/cluster/message_streams.test.cpp.
+// Slice types as messages, compared with the output of Ice's own streams. The decoding of values that need a
+// communicator is tested in muster/ice/cluster/message_streams.test.cpp.
 
 #include <Ice/Identity.h>
 #include <Ice/InputStream.h>

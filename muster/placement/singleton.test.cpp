@@ -111,7 +111,7 @@ TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a
   EXPECT_EQ(singleton_.running_on, names{"B"});
   EXPECT_EQ(singleton_.most_at_once, 1U);
 
-  // C restarts on A's side, while its predecessor's vote for B is still valid.
+  // C restarts on A's side of a partition. The vote that C's previous process gave, that B may serve, is still valid.
   nodes_.kill("C", true);
   nodes_.network.heal_all();
   nodes_.split({"A", "C"});
@@ -134,7 +134,7 @@ TEST_F(a_singleton, does_not_wait_for_missing_seeds_if_another_node_is_already_a
   EXPECT_GT(carts_.at("D").local_count(), 0U);
 }
 
-TEST_F(a_singleton, names_the_member_whose_broken_link_delays_its_start) {
+TEST_F(a_singleton, logs_which_member_delays_its_start_when_the_link_to_that_member_is_broken) {
   start_hosts({"A", "B", "C", "D"});
   nodes_.network.cut("at-B", "at-D");
   nodes_.leave("A");
@@ -155,7 +155,7 @@ TEST_F(a_singleton, waits_for_members_min_only_at_the_start) {
   EXPECT_EQ(singleton_.running_on, names{"B"});
 }
 
-TEST_F(a_singleton, does_not_wait_for_members_min_again_after_a_gap_in_its_lease) {
+TEST_F(a_singleton, does_not_wait_for_members_min_again_after_a_partition_has_stopped_it) {
   nodes_.settings.membership.keep_majority = true;
   options_.members_min = 3;
   seeds_ = {"A", "B", "C"};

@@ -18,7 +18,8 @@ slot_set share_of(layout kind, const actor_node& host, std::span<const actor_nod
       if (std::tie(other.incarnation, other.name) < std::tie(host.incarnation, host.name)) share.reset();
       continue;
     }
-    // Rendezvous hashing (Thaler, Ravishankar, 1998): when a host joins or leaves, only that host's slots move.
+    // Rendezvous hashing (Thaler, Ravishankar, 1998): each slot (a group of keys) goes to the host with the highest
+    // hash for it. When a host joins or leaves, only that host's slots move.
     const std::uint64_t other_hash = gossip::hash_text(other.name);
     for (std::size_t slot = 0; slot < slots_max; ++slot) {
       if (gossip::mixed(other_hash + slot) > gossip::mixed(own_hash + slot)) share.reset(slot);

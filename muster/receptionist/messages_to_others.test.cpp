@@ -1,4 +1,4 @@
-// Defining a key is enough to send and decode its messages.
+// A program that defines a `service_key<T>` can send and decode messages of type `T`, without any further setup.
 
 #include <gtest/gtest.h>
 

@@ -49,7 +49,8 @@ class builder {
   std::vector<row> rows_;
 };
 
-/// Identifies the rows of a roster that belong to removed origins. There are only a few such origins.
+/// Identifies the rows of a roster that belong to removed origins. An *origin* is one incarnation of a node. Only a few
+/// removed origins have rows at any time.
 class hidden_rows {
  public:
   hidden_rows(const roster_ptr& in, const unreachable_ptr& now) {
@@ -89,7 +90,7 @@ void merge(builder& into, std::span<const row> rows, std::span<const edit> edits
   for (; old_row != rows.end(); ++old_row) keep(*old_row);
 }
 
-/// Compares by value: two records of the same origin are equal.
+/// Compares origins by their ids. Unlike `operator<=>`, it treats two `origin_record`s with the same id as equal.
 std::strong_ordering order_of_content(const row& a, const row& b) noexcept {
   if (a.origin != b.origin) {
     if (const auto origins = a.origin->id <=> b.origin->id; origins != 0) return origins;
@@ -101,7 +102,7 @@ std::strong_ordering order_of_content(const row& a, const row& b) noexcept {
   return a.type.is_same_block(b.type) ? std::strong_ordering::equal : a.type <=> b.type;
 }
 
-/// An unnamed type from another node matches no type.
+/// False for an actor of another node whose message type has no name. Such a row matches no message type.
 bool is_named(const row& value) noexcept { return value.origin->is_own || !value.type.empty(); }
 
 }  // namespace
@@ -291,8 +292,8 @@ bool differs_for(const roster_ptr& a, const roster_ptr& b, std::string_view type
   cursor x{a.get()};
   cursor y{b.get()};
   const bool share_chunks = a && b && a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
-  // Advances to the next row of this type or to the end. Returns false if it stops early at a new chunk, which the
-  // rosters may share.
+  // Advances to the next row of this type or to the end, and returns true. If it enters a new chunk first, it stops
+  // there and returns false, so that the caller can skip a chunk that both rosters share.
   const auto seek = [&](cursor& of) {
     while (!of.is_end() && !is_seen(of.at())) {
       if (of.step()) return of.is_end();

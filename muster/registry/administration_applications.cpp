@@ -27,7 +27,8 @@ result<const catalog::application*> find_application(const published& at, const 
   return fail(errc::not_found, "no application is named `{}'", name);
 }
 
-/// The distribution is expanded first, because a variable with an empty value can turn it off.
+/// Whether the application has files for IcePatch2 to distribute. Variables are substituted first, because an
+/// `icepatch` attribute that expands to an empty string turns distribution off.
 bool has_distribution(const IceGrid::ApplicationDescriptor& application) {
   if (application.distrib.icepatch.empty()) return false;
   descriptor::findings ignored;
@@ -51,7 +52,8 @@ void administration::start_update(const requester& by, admin_answer<std::int32_t
   auto& replica = ports_.service;
   replica.sessions().acquire_lock(by.id, [&replica, answer = std::move(answer)](const auto& outcome) {
     if (!outcome) return answer(refuse_access(outcome.error()));
-    // The session will read the state and write it back, so it must first see the changes of other sessions.
+    // The session will read applications and write them back changed, so it must first see the changes of other
+    // sessions. `settle` waits until those are visible.
     replica.settle([&replica, answer] { answer(replica.observers().feed().application_serial()); });
   });
 }

@@ -8,7 +8,7 @@
 
 namespace muster::registry {
 
-/// Keeps the metrics of replication and of the catalog up to date. Owned by the strand.
+/// Keeps the metrics of replication and of the catalog up to date. Use it only on the replica's strand.
 class replica_figures {
  public:
   /// The figures that the replication core does not know.
@@ -25,7 +25,8 @@ class replica_figures {
   void count_event(const replication::event& reported);
 
   void measure_catalog(const catalog::state& state);
-  /// The figures of the log and of the slaves are updated only at intervals, and after each event.
+  /// Updates the metrics of the replication log and of the slaves only at intervals, and in the first call after
+  /// `count_event`. Updates the other metrics in every call.
   void measure_replica(const replication::replica& replica, activity current, instant now);
 
  private:

@@ -12,8 +12,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// Random changes, faults and operator actions on a few replicas. The invariants are checked after every turn. When the
-/// faults end, all replicas must become equal, without the loss of any acknowledged change.
+/// Random changes, faults and operator actions on a few replicas. The invariants are checked each time a replica has
+/// handled an input. When the faults end, all replicas must become equal, without the loss of any acknowledged change.
 class chaos {
  public:
   explicit chaos(std::uint64_t seed) : random_{seed}, g_{seed * 7 + 1} {
@@ -213,8 +213,8 @@ class chaos {
     };
     ASSERT_TRUE(g_.run_until(all_settled, seconds{120})) << report();
     for (const auto& name : names_) {
-      // A master may have marked a commit as acknowledged and died before it answered. Its copy is then refused, which
-      // is correct, until the operator gives it up.
+      // A master may have marked a commit as acknowledged and died before it answered. When it returns as a slave, the
+      // new master may lack that commit and rightly refuses it. The operator then replaces that slave's database.
       if (needs_operator(name)) {
         options settings = options_of(name, role::slave);
         settings.initdb_from_replica = master;

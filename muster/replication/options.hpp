@@ -22,13 +22,13 @@ struct options {
   /// Turns encoded endpoints into text. All masters have the same name, so log messages also say where a replica runs.
   /// If this function is not set, they omit that.
   std::function<std::string(byte_view endpoints)> describe_place;
-  /// --force: a master starts even if others have a higher term or more changes. It begins a term above all known
-  /// terms.
+  /// --force: a master starts even if other replicas have a higher term or more changes. It begins a term above all
+  /// known terms. A *term* is the numbered period in which one master writes the database.
   bool force{false};
   /// --initdb-from-replica: before anything else, replace the database with a copy of that replica's.
   std::optional<std::string> initdb_from_replica;
-  /// --readonly: a master that accepts no changes and no slaves. Other replicas may still copy its database. The start
-  /// does not change the database's role: no term begins, and a slave's database remains a slave's.
+  /// --readonly: a master that accepts no changes and no slaves. Other replicas may still copy its database. Starting
+  /// in this mode begins no term, and a slave's database stays marked as a slave's.
   bool read_only{false};
   /// The master accepts changes only while at least this many slaves are active.
   std::size_t active_slaves_min{0};
@@ -47,9 +47,10 @@ struct options {
   /// The master answers a change when every active slave has acknowledged it. It drops a slave that takes longer than
   /// this.
   duration acknowledge_timeout{std::chrono::seconds{2}};
-  /// How long callers wait for a slave that is about to become active.
+  /// While a slave is about to become active, the master already waits for its acknowledgement before it answers a
+  /// change. If the slave takes longer than this, the master stops waiting for it.
   duration join_timeout{std::chrono::milliseconds{500}};
-  /// After a slave has exceeded `join_timeout`, callers do not wait for it again for this long.
+  /// After a slave has exceeded `join_timeout`, the master answers changes without waiting for it for this long.
   duration join_retry_delay{std::chrono::seconds{30}};
   /// How long the master waits for the acknowledgement of one step of a slave's catch-up.
   duration catch_up_timeout{std::chrono::seconds{30}};
@@ -67,9 +68,11 @@ struct options {
   /// they are stored after this delay.
   duration idle_flush_delay{std::chrono::seconds{1}};
 
-  /// How long a new batch waits while the slaves still work on the previous one.
+  /// The master commits changes in batches. It delays a batch for at most this long while slaves have not acknowledged
+  /// the previous one.
   duration batch_wait_max{std::chrono::milliseconds{10}};
-  /// After callers have been answered, how long a new batch waits for their next changes.
+  /// After the master has answered a batch, it waits at most this long for the same callers to send their next changes,
+  /// so that these share one batch.
   duration gather_time_max{std::chrono::milliseconds{5}};
 
   // Size limits.

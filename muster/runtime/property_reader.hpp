@@ -29,7 +29,8 @@ class property_reader {
   void bytes(std::string_view leaf, std::size_t& setting, std::size_t least, std::size_t most,
              std::string_view allowed);
 
-  /// Rejects properties that were never read, which are probably typos. The receptionist checks its own.
+  /// Rejects properties that were never read, which are probably typos. Skips `cluster.receptionist.*`, because the
+  /// receptionist checks those.
   void refuse_unknown();
   [[nodiscard]] const result<void>& outcome() const noexcept { return outcome_; }
 

@@ -6,7 +6,7 @@
 
 namespace muster::sim::nodes {
 
-/// All replicas and nodes of a run.
+/// All registry replicas and grid nodes of one simulation run.
 struct grid {
   explicit grid(site& in_place) : place{in_place} {
     for (std::size_t i = 0; i < place.settings.replicas; ++i) replicas.emplace_back(place, committed, i).start();

@@ -6,7 +6,8 @@
 namespace muster::sim::nodes {
 namespace {
 
-// This exceeds the tracker's longest time limit, which applies to starting a server that its node has not reported.
+// Every call must be answered within this time. It exceeds the longest time limit of `node_tracker`, which is the limit
+// for starting a server that its node has not reported.
 constexpr duration answer_bound = std::chrono::seconds{90};
 
 catalog::encoded_proxy proxy_of(const locator::located& answer) {

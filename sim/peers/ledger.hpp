@@ -14,8 +14,9 @@ namespace muster::sim::peers {
 /// The hash of one registration. A set's digest is the sum of these, so it is independent of order.
 [[nodiscard]] std::uint64_t share_of(const gossip::registration& registration);
 
-/// The true registrations of every incarnation at every version. Only the origin's own operations are recorded here.
-/// The checker compares the view of every node with this record.
+/// The true registrations of every *origin* (one incarnation of a node) at every version, that is, after each of its
+/// operations. An operation is recorded when the origin performs it, never from another node's copy. The checker
+/// compares the view of every node with this record.
 class ledger {
  public:
   struct at_version {
@@ -23,7 +24,8 @@ class ledger {
     std::uint64_t count{0};
   };
 
-  /// Records the origin's next operation. Returns a description of the error, if any.
+  /// Records the origin's next operation. Returns an error text if `number` is not the next version, or else an empty
+  /// string.
   [[nodiscard]] std::string enter(const gossip::origin_id& by, gossip::version number,
                                   const gossip::registration& registration, bool removes);
 

@@ -20,11 +20,11 @@ namespace muster::sim::peers {
 
 /// Checks every remote watch against the real state of its actor:
 ///
-/// 1. A watch yields `terminated` at most once, and never after the turn of its `unwatch`.
+/// 1. A watch yields `terminated` at most once. After `unwatch` it may do so only until the node's next `on_turn`.
 /// 2. A watch on a running actor never yields `terminated` just because a node is unreachable. The only reasons are:
 ///    - the actor's node has left, was removed or replaced, or stayed unknown for `unknown_node_timeout`;
 ///    - the watching node has ended;
-///    - the bound on watches is tight.
+///    - the scenario has a low `watches_per_node_max`, so watches may exceed it.
 /// 3. A node that is no longer a member has no watches.
 /// 4. Eventually every watch of an ended actor yields `terminated`, and no node keeps any state for it.
 class watch_checker {
@@ -56,11 +56,12 @@ class watch_checker {
   [[nodiscard]] watch_number on_watch(node_index at, const actor_address& target);
   void on_unwatch(node_index at, watch_number number);
   cause on_terminated(node_index at, watch_number number, standing of_node);
-  /// Called after all notifications of a turn.
+  /// Called at the end of a node's *turn*, in which it handles a batch of inputs, after it has reported every
+  /// `terminated`.
   void on_turn(node_index at, bool is_member);
 
   [[nodiscard]] const actor_node& node_of(node_index at, watch_number number) const;
-  /// Whether this node has had a higher incarnation.
+  /// Whether a node with the same name has had a higher incarnation than `node`.
   [[nodiscard]] bool has_later_incarnation(const actor_node& node) const;
 
   /// Describes the first watch that still lacks its `terminated`; empty if there is none.

@@ -15,7 +15,8 @@ class workload {
 
   void begin();
   void end() noexcept { active_ = false; }
-  /// Leaves one registration per machine, so that nodes with tight bounds can converge.
+  /// Replaces each machine's registrations with a single one, so that nodes with low limits on registrations or keys
+  /// can converge.
   void make_room();
   /// Removes all registrations of this machine.
   void withdraw_all(node_index at);

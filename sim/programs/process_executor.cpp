@@ -6,7 +6,7 @@
 namespace muster::sim::programs {
 
 void process_executor::execute(runnable& work) {
-  // The turn of a user's actor sometimes waits much longer than a frame takes on the network.
+  // Work that runs user code is sometimes delayed for much longer than a frame takes to cross the simulated network.
   const bool is_late = work.turns() != turn_kind::system && random_.chance(1, 10);
   const std::chrono::microseconds delay{random_.below(is_late ? 20'000 : 100)};
   clock_.at(std::max(clock_.now(), paused_until_) + delay, [this, &work] { is_paused() ? execute(work) : work.run(); });

@@ -1,5 +1,5 @@
-"""Sends the same random calls to the stock registry and to Muster, and compares the answers: first without nodes,
-then with a running node on each side.
+"""Sends the same random calls to the stock registry (IceGrid's own) and to Muster, and compares the answers: first
+without nodes, then with a running node on each side.
 
 The calls use only a few names, so that they often concern the same objects. The comparison ignores the order of lists
 and the intended differences in docs/compatibility.md.
@@ -26,7 +26,7 @@ OBJECTS = ("o1", "o2", "o3", "category/o1")
 ALLOCATABLES = ("seat1", "seat2")
 TYPES = ("::T", "::U", "")
 ADAPTERS = ("a1", "a2", "a3", "s1.A")
-GROUPS = ("g1", "g2")  # of applications
+GROUPS = ("g1", "g2")  # the replica groups that applications define
 DYNAMIC_GROUPS = ("d1", "d2", "")
 APPLICATIONS = ("x", "y")
 SERVERS = ("s1", "s2")
@@ -115,8 +115,8 @@ class RegistryWithNode(Registry):
     def stop_like(self, stock_servers: dict[str, Any]) -> None:
         """After an update, stops the servers that the stock node has stopped.
 
-        This removes two intended differences: Muster keeps a server running if only its properties change, and it
-        restarts a server with manual activation after an update.
+        This hides two intended differences from the comparison: Muster keeps a server running if only its properties
+        change, and it restarts a server with manual activation after an update.
         """
         for name, server in stock_servers.items():
             if server["was_stopped"]:
@@ -229,8 +229,8 @@ class DrawWithNode(random.Random):
     """Makes random calls about one application whose servers can run. Its versions differ in few places, so that an
     update leaves some servers alone, gives others new properties, and restarts the rest.
 
-    The members of the replica group have manual activation, because timing would decide which members a locate request
-    activates. Each member's endpoint has a different timeout, so an answer shows which member it names.
+    The members of the replica group have manual activation. Otherwise timing would decide which members a locate
+    request activates. Each member's endpoint has a different timeout, so an answer shows which member it names.
     """
 
     SERVERS = ("plain", "plain", "box", "member1", "member2", "member3", "away", "unknown")

@@ -1,7 +1,7 @@
 """Ten nodes with default timings, some of which are paused with SIGSTOP.
 
-A pause of 2 s changes no listing. During a pause of 5 s or 30 s, the node's actors leave `refs` on all other nodes. The
-paused node is not removed from the cluster, and it keeps its incarnation.
+A pause of 2 s changes no listing. During a pause of 5 s or 30 s, all other nodes drop the paused node's actors from
+`refs`, the reachable actors of a listing. The paused node is not removed from the cluster and keeps its incarnation.
 """
 
 import os
@@ -34,7 +34,7 @@ class PausesTest(unittest.TestCase):
             node.follow("work")
 
     def pause(self, node, how_long_s, meanwhile):
-        """Suspends the node for `how_long_s`. Checks that it leaves the `refs` of all other nodes, and then returns."""
+        """Suspends the node for `how_long_s`. Checks that all others drop its actors and later reach it again."""
         since = {other.name: other.mark() for other in self.others}
         begun = time.monotonic()
         node.suspend()

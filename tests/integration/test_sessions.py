@@ -85,7 +85,7 @@ class SessionsTest(unittest.TestCase):
                     other.stringToProxy(self.communicator.proxyToString(admin))).removeObject(Ice.Identity(name="x"))
         admin.getAllRegistryNames()
 
-    def test_only_one_session_has_the_update_lock_and_refusals_name_it(self):
+    def test_only_one_session_has_the_update_lock_and_refusals_name_its_user(self):
         holder = self.session(self.communicator, "alice")
         application = IceGrid.ApplicationDescriptor(name="app")
         holder.startUpdate()
@@ -163,7 +163,7 @@ class SessionsTest(unittest.TestCase):
         before = self.master.anonymous_kb()
         cycles(CYCLES)
         self.assertEqual(open_sessions(self.master), 0)
-        # The limit is 50 bytes per session.
+        # Memory may grow by less than 50 bytes for each session that was created and destroyed.
         self.assertLess(self.master.anonymous_kb() - before, CYCLES * 50 // 1000)
 
     def test_sessions_over_the_limit_are_denied_and_the_reason_names_the_limit(self):

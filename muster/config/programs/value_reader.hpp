@@ -12,9 +12,9 @@
 
 namespace muster::config {
 
-/// Reads values by name, with the defaults and limits from the property table. For an invalid value the reader returns
-/// the default and keeps the first such error. So a caller can read all values, and check `outcome` once at the end.
-/// Only names in the table are allowed.
+/// Reads properties by name, with the defaults and limits from the property table. For an invalid value the reader
+/// returns the default, and it keeps the error of the first invalid value. So a caller can read all values, and check
+/// `outcome` once at the end. A caller may ask only for names that are in the table.
 class value_reader {
  public:
   explicit value_reader(const property_map& properties) : properties_{properties} {}

@@ -62,15 +62,15 @@ class replica_transport::discovery_round {
   /// How this replica learned of a locator. It decides whether the locator may name replicas without TLS.
   ///
   /// A configured locator with TLS is trusted: the operator has chosen it, and its certificate proves its identity.
-  /// Such a locator may name any replica. All other locators may name only replicas that can be reached as securely as
-  /// this one. These are the recorded locators, those that an answer reported, and configured ones without TLS.
-  /// Otherwise a process that listens at a client endpoint, or at an address that a replica had before the grid used
-  /// TLS, could lead a slave to a false master.
+  /// Such a locator may name any replica. The other locators are not trusted: those recorded for known replicas, those
+  /// that another locator reported, and configured ones without TLS. If all internal endpoints of this replica use TLS,
+  /// it contacts the replicas that they name only over TLS. Without this rule, a process that listens at a client
+  /// endpoint, or at an address that a replica had before the grid used TLS, could lead a slave to a false master.
   enum class source { configured, recorded, reported };
 
-  /// Asks the locator at each endpoint for its replica, and then asks that replica. Also asks the locator for the other
-  /// locators that it knows, unless another locator reported this one. So any running replica leads to the master, even
-  /// if it is a slave.
+  /// At each endpoint of `locator`, looks up the replica that runs there, and then asks that replica to describe
+  /// itself. Also asks the locator for the other locators that it knows, unless another locator reported this one. So
+  /// the search finds the master through any running replica, even through a slave.
   static void ask_locator(const std::shared_ptr<discovery_round>& self, const std::shared_ptr<Ice::ObjectPrx>& locator,
                           source origin) {
     const Ice::Identity all{"Locator", self->transport_->options_.instance_name};
@@ -120,8 +120,8 @@ class replica_transport::discovery_round {
                               ->ice_timeout(self->timeout_ms()));
   }
 
-  /// Asks once more after the connection of a question has ended. If this process was suspended, the connection may
-  /// have ended long ago and the question was lost.
+  /// Sends `describe` once more, because its connection ended before the answer came. If this process was suspended,
+  /// the connection may have ended long ago, and the first `describe` never arrived.
   static void repeat_question(const question& unanswered) { connect_and_ask(unanswered.round, unanswered.again, true); }
 
  private:
@@ -208,8 +208,8 @@ class replica_transport::discovery_round {
   static void send_question(question sent, const std::shared_ptr<replica_link>& link) {
     const auto self = sent.round;
     {
-      // The swap may leave the last reference to the previous round in `sent`. The end of that round takes the same
-      // lock, so `sent` must be destroyed after the lock is released.
+      // The swap may leave the last reference to the previous round in `sent`. The destructor of that round takes the
+      // same lock, so `sent` must be destroyed after the lock is released.
       const std::lock_guard lock{self->transport_->mutex_};
       std::swap(self->transport_->pending_questions_[link->id().value()], sent);
     }
@@ -228,7 +228,8 @@ class replica_transport::discovery_round {
     const auto self = own();
     if (!self || !std::ranges::all_of(self->ice_getEndpoints(), is_secure)) return other;
     auto secure = with_secure_endpoints_only(other);
-    // Nothing is logged for a reported replica, because a trusted locator may also name it.
+    // Nothing is logged if the locator is only a reported one: a trusted locator may name the same replica, which is
+    // then contacted after all.
     if (origin != source::reported && secure->ice_getEndpoints().empty() && !other->ice_getEndpoints().empty()) {
       log_once(other->ice_getEndpoints().front(),
                "it has no internal endpoint with TLS; this replica has only such endpoints, so it contacts replicas "
@@ -346,7 +347,7 @@ void replica_transport::close() {
   for (const auto& link : all) link->close();
 }
 
-// --- The strand's calls ---
+// --- Calls from the replica's strand ---
 
 void replica_transport::send(replication::outgoing message) {
   if (const auto link = find(message.to)) link->send(message.content, message.version);
@@ -546,8 +547,8 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   return false;
 }
 
-// Logs that a peer refused to answer a question. The replication core ignores such a refusal, because it belongs to no
-// session.
+// Logs that a peer refused to answer a `describe` message. The replication core ignores such a refusal, because it
+// belongs to no session.
 void replica_transport::log_refused_question(const replica_link& link, const replication::refused& refusal) {
   {
     const std::lock_guard lock{mutex_};

@@ -13,8 +13,9 @@
 /// transaction of the caller and returns LMDB's status. If that is not 0, the caller must abort the transaction.
 namespace muster::os::lmdb {
 
-/// Writes and erases rows of a generation, in their order. `tree_pages` may be null; otherwise it gets the size in
-/// pages of each changed table.
+/// Writes and erases `rows`, in their order, in the tables of one generation. A *generation* is a numbered set of
+/// tables that holds all rows (database_format.hpp). `tree_pages` may be null; otherwise it gets the size in pages of
+/// each changed table.
 [[nodiscard]] int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
                              std::map<std::uint8_t, std::uint64_t>* tree_pages);
 
@@ -31,7 +32,8 @@ enum class generations { only, all_but };
 
 [[nodiscard]] int put_meta(MDB_txn* txn, std::string_view key, byte_view value);
 
-/// Pages that every commit writes besides its rows: those of meta, of the list of tables and of the list of free pages.
+/// Pages that every commit writes besides its rows: those of the table `meta`, and of LMDB's lists of tables and of
+/// free pages.
 inline constexpr std::uint64_t pages_of_any_step = 32;
 /// A generous estimate of the pages that a step needs, used to check for space before anything is written. Rare page
 /// splits may need more; if there is no space for them, LMDB itself refuses the commit cleanly. `pages_reached` is the
