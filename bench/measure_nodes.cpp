@@ -37,7 +37,7 @@ IceGrid::ApplicationUpdateDescriptor make_update(const programs& where, std::uin
   return update;
 }
 
-// The results for one idle program, for both products.
+// The results for one idle program, for both Muster and the stock IceGrid.
 class idle_rows {
  public:
   idle_rows(std::string_view program, std::chrono::seconds length)
@@ -93,7 +93,7 @@ void measure_stalled_node(context& env) {
       }
     };
     deployment.nodes.front()->suspend();
-    // This call waits for the stopped node while the others are made.
+    // The registry waits for the suspended node to answer this ping while the two calls below are measured.
     admin->pingNodeAsync(
         node_name(0), [](bool) {}, [](const std::exception_ptr&) {});
     measure(query, [&] { admin->getServerState(server_name(1)); });

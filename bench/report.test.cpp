@@ -8,12 +8,12 @@
 namespace muster::bench {
 namespace {
 
-TEST(median, lies_between_the_two_middle_samples_of_an_even_number) {
+TEST(median, is_the_middle_sample_or_the_mean_of_the_two_middle_samples) {
   EXPECT_DOUBLE_EQ(median({4, 1, 3, 2}), 2.5);
   EXPECT_DOUBLE_EQ(median({9, 1, 5}), 5);
 }
 
-TEST(quantile, is_the_smallest_sample_that_covers_the_share) {
+TEST(quantile, is_the_smallest_sample_with_the_given_fraction_of_samples_at_or_below_it) {
   EXPECT_DOUBLE_EQ(quantile({10, 20, 30, 40}, 0.5), 20);
   EXPECT_DOUBLE_EQ(quantile({10, 20, 30, 40}, 0.99), 40);
   EXPECT_DOUBLE_EQ(quantile({7}, 0.001), 7);

@@ -1,5 +1,6 @@
-// Fuzzes encoded changes and rows, as a slave receives them and a replica reads them from its disk. Any input that
-// decodes must survive a round trip, and must be safe to apply to a catalog.
+// Fuzzes the encoded changes and database rows of the registry's catalog. A slave receives such bytes from the master,
+// and each replica reads them from its disk. Any input that decodes must survive a round trip, and must be safe to
+// apply to a catalog.
 
 #include <cstddef>
 #include <cstdint>

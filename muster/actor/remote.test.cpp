@@ -160,7 +160,7 @@ TEST_F(remote, actor_without_a_route_counts_as_terminated) {
   EXPECT_EQ(seen, (std::vector{0, 1}));
 }
 
-TEST_F(remote, question_ends_when_the_node_is_gone) {
+TEST_F(remote, ask_fails_when_the_node_of_its_target_is_gone) {
   auto answer = t_.system.ask<int>(
       remote_peer(), [](const actor_ref<int>&) { return talk{farewell{}}; }, 1h);
   ASSERT_EQ(route_->watches.size(), 1U);

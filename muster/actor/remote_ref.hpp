@@ -50,9 +50,10 @@ class remote_endpoint final : public remote_target {
 
 }  // namespace actor_kernel
 
-/// Returns the ref for an address that came from another node. A local address resolves as in `actor_system::resolve`,
-/// and may fail with `incompatible`. A remote ref serialises each message with `Codec::write`, and sends
-/// `Codec::name(message)` as its type. For a variant, that is the name of the alternative that it holds.
+/// Returns the ref for an address that was received from another node. The address of an actor on this node resolves as
+/// in `actor_system::resolve`, and may fail with `incompatible`. A remote ref serialises each message with
+/// `Codec::write`, and sends `Codec::name(message)` as its type. If M is a variant, that is the name of the alternative
+/// that the message holds.
 template <typename M, typename Codec>
 requires message_writer<Codec, M>
 [[nodiscard]] result<actor_ref<M>> remote_ref(const actor_system& system, const actor_address& address) {

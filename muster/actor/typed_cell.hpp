@@ -84,7 +84,7 @@ class call_envelope final : public envelope {
   Function function_;
 };
 
-/// The cell of an actor that takes messages of type M.
+/// The `cell` (mailbox and run-time state) of an actor that takes messages of type M.
 template <typename M>
 class typed_cell final : public cell {
  public:
@@ -112,7 +112,7 @@ class typed_cell final : public cell {
     return nullptr;
   }
 
-  /// Passes a message to the instance, which must exist. Call it only during the actor's turn.
+  /// Passes a message to `instance_`, the user's actor object, which must exist. Call it only during the actor's turn.
   void receive(M&& message) { instance_->receive(context_, std::move(message)); }
 
   using cell::publish_unhandled;

@@ -7,7 +7,8 @@
 
 namespace muster::actor_kernel {
 
-/// The watchers of one endpoint. Any thread may use it; watchers are called without a lock.
+/// The watchers of one `endpoint`, the target of an actor ref. Any thread may use the set. It holds no lock while it
+/// calls a watcher.
 class watcher_set {
  public:
   watcher_set() noexcept;

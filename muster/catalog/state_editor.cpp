@@ -9,8 +9,8 @@ namespace muster::catalog {
 
 namespace {
 
-/// The record with this key, to be changed in place. If the record is shared, a copy replaces it first. The record must
-/// exist.
+/// The record with this key, to be changed in place. If another copy of the map shares the record, this map first gets
+/// its own copy of the record. The record must exist.
 template <typename Index>
 [[nodiscard]] typename Index::record& editable(persistent_map<Index>& map, const typename Index::key& key) {
   if (auto* own = map.find_unshared(key)) return *own;

@@ -16,7 +16,7 @@ class state_editor {
   /// The name of a type, shared with existing objects of this type.
   [[nodiscard]] ref<interned> intern_type(std::string_view type) const;
 
-  /// These functions insert a record, or replace the one with the same name and return it.
+  /// These functions insert a record. If one with the same name exists, they replace it and return the old record.
   ref<object> put_object(const ref<object>& record);
   ref<adapter> put_adapter(const ref<adapter>& record);
 

@@ -24,14 +24,14 @@ struct finished_activation {
   duration elapsed{};
 };
 
-/// The effects of the tracker. The driver performs them in the order of the members, so a caller that gets its answer
-/// finds the matching picture.
+/// The effects of the `node_tracker`. The driver performs them in the order of the members. So it publishes the new
+/// `picture`, this replica's knowledge of nodes and servers, before any caller gets an answer.
 struct ready {
   std::optional<deployment::picture> picture;
   std::vector<outgoing> messages;
   std::vector<node_protocol::link_id> links_to_close;
   std::vector<event> events;
-  std::vector<std::pair<ticket, request_outcome>> answers;  ///< to requests and locates
+  std::vector<std::pair<ticket, request_outcome>> answers;  ///< to requests for nodes, and to locate requests
   std::vector<std::pair<ticket, rollout_outcome>> rollouts;
 
   // For metrics.

@@ -25,7 +25,8 @@ class contents_builder {
     descriptor_scope scope{application, found_};
     scope.define_property_sets(application.propertySets);
     check_templates(scope);
-    const auto shared_problem = found_.recent_problem;  // any server may depend on the parts above
+    // Any server may use the property sets and templates, so a problem in them counts as a problem of every server.
+    const auto shared_problem = found_.recent_problem;
     static_cast<void>(scope.description(application.description));
     expand_distribution(scope, application.distrib);
     blame({});
@@ -46,7 +47,7 @@ class contents_builder {
   [[nodiscard]] const std::vector<application_part>& blamed() const noexcept { return blamed_; }
 
  private:
-  /// Attributes all problems that were found since the previous call to `part`.
+  /// Records `part` as the cause of all problems that were found since the previous call of this function.
   void blame(const application_part& part) { blamed_.resize(found_.problems.size(), part); }
 
   void add_group(const descriptor_scope& application, replica_group_entry group) {

@@ -11,7 +11,8 @@
 
 namespace muster::descriptor {
 
-/// A well-known object that an application defines. Its adapter or group is not part of this entry.
+/// A well-known object that an application defines. The entry does not name the adapter or replica group that has the
+/// object.
 struct object_entry {
   Ice::Identity id;
   std::string type;
@@ -67,7 +68,8 @@ struct contents {
   std::vector<std::string> nodes;
   /// Messages about parts that are accepted, but have no effect or need the user's attention.
   std::vector<std::string> warnings;
-  /// Messages about invalid parts. A master refuses such an application, but an earlier version may have stored it.
+  /// Messages about invalid parts. A master refuses such an application, but an earlier version of Muster may have
+  /// stored it.
   std::vector<std::string> problems;
 };
 

@@ -1,5 +1,5 @@
-// Random changes, faults, crashes, restarts and removals, with a check after every turn. After the faults stop, all
-// nodes must converge to the truth.
+// Random changes, faults, crashes, restarts and removals. A node is checked each time that it has handled its input.
+// After the faults stop, every node must end up with exactly the registrations that the running nodes have made.
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -71,7 +71,8 @@ class random_faults {
   }
 
  private:
-  /// The nodes use `any_member`, `origin_only`, or a mix of both.
+  /// Starts a node. Depending on `trust_mode_`, all nodes of a run use `news_source::any_member`, all use
+  /// `origin_only`, or each picks one at random.
   void start(const std::string& name) {
     const bool is_strict = trust_mode_ == 2 ? random_.chance(1, 2) : trust_mode_ == 1;
     net_.settings.taken_from = is_strict ? news_source::origin_only : news_source::any_member;
@@ -150,7 +151,7 @@ class random_faults {
     }
   }
 
-  /// Plays the driver: gives each refused node a new incarnation and announces it.
+  /// Does what a real node does when it learns that others have removed it: takes a new incarnation and announces it.
   void reincarnate_refused() {
     for (const std::string& name : names_) {
       network::node& node = net_.at(name);
@@ -159,7 +160,7 @@ class random_faults {
       node.forgotten_self.reset();
       const bool is_taken = node.gossip->reincarnate(incarnation{last_incarnation_}).has_value();
       RC_ASSERT(is_taken);
-      refused_.erase(name);  // a new incarnation clears its refusals
+      refused_.erase(name);  // with a new incarnation, a node accepts the nodes that it had removed
       registered_[make_origin(name, last_incarnation_)] = truth_[name];
       node.id = make_origin(name, last_incarnation_);
       for (const std::string& other : names_) {

@@ -10,8 +10,9 @@
 
 namespace muster::gossip {
 
-/// The recent operations of all origins, in arrival order. The oldest are dropped at a bound. Each origin's operations
-/// are linked, so a lookup does not scan those of other origins.
+/// The recent operations (changes of registrations) of all origins, in arrival order. An *origin* is one incarnation of
+/// a node. The oldest operations are dropped when the log exceeds `operations_max` or `bytes_max`. Each operation links
+/// to the previous one of its origin, so a lookup does not scan those of other origins.
 class operation_log {
  public:
   struct logged {

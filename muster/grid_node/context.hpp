@@ -24,7 +24,8 @@ struct context {
   instant now{};
   bool is_stopping{false};
   ready effects{};
-  std::vector<outgoing> answers{};  ///< sent after the report of this turn
+  /// `node::poll_ready` sends these after its report of the servers whose state has changed.
+  std::vector<outgoing> answers{};
   std::uint64_t last_ticket{0};
 
   void answer(const caller& asking, const result<void>& outcome) {

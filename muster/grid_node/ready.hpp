@@ -47,7 +47,8 @@ struct call_done {
   std::string account{};  ///< after `map_user`
 };
 
-/// The driver passes the reply to `node::handle_inspected`.
+/// A request to call an admin facet or to read a file. The driver carries it out, and passes the reply to
+/// `node::handle_inspected`.
 struct inspection_job {
   link_id link;
   std::uint64_t request{0};
@@ -67,7 +68,7 @@ struct outgoing {
   node_protocol::to_replica message;
 };
 
-/// The effects of a turn. The driver performs them in the order of the members.
+/// The effects that one call of `node::poll_ready` returns. The driver performs them in the order of the members.
 struct ready {
   std::vector<event> events;
   std::vector<host_action> actions;
@@ -78,7 +79,8 @@ struct ready {
   std::vector<inspection_job> inspections;
   std::vector<link_id> closed_links;  ///< to close after their messages
   std::vector<new_link> new_links;
-  /// Ask the locators for their replicas, and pass each to `node::handle_found`.
+  /// If true, the driver asks the locators for the registry's replicas, and passes each replica to
+  /// `node::handle_found`.
   bool wants_search{false};
 };
 

@@ -87,7 +87,8 @@ void order(candidates& list, const descriptor::replica_group_entry& rules, const
       });
       return;
     case load_balancing::round_robin:
-      // Only usable members take turns. Otherwise the turns of a dead member would all go to its neighbour.
+      // The rotation is over the usable members only. If it were over all members, the one after a dead member would
+      // get the requests of both.
       std::sort(list.begin(), list.end(), has_lower_id);
       std::rotate(list.begin(), list.begin() + static_cast<std::ptrdiff_t>(turn % list.size()), list.end());
       return;

@@ -24,8 +24,9 @@ constexpr std::array<std::string_view, 5> exception_types{
     "::Ice::ObjectNotFoundException", "::Ice::AdapterNotFoundException", "::Ice::AdapterAlreadyActiveException",
     "::Ice::InvalidReplicaGroupIdException", "::Ice::ServerNotFoundException"};
 
-// An exception without a base and members. In 1.1 (compact format): slice flags, type. In 1.0: a flag that says whether
-// classes follow, the type, and the size of the slice including the size field.
+// Encodes an exception that has no base and no members. Encoding 1.1 (compact format) has the slice flags and the type.
+// Encoding 1.0 has a flag that says whether classes follow, the type, and the size of the slice including the size
+// field.
 bytes make_exception(encoding version, std::string_view type) {
   bytes out;
   const std::size_t at = begin_encapsulation(out, version);

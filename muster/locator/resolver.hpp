@@ -34,8 +34,8 @@ struct located {
 };
 
 /// Answers locate requests with the semantics of IceGrid 3.7. It reads the given view and never waits. Any number of
-/// threads may share a resolver, each with its own random generator and buffer. It allocates no memory for objects and
-/// single adapters. With a reused buffer, the same is true for most groups.
+/// threads may share a resolver, each with its own random generator and buffer. Locating an object or a single adapter
+/// allocates no memory. If the caller reuses its buffer, the same is true for most replica groups.
 class resolver {
  public:
   /// `Locator::findObjectById`: the proxy exactly as registered. If it is indirect, the client resolves it further.
@@ -53,8 +53,8 @@ class resolver {
   [[nodiscard]] located find_adapter(const view& from, std::string_view id, encoding requested, prng& random,
                                      bytes& merged);
 
-  /// The same for a request that has waited. Such a request has already taken its round-robin turn, so this function
-  /// does not advance the counter.
+  /// Like `find_adapter`, for a request that has waited for adapters to become active. The first attempt has already
+  /// advanced the group's round-robin counter, so this function does not advance it again.
   [[nodiscard]] static located find_adapter_again(const view& from, std::string_view id, encoding requested,
                                                   prng& random, bytes& merged);
 

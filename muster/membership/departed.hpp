@@ -14,8 +14,9 @@
 
 namespace muster::membership {
 
-/// Remembers incarnations that have left or were removed, so that stale news cannot bring them back. Each record
-/// expires. When the list is full, the record closest to expiry is dropped. Internal to this folder.
+/// Remembers the members that have left the cluster or were removed, by name and incarnation, so that stale gossip
+/// cannot bring them back. Each record expires. When the list is full, the record closest to expiry is dropped.
+/// Internal to this folder.
 class departed {
  public:
   struct record {

@@ -6,7 +6,8 @@ namespace muster::membership {
 
 namespace {
 
-/// The limit on concurrent probes for other members. Further requests get a `nack`.
+/// The most pings that this member sends at one time on behalf of other members (`ping_request`). Further requests get
+/// a `nack`.
 constexpr std::size_t relayed_probes_max = 1024;
 
 }  // namespace
@@ -14,8 +15,9 @@ constexpr std::size_t relayed_probes_max = 1024;
 void participant::protocol::receive(const message& message) {
   const header& from = message.from;
   if (from.name == self_->name && from.incarnation == self_->incarnation) {
-    // Our own message came back. It must not count as an answer, because the intended receiver may use the same address
-    // on another host (such as 172.17.0.1). If the message was sent to a seed, that seed is an alias of this process.
+    // Our own message came back. This happens if the intended receiver, on another host, has an address that this host
+    // has too (such as 172.17.0.1). So the message must not count as an answer. If the message was sent to a seed, that
+    // seed is an alias of this process.
     if (const auto* greeting = std::get_if<hello>(&message.body)) {
       if (const auto asked = questions_.find(greeting->sequence); asked != questions_.end()) {
         for (seed& seed : seeds_) {
@@ -51,7 +53,8 @@ void participant::protocol::receive_from_removed(departed::record& from, const m
     handle_removed_notice(message, *notice, true);
     return;
   }
-  // Merge nothing from a removed member: it has the view of the other side of a split.
+  // Ignore the news that a removed member sends: it may describe the cluster as the other side of a network partition
+  // sees it.
   std::string_view address = from.member->address;
   if (const auto* greeting = std::get_if<hello>(&message.body)) {
     if (greeting->sender.cluster != options_.cluster) {
@@ -111,8 +114,9 @@ void participant::protocol::receive_from_member(slot from, const message& messag
         }
       },
       message.body);
-  // The accuser may have missed a refutation that is no longer gossiped, so send it again. After a ping this is
-  // unnecessary, because the `ack` carries the refutation.
+  // If the message claims that this member is not alive, the sender may have missed our refutation, and gossip may have
+  // stopped repeating it. So send the refutation again. If the message is a ping, this is unnecessary, because the
+  // `ack` carries the refutation.
   if (accused_ && phase_ != phase::ended && !std::holds_alternative<ping>(message.body)) {
     send(sender, gossip{}, traffic::gossip, refutation());
   }
@@ -155,7 +159,8 @@ void participant::protocol::handle(const member_ptr& from, const ack& answer) {
     const bool introduced = found->second.introduced;
     end_probe(answer.sequence);
     awareness_.better();
-    // A `hello` does not carry the suspicion, so follow it with a ping.
+    // This probe was a `hello`, which cannot tell the target that it is suspected. So send a ping, which can: the
+    // target then refutes the suspicion.
     if (const slot index = table_.find(*target);
         introduced && index != none && table_.at(index).standing != standing::alive) {
       start_probe(index, false);

@@ -87,7 +87,7 @@ TEST(message_of_a_later_build, with_an_unknown_content_version_is_rejected) {
 TEST(message_of_an_earlier_build, is_rejected_if_it_ends_within_a_member) {
   bytes content = content_of(before::order{"ann", {}, 7});
   content.pop_back();
-  --content[1];  // shorten the block's size to match
+  --content[1];  // reduce the encoded size of the aggregate to match
   EXPECT_FALSE(message_of<after::order>(content));
 }
 

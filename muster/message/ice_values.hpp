@@ -55,13 +55,13 @@ using ice_reading = void (*)(Ice::InputStream& from, void* value);
 /// if `write` throws.
 void write_by_ice(writer& into, const void* value, ice_writing write);
 
-/// Checks a proxy's length and endpoints, then lets Ice read it. A null proxy leaves `value` unchanged and needs no
-/// streams.
+/// Checks a proxy's length and endpoints, then lets Ice read it. For a null proxy it leaves `value` unchanged and does
+/// not call Ice.
 void read_proxy(reader& from, void* value, ice_reading read);
 
-/// Reads a graph of instances from the rest of the block, ignoring trailing bytes. Calls `read` a second time if there
-/// are unknown classes. Fails if the instances are too many, too deeply nested, or need far more memory than their
-/// encoded size. docs/protocols/messages.md has the limits.
+/// Reads a graph of instances from all remaining bytes of `from`, and ignores any bytes after the graph. Calls `read` a
+/// second time if there are unknown classes. Fails if the instances are too many, too deeply nested, or need far more
+/// memory than their encoded size. docs/protocols/messages.md has the limits.
 void read_graph(reader& from, void* value, ice_reading read);
 
 }  // namespace muster::message

@@ -147,7 +147,7 @@ template <typename T>
   }
 }
 
-/// True if `writer` and `reader` encode this member of a Slice struct exactly as Ice does.
+/// True if Muster's own `writer` and `reader` encode a member of type T in a Slice struct exactly as Ice does.
 template <typename T>
 [[nodiscard]] consteval bool is_plain_member() {
   constexpr kind value_kind = kind_of<T>();

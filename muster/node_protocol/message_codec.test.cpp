@@ -77,7 +77,7 @@ void expect_bytes_of(const std::string& golden_file, const std::map<std::string,
   }
 }
 
-TEST(wire, each_message_has_the_bytes_of_version_1_and_is_read_only_whole) {
+TEST(wire, each_message_has_the_bytes_of_version_1_and_is_refused_if_truncated) {
   expect_bytes_of("nodes-1", messages_to_replica(), decode_to_replica);
   expect_bytes_of("nodes-1", messages_to_node(), decode_to_node);
 }

@@ -27,7 +27,8 @@ inline constexpr std::uint32_t version_newest = 2;
 /// closes. Each side numbers its own links and never uses a number again.
 using link_id = strong<struct link_tag, std::uint64_t>;
 
-/// Where a replica's copy stands in the history of its database.
+/// How up to date a replica's copy of the database is. `term` numbers the periods in which one master ruled, and
+/// `serial` numbers the changes.
 struct position {
   uuid database{};
   std::uint64_t term{0};
@@ -99,8 +100,8 @@ struct pong {
   load_averages load{};
 };
 
-/// The node takes its servers from this replica, or stops doing so. The replica answers a subscription with a complete
-/// `assignment`, and then sends one for each change.
+/// The node asks this replica to tell it which servers to run, or cancels that. The replica answers a subscription with
+/// a complete `assignment`, and then sends one for each change.
 struct subscription {
   bool is_wanted{true};
 };
@@ -114,7 +115,7 @@ struct applied {
 /// The answer to a `request`. The node sends it after the report of the changes that the request has caused.
 struct reply {
   std::uint64_t request{0};
-  std::optional<error> failure{};  ///< `not_found`: no such server or adapter; each command names its other codes
+  std::optional<error> failure{};  ///< `not_found`: no such server or adapter; see each command for other codes
   finding content{};               ///< the result of `inspect`
 };
 
@@ -169,16 +170,17 @@ struct assignment {
   std::vector<removal> removed{};
 };
 
-/// Sent before the assignment that drops these servers. A later assignment lists them as `removed` if their update
-/// succeeds, or as `dropped` again if it fails. So the node does not yet warn that their data stays.
+/// Sent before an assignment that lists these servers as `dropped`, if an administrator is removing them. It tells the
+/// node not to warn yet that their data is kept. A later assignment lists them as `removed` if the change of the
+/// application succeeds, or as `dropped` again if it fails.
 struct removal_notice {
   static constexpr std::uint32_t since_version = 2;
 
   std::vector<std::string> servers{};
 };
 
-/// Starts the server if its mode allows that. Answered when the adapter has registered. Fails with `unavailable` or
-/// `timed_out`.
+/// Starts the server if its activation mode allows that. Answered when the adapter has registered. Fails with
+/// `unavailable` or `timed_out`.
 struct activate_adapter {
   std::string server{};
   std::string adapter{};

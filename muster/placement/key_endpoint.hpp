@@ -13,7 +13,8 @@ namespace muster::placement {
 
 class dispatcher;
 
-/// The target of a ref to a key. It represents the key and not one particular actor, so it never stops.
+/// The target of a ref to a singleton or to an entity, which is addressed by its key. The endpoint stands for whichever
+/// actor runs for that key, on any node, so it never stops.
 class key_endpoint final : public actor_kernel::endpoint {
  public:
   /// A pointer to an instantiation of `actor_kernel::acceptor_among`.

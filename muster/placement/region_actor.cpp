@@ -9,7 +9,8 @@
 namespace muster::placement {
 namespace {
 
-/// The interval at which unconfirmed statuses and waiting messages are retried.
+/// How often this node sends its `status` again to members that have not confirmed it, and retries the messages that
+/// wait for delivery.
 constexpr std::chrono::milliseconds retry_interval{200};
 /// The minimum time between two starts of a singleton. Without it, a singleton that fails at its start would restart in
 /// a tight loop.
@@ -61,10 +62,11 @@ void region_actor::wait_for_members(context& self, const cluster::tenant_news& n
   if (is_first ? !has_enough : had_quorum && !has_quorum_ && !is_leaving_) {
     self.write(event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed));
   }
-  // A node that is cut off may still serve, using votes from processes that have since restarted. The new processes do
-  // not know about that node. So unless they find a host or reach as many members as there are seeds, they wait until
-  // those votes have expired before they host anything. A node that has lost its lease waits in the same way, because
-  // other nodes may have started hosting meanwhile.
+  // A node may run actors only under a *lease*. With `keep_majority`, the lease needs the votes of other members
+  // (docs/protocols/placement.md). A node that is cut off may still have valid votes from processes that have since
+  // restarted. The new processes do not know about that node. So they run no actors until those votes have expired,
+  // unless they find a member that may already run actors, or reach as many members as there are seeds. A node that has
+  // lost its lease waits in the same way, because other nodes may have started the actors meanwhile.
   const bool keeps_lease = news.lease != nullptr && news.lease == lease_;
   if (quorum > 1 && !keeps_lease) core_.doubt_cluster();
   if (has_enough && keeps_lease && founding_timer_) return;
@@ -111,7 +113,8 @@ void region_actor::handle(context& self, region_timer timer) {
 // --- effects ---
 
 void region_actor::on_drained(context& self) {
-  // Without a quorum the lease will expire. Give up the slots now, while the actors can still stop gracefully.
+  // Without a quorum this node's lease, its right to run actors, will expire. So give up the slots (the groups of keys
+  // whose actors run here) now, while the actors can still stop gracefully.
   core_.set_willing(has_factory_ && !is_leaving_ && has_quorum_);
   while (apply(self, core_.poll_effects())) {
   }
@@ -153,7 +156,7 @@ void region_actor::warn_if_stalled(context& self) {
 }
 
 bool region_actor::has_handed_over() const {
-  // This node's own waiting messages must reach the successor, if there is one.
+  // If another node can take over the actors, the messages that wait on this node must be sent before this node leaves.
   return !core_.has_claims() && core_.is_confirmed() && (dispatcher_->waiting_count() == 0 || !core_.has_other_hosts());
 }
 

@@ -124,7 +124,7 @@ TEST_F(an_any_listing, lets_its_actors_be_watched) {
   EXPECT_EQ(std::get<terminated>(operator_.messages()[0]).ref, odd);
 }
 
-TEST_F(an_any_listing, answers_a_find_by_key_alone) {
+TEST_F(an_any_listing, answers_a_find_whose_key_has_no_message_type) {
   receptionist_.tell(register_{odd_key, spawn<odd_message>("odd")});
   receptionist_.tell(find{every_type, operator_.ref()});
   t_.run();
@@ -134,7 +134,7 @@ TEST_F(an_any_listing, answers_a_find_by_key_alone) {
   EXPECT_EQ(receptionist_.counters().messages_without_use, 1U);
 }
 
-TEST_F(an_any_listing, answers_an_any_key_while_a_typed_key_gets_a_typed_listing) {
+TEST_F(an_any_listing, is_not_the_answer_to_a_find_with_a_typed_key) {
   receptionist_.tell(register_{odd_key, spawn<odd_message>("odd")});
   receptionist_.tell(find{api_key, operator_.ref()});
   t_.run();

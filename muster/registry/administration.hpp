@@ -32,11 +32,11 @@ struct process_name {
   std::string name;
 };
 
-/// Port: reads the templates and property sets in an XML file.
+/// Reads the templates and property sets in an XML file. The program supplies this function, because it does I/O.
 using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(const std::string& path)>;
 
 /// The requests of administrators to one replica, and the rules for them, independent of the interface that they arrive
-/// through. Create one instance for each service, in a `shared_ptr`.
+/// through. Create one instance for each `registry::service`, in a `shared_ptr`.
 ///
 /// Any thread may call it. Each `answer` runs once, within a bounded time, on the strand or within the call, and must
 /// not block.
@@ -62,7 +62,7 @@ class administration : public std::enable_shared_from_this<administration> {
 
   /// The checks of `add_object`, for a caller that has to ask the object for its type first.
   [[nodiscard]] result<void> may_add_object(const catalog::encoded_proxy& proxy) const;
-  /// These three refuse the category of the registry's own objects.
+  /// The next three functions refuse an identity whose category is that of the registry's own objects.
   void add_object(const requester& by, catalog::encoded_proxy proxy, std::string type, done answer);
   void update_object(const requester& by, catalog::encoded_proxy proxy, done answer);
   void remove_object(const requester& by, const Ice::Identity& id, done answer);
@@ -75,8 +75,9 @@ class administration : public std::enable_shared_from_this<administration> {
   void start_update(const requester& by, admin_answer<std::int32_t> answer);
   void finish_update(const requester& by, done answer);
 
-  /// These five answer once the connected nodes have applied the change. A node that is away or silent does not fail
-  /// it. If a node cannot install a server, the change stays stored, and the answer is an error that says so.
+  /// These five answer once the connected nodes have applied the change. The change succeeds even if a node is
+  /// disconnected or does not answer. If a node cannot install a server, the change stays stored, and the answer is an
+  /// error that says so.
   void add_application(const requester& by, IceGrid::ApplicationDescriptor application, done answer);
   void sync_application(const requester& by, IceGrid::ApplicationDescriptor application, restarts policy, done answer);
   void update_application(const requester& by, IceGrid::ApplicationUpdateDescriptor update, restarts policy,
@@ -96,7 +97,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
   // --- Servers and nodes. These work on every replica, also without a master. ---
 
-  /// If the server's node is connected, the node's facts are substituted into the descriptor.
+  /// If the server's node is connected, the `${node.*}` variables in the descriptor are replaced with that node's
+  /// values.
   [[nodiscard]] admin_result<IceGrid::ServerInfo> server_info(const std::string& id) const;
   /// The node's last report of the server.
   void server_status(const std::string& id, admin_answer<node_protocol::server_status> answer) const;
@@ -119,7 +121,7 @@ class administration : public std::enable_shared_from_this<administration> {
 
   // --- Facets and files. A slave reaches all servers and nodes, but no other replica. ---
 
-  /// The name of the node or replica that answers for this process, if the process is known.
+  /// For a server, the name of its node. For a node or a replica, its own name. Fails if the process is unknown.
   [[nodiscard]] admin_result<std::string> host_of(const process_name& process) const;
   /// These two may answer on any thread.
   void call_facet(const requester& by, const process_name& process, node_protocol::facet_call call,
@@ -136,7 +138,7 @@ class administration : public std::enable_shared_from_this<administration> {
     done answer;
   };
 
-  /// Proposes a change, records it in the event log, and logs it if its kind is traced.
+  /// Proposes a change, records it in the event log, and writes a trace line if tracing is on for that kind of change.
   void propose(const requester& by, catalog::change change, service::change_done answer);
 
   /// `doing` is "adding", "updating" or "removing".

@@ -17,7 +17,8 @@ namespace muster::registry {
 /// The server, if it exists and has `activation="session"`; otherwise null.
 [[nodiscard]] const descriptor::server_entry* find_session_server(const catalog::state& state, const std::string& id);
 
-/// The adapters and objects of an existing server.
+/// The adapters and objects of a server, for the Glacier2 filters of a session that allocates it. The server must
+/// exist.
 [[nodiscard]] session::filter_entries filter_entries_of(const catalog::state& state, const std::string& server);
 
 }  // namespace muster::registry

@@ -46,7 +46,7 @@ using registration_outcome = tl::expected<void, registration_refusal>;
 using registration_done = std::function<void(registration_outcome)>;
 
 /// Whether the catalog allows this registration. The rules are those of dynamic registration in Ice 3.7:
-/// - The id is not empty.
+/// - The adapter's id is not empty, and is not the id of a replica group.
 /// - No application describes the adapter.
 /// - A replica group that an application deploys takes no dynamic member.
 /// - With dynamic registration off, an adapter that no application describes is unknown, even if it was registered
@@ -54,11 +54,13 @@ using registration_done = std::function<void(registration_outcome)>;
 [[nodiscard]] registration_outcome may_register(const catalog::state& state, const adapter_registration& registration,
                                                 bool dynamic_registration);
 
-/// Checks only the last of these rules: whether the adapter is known or may become known.
+/// Checks only the last rule of `may_register`. Succeeds if dynamic registration is on, or if an application describes
+/// the adapter.
 [[nodiscard]] registration_outcome may_be_known(const catalog::state& state, const std::string& adapter_id,
                                                 bool dynamic_registration);
 
-/// The server of a deployed adapter must name the replica group of its descriptor, or none.
+/// Checks the registration of an adapter that an application describes. It must name either no replica group, or the
+/// one in the adapter's descriptor.
 [[nodiscard]] registration_outcome may_register_deployed(const descriptor::adapter_entry& adapter,
                                                          const adapter_registration& registration);
 

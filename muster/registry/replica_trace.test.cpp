@@ -16,7 +16,7 @@ bool is_shown(const message& message, int level) {
   return trace_of(message, traffic::sent, replication::peer_id{7}, level).has_value();
 }
 
-TEST(replica_trace, shows_attempts_from_level_2_on_and_keep_alives_at_level_3) {
+TEST(replica_trace, shows_the_opening_and_closing_of_sessions_from_level_2_on_and_keep_alives_at_level_3) {
   const std::vector<message> attempts{replication::open{}, replication::opened{}, replication::refused{},
                                       replication::closed{}};
   const std::vector<message> alive{replication::append{}, replication::appended{}};
@@ -30,7 +30,7 @@ TEST(replica_trace, shows_attempts_from_level_2_on_and_keep_alives_at_level_3) {
   }
 }
 
-TEST(replica_trace, shows_no_changes) {
+TEST(replica_trace, omits_messages_that_carry_changes_or_snapshots) {
   replication::append some;
   some.entries.push_back({replication::serial{1}, replication::shared_bytes{bytes{1}}});
   EXPECT_FALSE(is_shown(some, 9));

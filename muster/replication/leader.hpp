@@ -21,20 +21,21 @@ class leader {
  public:
   leader(shared_state& shared, shipping& slaves) noexcept : shared_{shared}, slaves_{slaves}, proposals_{shared} {}
 
-  /// Begins to accept changes. The term must be durable.
+  /// Begins to accept changes. This master's term (the number of its period as master) must already be stored on disk.
   void start(instant now);
   void handle_proposal(ticket id, bytes change);
   void handle_barrier(ticket id, instant now);
   /// The outcome of the batch's commit.
   void handle_committed(const result<void>& outcome, instant now);
   /// Called after this process was paused for so long that its slaves may follow another master by now. The leader asks
-  /// the other replicas. Until they have answered, or a time limit has passed, it commits and answers nothing.
+  /// the other replicas whether that has happened. Until they have answered, or a time limit has passed, it commits and
+  /// answers nothing.
   void doubt(instant now);
   void handle_discovery_complete(std::uint64_t round) noexcept { watch_.handle_complete(round); }
   /// Answers all callers whose changes the slaves hold. Called after an acknowledgement and after a slave comes or
   /// goes.
   void advance(instant now);
-  /// Called for each replica that describes itself. Steps down if another master has taken over.
+  /// Called with each `self_description` that another replica sends. Steps down if another master has taken over.
   void observe(const self_description& other, instant now);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const;
@@ -60,17 +61,19 @@ class leader {
   shared_state& shared_;
   shipping& slaves_;
   proposals proposals_;
-  /// When to look for other masters again. Their answers go to `observe`, like all descriptions.
+  /// When to look for other masters again. The replicas' answers go to `observe`.
   instant watch_due_{instant_never};
   discovery watch_;
   instant watched_{};
   std::size_t active_seen_{0};
-  bool doubts_{false};  ///< `doubt` was called, and `watch_` is not over yet
+  bool doubts_{false};  ///< `doubt` was called, and the search in `watch_` is not over yet
   bool storage_failure_reported_{false};
-  instant shipped_{};                     ///< when the newest batch was sent to the slaves
-  instant begun_{};                       ///< when the newest batch began
-  instant gather_until_{};                ///< until when the next batch waits for more changes of the answered callers
-  std::size_t expected_after_answer_{0};  ///< the queue's length if each answered caller proposes another change
+  instant shipped_{};  ///< when the newest batch was sent to the slaves
+  instant begun_{};    ///< when the newest batch began
+  /// Callers that were just answered often propose another change. The next batch waits for them until this time, or
+  /// until `expected_after_answer_` proposals are queued.
+  instant gather_until_{};
+  std::size_t expected_after_answer_{0};
   /// After `storage_full` the master commits changes one by one, so that changes that free space succeed.
   std::size_t batch_changes_max_{1};
   std::string reported_master_;

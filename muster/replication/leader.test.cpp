@@ -150,7 +150,7 @@ TEST(leader, waits_for_more_proposals_no_longer_than_the_time_limit) {
   EXPECT_TRUE(g.run_until([&] { return g.at("M").replica->history().last == serial{3}; }, milliseconds{1}));
 }
 
-TEST(leader, lets_no_batch_wait_for_a_slave_that_does_not_answer) {
+TEST(leader, sends_the_next_batch_soon_even_if_a_slave_does_not_answer) {
   grid g{{"A", "B"}};
   g.pause("A");
   g.propose("M", "a=1");
@@ -282,7 +282,7 @@ TEST(leader, ends_when_the_storage_fails) {
   EXPECT_EQ(g.answer("M", later)->error().code, errc::io_error);
 }
 
-TEST(leader, answers_a_refusal_when_the_changes_that_it_depends_on_are_acknowledged) {
+TEST(leader, reports_a_refusal_only_after_the_changes_that_caused_it_are_acknowledged) {
   grid g{{"A"}};
   g.pause("A");
   const auto tickets = g.propose_together("M", {"a=1", "a=", "a="});
@@ -337,7 +337,7 @@ TEST(leader, reports_an_unknown_outcome_if_too_few_slaves_hold_a_change) {
   EXPECT_EQ(g.at("M").replica->history().acknowledged, serial{0});
 }
 
-TEST(leader, accepts_a_new_slave_after_a_restart_with_a_minimal_log) {
+TEST(leader, accepts_a_new_slave_after_a_restart_even_if_lack_of_space_has_shortened_its_log) {
   grid g{{"A"}, 1};
   g.at("M").disk.has_little_room = true;
   g.pause("A");

@@ -48,7 +48,7 @@ TEST_F(path_routing, reaches_every_member_immediately_and_without_a_registration
   EXPECT_TRUE(c.sees("A").all.empty());
 }
 
-TEST_F(path_routing, with_a_role_neither_asks_nor_chooses_other_members) {
+TEST_F(path_routing, with_a_role_neither_asks_nor_chooses_members_without_that_role) {
   start_workers(2);
   c.settings.roles = {"web", "heavy"};
   nodes.start("C", {"A"});
@@ -99,7 +99,8 @@ TEST_F(path_routing, loses_no_message_when_a_member_leaves_and_does_not_delay_th
   const std::vector probes{&worker_on("A"), &worker_on("B")};
   const auto workers = router_on("A");
   const auto own = router_on("B");
-  c.run(seconds{5});  // an idle node without registrations must drain too
+  // B becomes idle and has no registrations. When it leaves, it must still wait for the messages on their way to it.
+  c.run(seconds{5});
   c.network.link_faults.delay_min = c.network.link_faults.delay_max = std::chrono::milliseconds{10};
   c.system("B").begin_shutdown();
   for (int i = 0; i < 1000; ++i) {

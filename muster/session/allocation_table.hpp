@@ -27,8 +27,8 @@ struct allocation_limits {
   std::size_t waiting_per_session_max{10'000};
 };
 
-/// The caller performs the effects in the order of the members. So a server has its new owner before that owner gets
-/// its answer.
+/// The caller performs the effects in the order of this struct's members. So a server is assigned to the session that
+/// has allocated it before that session gets its answer.
 struct allocation_effects {
   struct owner_change {
     std::string server;
@@ -54,9 +54,10 @@ struct allocation_effects {
 ///   object is removed.
 /// - A request waits only if it cannot be granted. If several requests could get an object, by identity or by type, the
 ///   oldest one gets it.
-/// - The owner of an exclusive server is the only session that holds its objects. If an update makes a server exclusive
-///   while several sessions hold its objects, they keep them, but no more are granted until only one session is left.
-///   If an update makes a server shared, its owner keeps it until it has released the server's objects.
+/// - Only one session at a time, the *owner*, may hold objects of an *exclusive* server. If an update makes a server
+///   exclusive while several sessions hold its objects, they keep them, but no more are granted until only one session
+///   is left. If an update makes a server non-exclusive, the owner keeps the server until it has released all objects
+///   of that server.
 ///
 /// Each request gets exactly one answer. A call costs O(log waiting requests) for each answer, plus a pass over the
 /// objects of the types concerned.
@@ -66,8 +67,8 @@ class allocation_table {
   allocation_table(const allocation_table&) = delete;
   allocation_table& operator=(const allocation_table&) = delete;
 
-  /// Replaces the offer. A request fails if its object or type is not in the new offer. All other requests keep their
-  /// places in the queues.
+  /// Replaces the `offer`, the list of servers and objects that sessions can allocate. A waiting request fails if its
+  /// object or type is not in the new offer. All other requests keep their places in the queues.
   void handle_offer(offer present);
   /// If the request is not granted, it fails in the first `poll_effects` at or after `deadline`.
   [[nodiscard]] allocation_ticket handle_request(session_id asker, const allocation_target& target, instant deadline);

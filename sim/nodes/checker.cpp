@@ -19,8 +19,9 @@ std::string_view flaw_of(const node_protocol::server_status& status, const inten
   if (found == host.processes().end()) {
     if (status.state != server_state::inactive) return "has no process, but is not inactive";
     if (status.is_enabled && wanted.activation == "always") return "does not run, although it always should";
-    // A manual or disabled server may be run by hand, so the node treats a very late registration as that of a new
-    // process.
+    // An operator may start a manual or disabled server by hand. The node cannot tell such a process from a very late
+    // registration by one that has ended. So endpoints without a process are a flaw only for an enabled server that
+    // starts on demand.
     return status.is_enabled && status.starts_on_demand && !status.adapters.empty() ? "has dead endpoints" : "";
   }
   const auto& process = found->second;

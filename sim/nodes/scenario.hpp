@@ -11,11 +11,12 @@
 
 namespace muster::sim::nodes {
 
-/// A defect outside the cores, which the checks must find.
+/// A defect that the simulator injects on purpose, outside the sans-IO classes under test. The simulator's checks must
+/// find it.
 enum class sabotage : std::uint8_t {
   none,
-  loses_reports,        ///< a replica misses some reports
-  loses_plans,          ///< a node misses the plans of partial assignments
+  loses_reports,        ///< a replica misses some of the nodes' reports about their servers
+  loses_plans,          ///< a node misses the new and changed servers of an `assignment` that is not complete
   removes_dropped,      ///< a master tells a node to delete the data of a moved server
   overlooks_leftovers,  ///< a restarted node does not find the server processes that are left over
   loses_notifications,  ///< an observer misses some calls
@@ -41,13 +42,13 @@ enum class fault : std::uint8_t {
 struct scenario {
   std::size_t replicas{};
   std::size_t nodes{};
-  std::size_t servers{};  ///< the number of ids in use
+  std::size_t servers{};  ///< how many different server ids the run uses
   duration session_timeout{};
   duration network_delay_max{};
   duration host_delay_max{};
   duration slave_lag_max{};
   duration disable_on_failure{};
-  std::uint64_t failure_percent{};  ///< of a host's actions, and of a server's starts and stops
+  std::uint64_t failure_percent{};  ///< the chance that an action of a host, or a server's start or stop, fails
   duration call_interval{};
   duration fault_interval{};
   duration fault_phase{};

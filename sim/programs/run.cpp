@@ -39,7 +39,8 @@ class fault_injector {
     }
   }
 
-  /// Acts at a high rate for a short time, because most races occur in the first milliseconds of a change.
+  /// Runs the workload at a high rate for a short time, because most races occur in the first milliseconds after a node
+  /// starts or stops.
   void work_hard() { work_for(15ms, 300us); }
 
   void restart_gracefully() {
@@ -54,7 +55,7 @@ class fault_injector {
     site_.faults.emplace_back(site_.clock.now(), instant_never);
     const duration length = fault_length(site_.random, 13s);
     if (site_.random.chance(1, 3)) {
-      // The fault hits a handover.
+      // Begin a graceful stop first, so that the fault occurs while that node hands over its work.
       fleet_.stop(any_process());
       work_for(std::chrono::microseconds{site_.random.below(5000)}, 300us);
     }
@@ -96,7 +97,8 @@ class fault_injector {
     }
   }
 
-  /// Returns once all nodes have reached each other for so long that no suspicion is pending.
+  /// Returns once all nodes have been able to reach each other for so long that no node still suspects another of
+  /// having failed.
   void recover() {
     const instant deadline = site_.clock.now() + 120s;
     for (instant whole_since = site_.clock.now(); site_.violation.empty() && site_.clock.now() < whole_since + 4s;) {

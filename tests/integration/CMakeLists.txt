@@ -26,7 +26,7 @@ foreach(target test_server test_service)
   target_link_options(${target} PRIVATE -fno-sanitize=all)
 endforeach()
 
-# A member of a cluster that uses the library, for support/members.py.
+# A program that joins a cluster through the library. support/members.py starts it.
 file(GLOB member_sources CONFIGURE_DEPENDS member/*.cpp)
 add_executable(test_member ${member_sources})
 muster_compile_together(test_member)
@@ -39,8 +39,8 @@ target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
 #
 # Only a release build without sanitizers runs the tests of packages, of ./dev run and of Muster as a subproject.
 # Packages are made only from such a build, and ./dev run is a script. Sanitizer builds also leave out the tests of
-# compiler errors, installed files, refused settings and IceStorm. The tests of muster/config cover refused settings,
-# and the other tests of nodes cover all code that IceStorm uses.
+# compiler errors, installed files, refused settings and IceStorm. In those builds, the unit tests in muster/config
+# still cover refused settings, and the other tests of nodes cover all code that the IceStorm test runs.
 if(TARGET muster)
   file(GLOB scripts CONFIGURE_DEPENDS test_*.py)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR MUSTER_SANITIZE)

@@ -1,4 +1,7 @@
-"""Client sessions allocate objects and servers. `LikeStockTest` also passes with MUSTER_TEST_STOCK=1."""
+"""Client sessions allocate objects and servers.
+
+`LikeStockTest` also passes with the stock IceGrid daemons, which MUSTER_TEST_STOCK=1 selects.
+"""
 
 import unittest
 
@@ -64,7 +67,7 @@ class LikeStockTest(AllocationTest):
 
 
 class ChangeTest(AllocationTest):
-    def test_an_update_keeps_grants_or_fails_each_waiting_request(self) -> None:
+    def test_after_an_update_each_waiting_request_still_waits_or_is_granted_or_fails(self) -> None:
         self.start_grid()
         self.ann, self.bob = self.sessions("ann", "bob")
         self.deploy(lender("a", SEAT))

@@ -40,7 +40,8 @@ class DataTest(NodeTest):
         fill(self.node)
 
     def check_nothing_is_deleted(self) -> None:
-        # Once this server runs, the node has taken its servers from the present registry.
+        # Once the server "probe" runs, the node has received its list of servers from the current registry. Any
+        # deletion would have happened by then.
         self.admin.addApplication(application("probe", node1=[server("probe")]))
         wait_until(lambda: self.ask("probe.Hello"), "the node follows the registry")
         self.assertEqual(self.node.stop(), 0)
@@ -56,7 +57,7 @@ class DataTest(NodeTest):
         self.admin.removeApplication("app")
         self.assertEqual(os.listdir(self.node.data / "servers"), ["witness"])
 
-    def test_a_successful_update_restarts_an_icebox_once_and_warns_of_no_kept_data(self) -> None:
+    def test_a_successful_update_restarts_an_icebox_once_and_does_not_warn_that_data_is_kept(self) -> None:
         self.admin.startServer("box")
         self.sync(server("b"), icebox("box", [service("One")]))
         self.assertEqual(kept(self.node), {"box/data", "box/data_One"})
@@ -139,7 +140,7 @@ class DataTest(NodeTest):
         self.node.start()
         self.check_nothing_is_deleted()
 
-    def test_a_trial_deployment_on_a_new_registry_does_not_delete_data_of_a_node_that_comes_later(self) -> None:
+    def test_adding_and_removing_servers_on_a_new_registry_deletes_nothing_on_a_node_that_connects_later(self) -> None:
         self.node.stop()
         self.master.kill()
         shutil.rmtree(self.master.database)

@@ -52,14 +52,17 @@ struct property_row {
 
 /// Properties with fixed names, in the order of the documentation.
 [[nodiscard]] std::span<const property_row> registry_properties();
-/// The suffixes for all adapters of the registry, and the names of these adapters.
+/// The properties that each adapter of the registry has, as suffixes such as `Endpoints`, and the names of these
+/// adapters.
 [[nodiscard]] std::span<const property_row> adapter_suffixes();
 [[nodiscard]] std::span<const std::string_view> registry_adapters();
-/// The suffixes for all properties that hold a proxy, and the names of these properties.
+/// The suffixes that may follow the name of a property that holds a proxy, and the names of the registry's properties
+/// that hold one.
 [[nodiscard]] std::span<const property_row> proxy_suffixes();
 [[nodiscard]] std::span<const std::string_view> registry_proxies();
 
-/// The properties of a node. `node_adapter` takes the suffixes of adapters, and `node_proxy` takes those of proxies.
+/// The properties of a node. In addition, any of `adapter_suffixes` may follow the name `node_adapter`, and any of
+/// `proxy_suffixes` may follow `node_proxy`.
 [[nodiscard]] std::span<const property_row> node_properties();
 inline constexpr std::string_view node_adapter = "IceGrid.Node";
 inline constexpr std::string_view node_proxy = "IceGrid.Node.UserAccountMapper";

@@ -41,8 +41,8 @@ template <typename Select, typename Response>
 /// An `IceGrid::PermissionDeniedException` with this reason.
 [[nodiscard]] std::exception_ptr to_permission_denied(const std::string& reason);
 
-/// The reason in an exception that denies a session, in one line. `to_text` would omit it, because Ice does not print
-/// it. For all other exceptions this function returns `to_text`.
+/// The `reason` member of an exception that denies a session, in one line. `to_text` would omit the reason, because Ice
+/// does not print it. For all other exceptions this function returns the result of `to_text`.
 [[nodiscard]] std::string to_denial_text(const std::exception_ptr& thrown);
 
 }  // namespace muster::ice

@@ -12,7 +12,8 @@
 namespace muster::ice {
 namespace {
 
-// Sees the requests to objects that do not exist. The run time then refuses them as usual.
+// Reports each request for an object that does not exist to the `connection_watch`, so that it counts as activity on
+// its connection. Ice then refuses the request as usual.
 class missing_object_watch final : public Ice::ServantLocator {
  public:
   explicit missing_object_watch(std::shared_ptr<connection_watch> watch) : watch_{std::move(watch)} {}
@@ -28,7 +29,8 @@ class missing_object_watch final : public Ice::ServantLocator {
   const std::shared_ptr<connection_watch> watch_;
 };
 
-// A request to an object that belongs to no session also keeps the sessions of its connection alive.
+// Wraps the objects that all clients share, such as the locator, so that a request to one of them keeps alive the
+// sessions of the connection on which it arrives.
 void watch_shared_objects(const open_adapters& open, const session_host& host) {
   const auto watch = [&](const Ice::ObjectAdapterPtr& adapter, const Ice::Identity& id) {
     adapter->add(host.watched(adapter->remove(id)), id);

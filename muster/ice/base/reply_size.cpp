@@ -8,7 +8,7 @@
 namespace muster::ice {
 namespace {
 
-/// This is a plug-in, so that each servant finds it through its communicator.
+/// Warns of large replies. The class is an Ice plug-in, so that each servant can find it through its communicator.
 class large_reply_log final : public Ice::Plugin {
  public:
   static constexpr const char* name = "Muster.LargeReplies";

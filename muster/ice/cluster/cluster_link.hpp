@@ -21,7 +21,7 @@ namespace muster::ice {
 /// Added to the size of each frame in flight, to account for the objects that Ice allocates for the frame.
 inline constexpr std::size_t flight_overhead_bytes = 512;
 
-/// The connection and queued frames of one channel to one address.
+/// The connection to one address for one `cluster::channel` (a kind of traffic), and the frames queued for it.
 ///
 /// A link connects and reconnects on demand. Frames queue meanwhile, up to the in-flight limit. One thread at a time
 /// passes them to Ice, in order and without holding a lock. Thread-safe. Internal to this folder.
@@ -34,7 +34,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
 
   enum class taken : std::uint8_t { accepted, refused, retired };
   [[nodiscard]] taken send(const cluster::shared_frame& frame);
-  /// Slightly stricter than `send`, because a caller may ask once for many frames.
+  /// Whether `send` would accept a frame of this size. The limit here is slightly lower than in `send`, because a
+  /// caller may ask once and then send many frames.
   [[nodiscard]] bool has_room(std::size_t frame_bytes) const noexcept {
     return has_room(in_flight_bytes_, frame_bytes, in_flight_bytes_max_);
   }
@@ -44,7 +45,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
 
-  /// Call this when the name expected at the address has changed.
+  /// Call this when a different node name is expected at the address. With TLS, it closes the connection if the peer's
+  /// certificate has another name.
   void check_name();
   /// Retires the link if it has no connection and no queued frames. A retired link accepts no frames.
   [[nodiscard]] bool try_retire();

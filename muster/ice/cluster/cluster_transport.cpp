@@ -65,7 +65,7 @@ class cluster_transport::parts {
   ~parts() {
     stop();
     if (!context_->wait_until_idle(options_.stop_timeout)) {
-      // Ice would wait a minute for a peer that does not read.
+      // Abort the connections. Otherwise `destroy` below would wait a minute for a peer that does not read.
       for (const auto& link : links_) {
         if (link) link->abort();
       }

@@ -18,13 +18,13 @@ namespace muster::ice {
 
 /// One connection between two replicas, with the messages of both directions. Either side may have opened it.
 ///
-/// Messages are oneway requests and arrive in the order of `send`: the run time keeps the order on the connection, and
-/// the peer dispatches them on one thread. The run time's send queue has no bound. So this class counts the queued
-/// bytes, and closes the connection if they exceed `in_flight_bytes_max` because the peer does not read.
+/// Messages are oneway requests and arrive in the order of `send`: Ice keeps the order on the connection, and the peer
+/// dispatches them on one thread. Ice's send queue has no bound. So this class counts the queued bytes, and closes the
+/// connection if they exceed `in_flight_bytes_max` because the peer does not read.
 class replica_link : public std::enable_shared_from_this<replica_link> {
  public:
   /// Heartbeats keep `connection` open, and it is never closed for being idle. Ice counts its own writes as activity,
-  /// so it does not notice a connection that no longer works; `may_ask` does.
+  /// so it does not notice a connection that no longer works; `may_ask` detects such a connection.
   replica_link(replication::peer_id id, Ice::ConnectionPtr connection, const Ice::Identity& remote,
                std::size_t in_flight_bytes_max);
 
@@ -33,9 +33,9 @@ class replica_link : public std::enable_shared_from_this<replica_link> {
   /// A twoway proxy to the replica at the other end, bound to this connection.
   [[nodiscard]] const std::shared_ptr<Muster::ReplicaPrx>& remote() const noexcept { return remote_; }
 
-  /// Sends a message. Any thread may call it, but only the strand may send messages of several frames. If more than
-  /// `in_flight_bytes_max` bytes are already queued, it closes the connection instead, and the close callback reports
-  /// that. A single message may be larger than this limit.
+  /// Sends a message. Any thread may call it, but only the registry's strand may send a message that is large enough to
+  /// need several frames. If more than `in_flight_bytes_max` bytes are already queued, it closes the connection
+  /// instead, and the close callback reports that. A single message may be larger than this limit.
   void send(const replication::message& message, std::uint8_t version);
 
   /// Counts a question (a `describe` message) that is about to be sent. Returns false if several were sent and nothing

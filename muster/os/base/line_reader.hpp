@@ -13,8 +13,8 @@
 
 namespace muster::os {
 
-/// Reads lines from a descriptor on its own thread and passes them to a callback, without the line feed. It pauses
-/// while the consumer still holds `lines_max` lines.
+/// Reads lines from a file descriptor on its own thread and passes them to a callback, without the line feed. It pauses
+/// while there are `lines_max` lines whose `line::held` the consumer has not released.
 class line_reader {
  public:
   struct line {

@@ -13,7 +13,7 @@ namespace muster::os {
 
 /// Users and the hashes of their passwords, in the format of Ice's crypt password files: one line `user hash` for each
 /// user. The hash has the format of crypt(5), as printed by `icehashpassword` and `mkpasswd`. Blank lines and lines
-/// that start with # are ignored. Immutable once loaded; any thread may check.
+/// that start with # are ignored. Immutable once loaded; any thread may call `accepts`.
 class crypt_password_file {
  public:
   static constexpr std::size_t file_bytes_max = 16U << 20U;

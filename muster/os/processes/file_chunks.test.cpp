@@ -40,7 +40,7 @@ class followed_file : public ::testing::Test {
   node_protocol::file_position position_;
 };
 
-TEST_F(followed_file, begins_with_its_last_lines_of_any_length) {
+TEST_F(followed_file, is_read_from_the_requested_last_lines_however_long_they_are) {
   append(path_, "");
   EXPECT_EQ(last(1), "");
   const std::string wide(200'000, 'x');

@@ -28,7 +28,8 @@ class process_table {
   /// Ends the thread. The table stays usable.
   void stop();
 
-  /// The server must have no process. If the process fails, `failure_hint` is appended to the cause.
+  /// The server must not be in the table yet. If the process fails, `reap` appends `failure_hint` to
+  /// `process_end::cause`.
   [[nodiscard]] result<void> add(const std::string& server, process running, std::string failure_hint);
   /// Null if the server has no process. Valid until `reap`.
   [[nodiscard]] const process* find(const std::string& server) const;
@@ -36,8 +37,8 @@ class process_table {
   /// Does nothing if the server has no process.
   [[nodiscard]] result<void> signal(const std::string& server, int number);
   /// Removes a process whose end was reported. SIGTERM ends a wrapper script without reaching the program that it runs.
-  /// So if the process had received SIGTERM and its group has another process, that process gets SIGTERM too and
-  /// replaces it in the table. In that case the function returns nothing.
+  /// So if the ended process had received SIGTERM and its process group has another process, that other process gets
+  /// SIGTERM too and takes its place in the table. In that case the function returns nothing.
   [[nodiscard]] std::optional<process_end> reap(const std::string& server);
 
  private:
@@ -45,7 +46,8 @@ class process_table {
     process running;
     std::string failure_hint;
     bool has_had_sigterm{false};
-    std::optional<process_end> first_end{};  ///< how the process that the node started has ended
+    /// Set if `running` has replaced the server's original process in `reap`: how that original process ended.
+    std::optional<process_end> first_end{};
   };
   using entry_map = std::map<std::string, entry>;
 

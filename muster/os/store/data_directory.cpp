@@ -19,7 +19,8 @@ namespace {
 constexpr mode_t lock_mode = 0640;
 constexpr const char* lock_name = "muster.lock";
 
-/// The owner's process id from the lock file, or "another process" if the owner has not written it yet.
+/// Names the holder of a lock for a message: "process <pid>" with the id in the lock file, or "another process" if the
+/// holder has not written its id yet.
 std::string owner_in(int fd) {
   std::array<char, 32> text{};
   const ssize_t got = ::pread(fd, text.data(), text.size(), 0);
@@ -55,7 +56,8 @@ result<file_descriptor> lock(const std::filesystem::path& directory) {
     }
     return fail(errc::io_error, "cannot lock '{}': {}", name.string(), system_message(errno));
   }
-  // The process id is only information for people, so a full disk does not matter here. The kernel holds the lock.
+  // The process id is only information for people: the lock works without it. So a failure to write it, for example on
+  // a full disk, is ignored.
   const std::string owner = fmt::format("{}\n", ::getpid());
   if (::ftruncate(fd.get(), 0) == 0) (void)!::pwrite(fd.get(), owner.data(), owner.size(), 0);
   return fd;

@@ -29,26 +29,30 @@ using step_kind = replication::commit::kind;
 
 constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20U;
 
-/// The map doubles when it is full, but grows by no more than this at a time.
+/// LMDB's memory map doubles when it is full, but grows by no more than this at a time.
 constexpr std::uint64_t map_step_max_bytes = 1024 * mebibyte;
 /// The file grows by an eighth of its length, within these bounds. So a large database rarely needs to grow, and a
 /// small one wastes little disk space.
 constexpr std::uint64_t file_step_min_bytes = mebibyte;
 constexpr std::uint64_t file_step_max_bytes = 64 * mebibyte;
-/// The file is always longer than a step needs by this much, so that deletions find free pages on a full disk.
+/// The file is always this much longer than a step (one call of `commit`) needs, so that deletions find free pages on a
+/// full disk.
 constexpr std::uint64_t file_slack_bytes = mebibyte;
 /// How much of the unused end of the file is filled with zeros in advance. The first write to a page costs a commit of
-/// the file system's journal, which all replicas on a disk share. The zeros are refilled when less than a quarter of
-/// them is left and the next step may need more than that rest.
+/// the file system's journal, which all replicas on a disk share. Writing zeros pays that cost once for many pages.
+/// More zeros are written when less than a quarter of this amount is left, and the next step may need more than is
+/// left.
 constexpr std::uint64_t file_written_ahead_bytes = mebibyte;
-/// A replacement's transaction is committed when it reaches this size, because its pages stay in anonymous memory until
-/// then. The following transaction rewrites most of these pages, so the bound is high: a million small records stay
-/// below it.
+/// A *replacement* writes a snapshot from another replica in place of all rows. Its transaction is committed when it
+/// reaches this size, because its pages stay in anonymous memory until then. The following transaction rewrites most of
+/// these pages, so the bound is high: a million small records stay below it.
 constexpr std::uint64_t replacement_transaction_bytes = 192 * mebibyte;
-/// After a transaction of this size the environment is reopened, because LMDB keeps the memory of its pages.
+/// After a transaction of this size the environment is reopened, because LMDB otherwise keeps the memory that it
+/// allocated for the transaction's pages.
 constexpr std::uint64_t large_transaction_bytes = 16 * mebibyte;
 constexpr std::chrono::seconds measure_interval{1};
-/// At least this many measurements happen while the map goes from empty to full, however fast that is.
+/// The usage of map and disk is measured at least this many times while the map goes from empty to full, however fast
+/// that is.
 constexpr std::uint64_t measures_per_map = 32;
 
 /// Returns 0 or an errno value.
@@ -271,8 +275,8 @@ result<void> lmdb_store::commit_replacement(const replication::commit& step) {
     replacement_lost_ = true;
     auto refused = refuse(diagnose_write(status, lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached())));
     if (refused.error().code == errc::storage_full) {
-      // The rows written so far take space that changes need. If there is no space even to drop them, they stay until
-      // the next replacement begins.
+      // Drop the replacement's rows, because they take space that ordinary changes need. If there is no space even to
+      // drop them, they stay until the next replacement begins.
       static_cast<void>(drop_other_generations());
       refused.error().message += ". The new copy needs space beside the present one: free some, or remove data.mdb";
     }
@@ -443,7 +447,7 @@ void lmdb_store::write_ahead(std::uint64_t pages_wanted) {
 int lmdb_store::diagnose_write(int status, std::uint64_t pages_wanted) {
   if (status != EIO && !is_disk_full(status)) return status;
   // A failure changes nothing if it occurs before LMDB writes the page that makes the commit current. If the write of
-  // that page failed, LMDB accepts no further transaction.
+  // that page failed, LMDB accepts no further transaction. So beginning a transaction tells the two cases apart.
   lmdb::transaction probe;
   if (failed_ || env_.begin_write(probe) != 0) return EIO;
   if (status == EIO && disk_free_bytes() < pages_wanted * page_bytes_) return ENOSPC;

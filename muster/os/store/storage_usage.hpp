@@ -10,7 +10,7 @@
 
 namespace muster::os {
 
-/// How full a database and its disk are.
+/// How full a database and its disk are. The *map* is LMDB's memory map, whose size limits the database.
 struct storage_usage {
   std::uint64_t used_bytes = 0;       ///< pages in use
   std::uint64_t map_bytes = 0;        ///< the current size of the map
@@ -22,9 +22,9 @@ struct storage_usage {
   std::uint64_t refused_full = 0;     ///< commits refused because map or disk was full, since the start
 };
 
-/// Warns when the map or the disk fills up: once each at `warn_percent`, 90 and 95 percent. For the map, 100 percent is
-/// its limit minus the reserve. For the disk, it is the size of the data file plus the free space. A threshold is
-/// reported again only after the usage has fallen well below it.
+/// Warns when the map or the disk fills up: once at `warn_percent`, once at 90 percent and once at 95 percent. For the
+/// map, 100 percent is `map_limit_bytes` minus `reserved_bytes`. For the disk, it is the size of the data file plus the
+/// free space. A threshold is reported again only after the usage has fallen well below it.
 class storage_watch {
  public:
   storage_watch(std::string database, unsigned warn_percent, std::function<void(const event&)> report);
