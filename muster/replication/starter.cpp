@@ -126,7 +126,7 @@ void starter::handle_committed(const result<void>& outcome) {
     return;
   }
   if (!outcome) {
-    refuse(fmt::format("the start as master cannot be stored: {}", outcome.error().message));
+    refuse(fmt::format("the replica cannot store its role: {}", outcome.error().message));
     return;
   }
   step_ = step::done;

@@ -102,7 +102,7 @@ class FileTest(NodeTest):
         logs[0].destroy()
         self.assertRaises(Ice.ObjectNotExistException, logs[0].read, 100)
         log = self.open_log()
-        self.assertIn("10 or more", self.refusal(log.read, -1))
+        self.assertIn("at least 10", self.refusal(log.read, -1))
         self.assertRaises(Ice.ObjectNotExistException, log.ice_connectionId("another").read, 100)
         self.node.suspend()
         first = log.readAsync(100)

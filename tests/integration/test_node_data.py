@@ -79,7 +79,7 @@ class DataTest(NodeTest):
     def test_a_removal_that_too_few_slaves_store_deletes_nothing(self) -> None:
         slave = self.grid.add("slave1").start()
         self.master.stop()
-        self.master.start(Muster__Registry__MinActiveSlaves=1, Muster__Registry__ReplicationTimeout=1000)
+        self.master.start(**{"Muster.Registry.MinActiveSlaves": 1})
         wait_until(lambda: "slave1" in self.admin.getAllRegistryNames(), "the slave is active")
         wait_until(lambda: self.admin.pingNode("node1"), "the node is back")
         slave.suspend()

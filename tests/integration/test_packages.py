@@ -199,8 +199,8 @@ class PackagesTest(unittest.TestCase):
         done = subprocess.run([*CPACK, "-B", packages, *finds_nothing], capture_output=True, text=True, timeout=120,
                               check=False)
         self.assertNotEqual(done.returncode, 0)
-        self.assertIn("dpkg-shlibdeps or file, which find what the package depends on, are missing: "
-                      "apt-get install dpkg-dev file", " ".join(done.stderr.split()))
+        self.assertIn("dpkg-shlibdeps and file are needed to find the package's dependencies. "
+                      "Run: apt-get install dpkg-dev file", " ".join(done.stderr.split()))
         self.assertEqual(glob.glob(packages + "/*.deb"), [])
 
 
