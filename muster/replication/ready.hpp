@@ -59,7 +59,7 @@ enum class event_kind : std::uint8_t {
   start_forced,        ///< the master starts only because of --force; the sentence gives the objection
   start_refused,       ///< the process must end; the sentence says why and what to do
   stepped_down,        ///< this master accepts no more changes
-  other_master_seen,   ///< a master of another database or of another term answers
+  other_master_seen,   ///< a master of another database answers, or any master while this one is read-only
   slave_opened,        ///< a slave has a session; the sentence says how it catches up
   slave_active,        ///< a slave has caught up; the master waits for its acknowledgements
   slave_dropped,       ///< the session of a slave has ended; `reason` is set unless its connection broke
