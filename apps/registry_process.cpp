@@ -97,7 +97,7 @@ result<void> registry_process::open_data() {
                    .with("database", settings_.database.path)
                    .with("message",
                          "the database is a copy, as made by cp or rsync, so this master begins a new term: other "
-                         "replicas may have later changes of the original"));
+                         "replicas may have changes that were made after the copy was taken"));
   }
   tails_ = std::make_unique<tail_directory>(directory_->path());
   return {};

@@ -40,7 +40,7 @@ RC_GTEST_PROP(duration_text, values_survive_a_round_trip, ()) {
   RC_ASSERT(parse_duration(to_duration_text(value)) == value);
 }
 
-TEST(duration_text, writes_the_greatest_unit_that_fits) {
+TEST(duration_text, writes_the_largest_unit_that_gives_a_whole_number) {
   EXPECT_EQ(to_duration_text(1500ms), "1500ms");
   EXPECT_EQ(to_duration_text(60s), "1m");
   EXPECT_EQ(to_duration_text(0s), "0s");

@@ -22,7 +22,7 @@ namespace muster::descriptor {
 
 /// Applies an update that a master of an earlier Muster version has written to the replication log, by exactly the
 /// rules of that version. This version's master logs the resulting descriptor instead
-/// (docs/adr/0010-only-the-master-judges.md).
+/// (docs/adr/0010-only-the-master-validates.md).
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> replay_update(const IceGrid::ApplicationDescriptor& before,
                                                                    const IceGrid::ApplicationUpdateDescriptor& update);
 

@@ -8,8 +8,8 @@ namespace muster::grid_node {
 namespace {
 
 constexpr duration retry_delay_first = std::chrono::milliseconds{40};
-/// A restarted replica holds back requests for a while, until its nodes have reconnected. This delay must be shorter
-/// than that wait.
+/// For its first 5 s, a replica holds back requests for nodes that have not reconnected yet. `retry_delay_max` must be
+/// shorter, so that this node reconnects in time.
 constexpr duration retry_delay_max = std::chrono::seconds{1};
 /// A master tells the node about each active replica. So a node that has a master rarely needs to search for replicas:
 /// a search adds only the slaves that cannot reach the master.
@@ -79,7 +79,8 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
     if (auto* peer = learn(listed.internal); peer != nullptr && !peer->link) {
       peer->retries.reset();
       peer->deadline = shared_.now;
-      search_soon();  // A search records the replica's client endpoints, which stay valid after a restart.
+      search_soon();  // Search too, to learn this replica's client endpoints. If it restarts with other internal
+                      // endpoints, the node can ask for them there.
     }
   }
 }

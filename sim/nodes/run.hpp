@@ -14,9 +14,9 @@ struct run_options {
   std::FILE* trace{nullptr};  ///< the file for the trace; null for none
 };
 
-/// Runs one grid. First callers change the application and use its servers while faults occur. Then the grid must
-/// become quiet (checker.hpp). Finally the master is killed, and each other replica must locate every server that
-/// starts on demand.
+/// Runs one grid. In the first phase, callers change the application and use its servers while faults occur. Then the
+/// grid must become quiet (checker.hpp). Finally the master is killed, and each other replica must locate every server
+/// that starts on demand.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_options& options);
 
 }  // namespace muster::sim::nodes

@@ -29,7 +29,9 @@ namespace {
 /// Each argument is a property: NAME=VALUE. The node leaves the cluster at the command "quit", or when the input ends.
 void serve(const std::vector<std::string>& arguments) {
   cluster::join_options options;
-  options.more.drain_quiet = std::chrono::seconds{1};  // a busy machine may stall a sender for longer than the default
+  // A leaving node stops serving after `drain_quiet` without messages. On a busy machine, a sender may pause for longer
+  // than the default.
+  options.more.drain_quiet = std::chrono::seconds{1};
   config::property_map& properties = options.properties;
   for (const std::string& argument : arguments) {
     const std::size_t equals = argument.find('=');
