@@ -168,10 +168,8 @@ void collect_replication(const registry_metrics& from, exposition& out) {
   out.level("muster_serving", "1 while this replica answers locate requests.", from.serving);
   out.level("muster_term", "This replica's term. A new term begins when a replica becomes master.", from.term);
   out.level("muster_serial", "Serial (sequence number) of the last change that this replica has.", from.serial);
-  out.level(
-      "muster_acknowledged_serial",
-      "Serial of the last change that, as far as this replica knows, the master may have confirmed to its caller.",
-      from.acknowledged_serial);
+  out.level("muster_acknowledged_serial", "Clients may have been told that the changes up to this serial succeeded.",
+            from.acknowledged_serial);
   out.level("muster_active_slaves", "Active slaves. The master answers a change only when all active slaves have it.",
             from.active_slaves);
   out.begin("muster_slaves_dropped_total", "Slaves dropped from the active set, by reason.",

@@ -148,14 +148,17 @@ A node finds the replicas in one of three ways, and configures its servers to fi
 | the plug-in `IceLocatorDiscovery` | the plug-in, with the node's `InstanceName`, `Address`, `Port`, `Interface` and `Lookup` |
 | only a collocated registry | the locator of that registry |
 
-`IceGrid.InstanceName`, `Muster.Log.Level` and the log's destination work as on a slave replica.
+`IceGrid.InstanceName`, `Muster.Log.Level` and the log's destination work [as in the registry](properties.md).
 
 ## The node
 
 )";
   append_table(out, node_properties());
-  out += fmt::format("\n`{}` takes the suffixes of [object adapters](properties.md#object-adapters).\n", node_adapter);
-  out += fmt::format("`{}` takes the suffixes of [proxies](properties.md#proxies).\n", node_proxy);
+  out += fmt::format(
+      "\nProperties of an [object adapter](properties.md#object-adapters) named `{}` are accepted, but have no\n"
+      "effect, because the node does not listen.\n",
+      node_adapter);
+  out += fmt::format("`{}` is configured like [other proxies](properties.md#proxies).\n", node_proxy);
   return out;
 }
 

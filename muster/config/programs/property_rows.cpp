@@ -243,8 +243,8 @@ constexpr auto node_rows = std::to_array<property_row>({
      "exists. You can reuse the directory of a stopped stock IceGrid node.",
      ""},
     {"IceGrid.Node.Endpoints", endpoints, "", 0, 0, supported,
-     "Optional, because a node accepts no connections from replicas. If all of these endpoints are ssl or wss, the "
-     "node connects to replicas only with TLS.",
+     "Optional, because the node does not listen: it opens the connections to replicas. If all of these endpoints are "
+     "ssl or wss, the node connects to replicas only with TLS.",
      ""},
     {"IceGrid.Node.CollocateRegistry", boolean, "0", 0, int_max, supported,
      "Run a replica of the registry in this process, configured by the registry's properties.", ""},

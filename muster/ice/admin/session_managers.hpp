@@ -10,7 +10,7 @@
 namespace muster::ice {
 
 /// Makes sessions for the clients of a Glacier2 router (`Glacier2.SessionManager`). The router has already checked the
-/// users. Every caller that reaches these endpoints is trusted, so they exist only if they are configured.
+/// users. This servant trusts every caller, so the registry offers it only if its endpoints are configured.
 class session_manager final : public Glacier2::SessionManager {
  public:
   session_manager(std::shared_ptr<session_host> host, session::session_kind kind, Ice::ObjectAdapterPtr adapter)

@@ -101,7 +101,7 @@ TEST_F(deployed_adapter, is_located_through_another_replica_when_the_first_stops
   EXPECT_NE(waiting.get(), nullptr);
 }
 
-TEST_F(deployed_adapter, registers_at_its_node_unless_it_names_a_wrong_group) {
+TEST_F(deployed_adapter, has_its_registration_forwarded_to_its_node_unless_the_group_is_wrong) {
   const auto registrations = locator_of(grid_)->getRegistry();
   const auto proxy = client_->stringToProxy("dummy:tcp -h 127.0.0.1 -p 7");
   EXPECT_THROW(registrations->setReplicatedAdapterDirectProxy("A", "wrong", proxy), Ice::AdapterNotFoundException);
