@@ -12,7 +12,8 @@ namespace muster::os {
 /// a syntax error. Each message names the file.
 [[nodiscard]] result<config::property_map> read_configuration(std::string_view file);
 
-/// The same for a `std::filesystem::path`. It is a template to avoid including <filesystem>, which is slow to compile.
+/// The same for a `std::filesystem::path`. It is a template to avoid including `<filesystem>`, which is slow to
+/// compile.
 template <typename Path>
 requires requires(const Path& file) { file.native(); }
 [[nodiscard]] result<config::property_map> read_configuration(const Path& file) {
