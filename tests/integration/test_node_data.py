@@ -58,8 +58,10 @@ class DataTest(NodeTest):
         self.assertEqual(os.listdir(self.node.data / "servers"), ["witness"])
 
     def test_a_successful_update_restarts_an_icebox_once_and_does_not_warn_that_data_is_kept(self) -> None:
-        self.admin.startServer("box")
-        self.sync(server("b"), icebox("box", [service("One")]))
+        # The node restarts an `always` server by itself, so each needless stop shows as another start.
+        self.sync(SERVER, icebox("box", [service("One"), service("Two")], activation="always"))
+        self.ask("box.One")
+        self.sync(server("b"), icebox("box", [service("One")], activation="always"))
         self.assertEqual(kept(self.node), {"box/data", "box/data_One"})
         self.assertEqual(self.ask("box.One"), "box-One")
         self.assertEqual(self.node.log().count("server_started"), 2)
