@@ -77,7 +77,7 @@ void measure_one_change(receptionist_context& env) {
   });
   for (auto& line : rows) env.rows.push_back(std::move(line));
 
-  // pg always sends to the second node before the third. Muster's order is random. So measure at the third node too.
+  // pg reaches the second node sooner than the third, and Muster sends in a random order. So measure at both.
   std::vector<row> at_third;
   for (const auto* part : {"p50", "p99"}) {
     at_third.push_back({.measurement = "one-change",

@@ -47,7 +47,7 @@ void question::end_with(error cause) {
 }
 
 void question::handle_terminated(const endpoint_ptr&) {
-  // The ask fails once the target has stopped and nobody who could still answer holds its `reply_to`. This function
+  // The ask fails once the target has stopped and no actor that could answer holds its `reply_to`. This function
   // writes `target_stopped_` and then reads `holders_`. `release_holder` does the reverse. So at least one of them sees
   // both writes.
   target_stopped_.store(true);

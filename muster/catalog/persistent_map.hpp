@@ -15,8 +15,8 @@ namespace muster::catalog {
 /// A map with value semantics from keys to shared records. A copy only increments one reference count. After a change,
 /// the copy still shares all nodes with the original, except those on the path to the changed record. The map is a hash
 /// trie with 32 branches (Bagwell, "Ideal Hash Trees", 2001), in canonical form as in Steindorfer and Vinju,
-/// "Optimizing Hash-Array Mapped Tries" (2015). So maps with equal content iterate in the same order, whatever their
-/// history.
+/// "Optimizing Hash-Array Mapped Tries" (2015). So maps with equal content iterate in the same order, even if they
+/// were built by different changes.
 ///
 /// `Index` defines the records and their keys: the types `record` (a `counted`) and `key`, and the functions
 /// `key_of(record)` and `hash(key)`. Keys must be comparable and cheap to copy, such as views into the record.

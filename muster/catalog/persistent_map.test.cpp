@@ -87,7 +87,7 @@ void behaves_like_a_map(const std::vector<int>& steps) {
     const auto order = order_of(copy);
     for (std::size_t k = 0; k != order.size(); ++k) RC_ASSERT(copy.nth(k).key == order[k]);
 
-    // Maps with equal content have the same order, whatever their history.
+    // Maps with equal content have the same order, even if they were built by different changes.
     persistent_map<by_key<Bits>> fresh;
     for (auto at = content.rbegin(); at != content.rend(); ++at) put(fresh, at->first, at->second);
     RC_ASSERT(order_of(fresh) == order);

@@ -7,7 +7,7 @@
 #include "muster/gossip/identity.hpp"
 #include "muster/gossip/messages.hpp"
 
-/// Hashes that are equal on all nodes, whatever their processor and program version. Nodes exchange them to compare
+/// Hashes that are equal on all processors and in all program versions. Nodes exchange them to compare
 /// their registrations, so they are part of the wire format. They are not cryptographic.
 namespace muster::gossip {
 

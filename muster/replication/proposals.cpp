@@ -115,7 +115,7 @@ void proposals::fail_all(const error& uncommitted, const error& committed) {
   }
   staged_.clear();
   for (auto& call : waiting_) {
-    // If the state machine has refused a change, its caller gets that refusal, whatever happens to earlier changes.
+    // If the state machine has refused a change, its caller gets that refusal even if earlier changes are lost.
     shared_.complete(call.id, call.outcome ? result<serial>{fail(committed)} : std::move(call.outcome));
   }
   waiting_.clear();

@@ -19,8 +19,8 @@ namespace muster::os {
 /// that a server may change at any time. Names must have passed `check_file_name`. Any thread may use it.
 class directory {
  public:
-  /// A mode for directories that servers under other accounts must enter to reach their files, whatever the node's
-  /// umask is.
+  /// A mode for directories that servers under other accounts must enter to reach their files. The node's umask
+  /// must not restrict it.
   static constexpr mode_t open_to_all = 0755;
   static constexpr mode_t private_to_owner = 0700;
 
