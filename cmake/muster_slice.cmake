@@ -1,9 +1,10 @@
-# muster_slice_compile(<name> file...): compiles Slice files into the static library muster_<name>, with asynchronous
-# dispatch for *every* operation. A file is a path without ".ice", under slice/ or in the installed Slice.
+# muster_slice_compile(<name> [ASYNCHRONOUS] file...): compiles Slice files into the static library muster_<name>. A
+# file is a path without ".ice", under slice/ or in the installed Slice.
 #
-# The installed files mark few operations ["amd"], so the build makes a copy that marks each interface
-# (tools/add-amd.awk). That changes the skeletons, but not the wire format. The stock skeleton libraries (IceGrid++11,
-# Glacier2++11) define the same symbols with synchronous dispatch and must never be linked beside this one.
+# With ASYNCHRONOUS, *every* operation is dispatched asynchronously. The installed files mark few operations ["amd"], so
+# the build makes a copy that marks each interface (tools/add-amd.awk). That changes the skeletons, but not the wire
+# format. The stock skeleton libraries (IceGrid++11, Glacier2++11) define the same symbols with synchronous dispatch and
+# must never be linked beside this one.
 set(MUSTER_STOCK_SLICE
     Glacier2/PermissionsVerifier Glacier2/PermissionsVerifierF Glacier2/Router Glacier2/RouterF Glacier2/SSLInfo
     Glacier2/Session
@@ -12,12 +13,20 @@ set(MUSTER_STOCK_SLICE
 
 function(muster_slice_compile export_name)
   set(target muster_${export_name})
-  set(names ${ARGN})
+  cmake_parse_arguments(PARSE_ARGV 1 arg ASYNCHRONOUS "" "")
+  set(names ${arg_UNPARSED_ARGUMENTS})
   set(out ${PROJECT_BINARY_DIR}/slice)
   set(copies ${out}/ice)
   set(tool ${PROJECT_SOURCE_DIR}/tools/add-amd.awk)
   set(check ${PROJECT_SOURCE_DIR}/tools/check-amd.awk)
-  find_program(AWK_PROGRAM awk REQUIRED)
+  if(arg_ASYNCHRONOUS)
+    find_program(AWK_PROGRAM awk REQUIRED)
+    set(copy_command ${AWK_PROGRAM} -f ${tool})
+    set(check_command ${AWK_PROGRAM} -f ${check})
+  else()
+    set(copy_command ${CMAKE_COMMAND} -E cat)
+    set(check_command ${CMAKE_COMMAND} -E true)
+  endif()
 
   set(all_copies)
   foreach(name IN LISTS names)
@@ -29,9 +38,9 @@ function(muster_slice_compile export_name)
     file(MAKE_DIRECTORY ${copies}/${folder} ${out}/${folder})
     add_custom_command(
         OUTPUT ${copies}/${name}.ice
-        COMMAND ${AWK_PROGRAM} -f ${tool} ${from} > ${copies}/${name}.ice
+        COMMAND ${copy_command} ${from} > ${copies}/${name}.ice
         DEPENDS ${from} ${tool}
-        COMMENT "Slice ${name}.ice: every operation asynchronous"
+        COMMENT "Copying ${name}.ice"
         VERBATIM)
     list(APPEND all_copies ${copies}/${name}.ice)
   endforeach()
@@ -43,7 +52,7 @@ function(muster_slice_compile export_name)
         OUTPUT ${out}/${name}.cpp ${out}/${name}.h
         COMMAND ${SLICE2CPP_PROGRAM} -I${copies} -I${ICE_SLICE_DIR} --include-dir ${folder}
                 --output-dir ${out}/${folder} ${copies}/${name}.ice
-        COMMAND ${AWK_PROGRAM} -f ${check} ${out}/${name}.h
+        COMMAND ${check_command} ${out}/${name}.h
         DEPENDS ${all_copies} ${check}
         COMMENT "slice2cpp ${name}.ice"
         VERBATIM)

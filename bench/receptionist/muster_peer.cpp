@@ -296,6 +296,7 @@ muster_peer::numbers muster_peer::heap() {
 }
 
 int serve_as_muster_peer(const muster_node_options& settings) {
+  std::ios::sync_with_stdio(false);  // otherwise `getline` makes three calls of the C library for each character
   muster_node node{settings};
   muster_peer peer{node};
   std::string line;

@@ -7,7 +7,8 @@ namespace muster::actor_kernel {
 std::uint64_t next_number(kernel_state& kernel) { return kernel.next_number(); }
 
 question::question(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout)
-    : endpoint{fmt::format("/system/ask/{}", number), actor_incarnation{number}, local_hash(actor_incarnation{number})},
+    : endpoint{"/system/ask/" + std::to_string(number), actor_incarnation{number},
+               local_hash(actor_incarnation{number})},
       kernel_{std::move(kernel)},
       target_{std::move(target)},
       timeout_{timeout},

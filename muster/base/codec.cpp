@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <array>
 
+#include <boost/endian/conversion.hpp>
+
 namespace muster {
 
 void byte_writer::u64(std::uint64_t value) {
-  for (unsigned octet = 0; octet < 8; ++octet)
-    out_.push_back(static_cast<std::uint8_t>((value >> (8 * octet)) & 0xffU));
+  std::array<std::uint8_t, sizeof value> octets{};
+  boost::endian::store_little_u64(octets.data(), value);
+  raw(octets);
 }
 
 void byte_writer::size(std::uint64_t value) {
@@ -49,13 +52,8 @@ std::uint8_t byte_reader::u8() noexcept {
 }
 
 std::uint64_t byte_reader::u64() noexcept {
-  std::uint64_t value = 0;
-  unsigned shift = 0;
-  for (const auto octet : take(8)) {
-    value |= static_cast<std::uint64_t>(octet) << shift;
-    shift += 8;
-  }
-  return value;
+  const auto octets = take(sizeof(std::uint64_t));
+  return octets.empty() ? 0 : boost::endian::load_little_u64(octets.data());
 }
 
 std::uint64_t byte_reader::size() noexcept {

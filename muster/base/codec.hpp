@@ -16,6 +16,9 @@ namespace muster {
 /// `byte_reader` reads them back. Each format has a version in its first byte.
 class byte_writer {
  public:
+  /// Allocates room for this many bytes in total. The writer still grows if it needs more.
+  void reserve(std::size_t total_bytes) { out_.reserve(total_bytes); }
+
   void u8(std::uint8_t value) { out_.push_back(value); }
   void u64(std::uint64_t value);
   /// Unsigned LEB128: one byte below 128, ten at most.

@@ -18,15 +18,16 @@ std::string_view to_string(channel value) noexcept {
 std::uint64_t cluster_key(std::string_view name) noexcept { return membership::text_key(name); }
 
 bytes encode_frame(const frame_header& header, byte_view payload) {
+  constexpr std::size_t numbers_bytes_max = 32;
   byte_writer into;
+  into.reserve(numbers_bytes_max + header.name.size() + payload.size());
   into.u8(frame_version);
   into.u8(static_cast<std::uint8_t>(header.about));
   into.u64(header.cluster);
   into.string(header.name);
   into.size(header.incarnation);
-  bytes frame = std::move(into).take();
-  frame.insert(frame.end(), payload.begin(), payload.end());
-  return frame;
+  into.raw(payload);
+  return std::move(into).take();
 }
 
 result<frame_view> decode_frame(byte_view frame) {

@@ -288,7 +288,9 @@ void get(byte_reader& in, forgotten& out) { out.origin = get_origin(in); }
 }  // namespace
 
 bytes encode(const message& content) {
+  constexpr std::size_t usual_bytes_max = 256;
   byte_writer out;
+  out.reserve(usual_bytes_max);
   out.u8(wire_version);
   out.u8(static_cast<std::uint8_t>(content.index()));
   std::visit([&](const auto& item) { put(out, item); }, content);

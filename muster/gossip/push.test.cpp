@@ -197,12 +197,13 @@ TEST_F(push, an_unreachable_peer_gets_nothing_and_keeps_its_registrations) {
   net_.add("C", "stays");
   net_.settle();
   net_.gossip("A").handle_member_unreachable(net_.at("C").id);
+  net_.gossip("C").handle_member_unreachable(net_.at("A").id);  // otherwise C sends messages that A answers
   std::size_t to_c = 0;
   net_.on_send = [&](const origin_id& from, const origin_id& to, const message&) {
     to_c += from == net_.at("A").id && to == net_.at("C").id ? 1U : 0U;
   };
   net_.add("A", "new");
-  net_.run(seconds{1});
+  net_.run(seconds{10});
   EXPECT_EQ(to_c, 0U);
   EXPECT_TRUE(net_.shows("A", "stays"));
   net_.introduce("A", "C");

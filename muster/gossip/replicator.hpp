@@ -92,7 +92,7 @@ class replicator {
   /// Sends the member a greeting, which states the version of this node's registrations. It follows all pending local
   /// changes. The member requests the changes that it lacks, and sends a greeting back.
   void greet(const origin_id& origin);
-  /// Stops sending to the member until it is up again. Its registrations stay.
+  /// Until the member is up again, this node only answers its messages. Its registrations stay.
   void handle_member_unreachable(const origin_id& origin);
   /// Drops a removed member's registrations, and refuses this and earlier incarnations for `forgotten_horizon`.
   void forget(const origin_id& origin, instant now);

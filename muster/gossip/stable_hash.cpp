@@ -1,6 +1,6 @@
 #include "muster/gossip/stable_hash.hpp"
 
-#include <algorithm>
+#include <boost/endian/conversion.hpp>
 
 namespace muster::gossip {
 
@@ -9,7 +9,7 @@ namespace {
 // Any odd number with about as many one bits as zero bits works. This is the fractional part of the golden ratio.
 constexpr std::uint64_t step = 0x9e3779b97f4a7c15U;
 
-/// Up to 8 characters as a little-endian number.
+/// Fewer than 8 characters as a little-endian number.
 std::uint64_t word_of(std::string_view text) noexcept {
   std::uint64_t out = 0;
   unsigned shift = 0;
@@ -25,7 +25,7 @@ std::uint64_t word_of(std::string_view text) noexcept {
 std::uint64_t hash_text(std::string_view text, std::uint64_t seed) noexcept {
   std::uint64_t out = mixed(seed + step * (text.size() + 1));
   while (text.size() >= 8) {
-    out = mixed(out ^ word_of(text.substr(0, 8))) + step;
+    out = mixed(out ^ boost::endian::load_little_u64(reinterpret_cast<const unsigned char*>(text.data()))) + step;
     text.remove_prefix(8);
   }
   return text.empty() ? out : mixed(out ^ word_of(text));

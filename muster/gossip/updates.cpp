@@ -11,6 +11,16 @@
 #include "muster/gossip/replicator_state.hpp"
 
 namespace muster::gossip {
+namespace {
+
+/// Moves `part` into an update. An initializer list would copy it, with all its operations.
+update update_of(origin_update part, std::uint8_t hops) {
+  update out{.hops = hops, .parts = {}};
+  out.parts.push_back(std::move(part));
+  return out;
+}
+
+}  // namespace
 
 void replicator::state::handle(const origin_id& from, const update& update, instant now) {
   const std::uint8_t hops = std::min(update.hops, hops_needed());
@@ -146,8 +156,8 @@ void replicator::state::push_own(ready& out) {
   const bool sends_to_all =
       members_.up_count() <= options_.push_peers_max || options_.taken_from == news_source::origin_only;
   const std::uint8_t hops = sends_to_all ? 0 : hops_needed();
-  const std::vector<origin_id> to =
-      members_.pick(sends_to_all ? members_.up_count() : options_.push_fan_out, random_, self_, self_);
+  const std::vector<origin_id> to = sends_to_all ? std::vector(members_.up().begin(), members_.up().end())
+                                                 : members_.pick(options_.push_fan_out, random_, self_, self_);
   const std::size_t frame = frame_bytes + encoded_bytes_max(self_);
   for (std::size_t i = 0; i < news.size();) {
     origin_update part;
@@ -159,7 +169,7 @@ void replicator::state::push_own(ready& out) {
       part.operations.push_back(news[i].operation);
       part.after = news[i].after;
     }
-    out.messages.push_back({to, update{hops, {std::move(part)}}});
+    out.messages.push_back({to, update_of(std::move(part), hops)});
   }
 }
 
@@ -168,7 +178,7 @@ void replicator::state::relay(ready& out) {
     std::vector<origin_id> to = members_.pick(options_.relay_fan_out, random_, pending.from, pending.part.origin);
     if (!to.empty()) {
       pending.part.more = 0;
-      out.messages.push_back({std::move(to), update{pending.hops, {std::move(pending.part)}}});
+      out.messages.push_back({std::move(to), update_of(std::move(pending.part), pending.hops)});
     }
   }
 }

@@ -32,14 +32,8 @@ std::shared_ptr<const std::string> peer_names::of(const Ice::ConnectionPtr& conn
 cluster_servant::cluster_servant(std::shared_ptr<link_context> context)
     : context_{std::move(context)}, names_{std::make_shared<peer_names>()} {}
 
-void cluster_servant::deliverAsync(std::pair<const Ice::Byte*, const Ice::Byte*> content,
-                                   std::function<void()> response, std::function<void(std::exception_ptr)> /*error*/,
-                                   const Ice::Current& current) {
-  take(to_view(content), current);
-  response();
-}
-
-void cluster_servant::take(byte_view content, const Ice::Current& current) {
+void cluster_servant::deliver(std::pair<const Ice::Byte*, const Ice::Byte*> frame, const Ice::Current& current) {
+  const byte_view content = to_view(frame);
   if (content.size() > context_->frame_bytes_max) {
     ++context_->counted.oversized;
     return;

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <exception>
-#include <functional>
 #include <memory>
 #include <shared_mutex>
 #include <string>
@@ -31,12 +29,9 @@ class cluster_servant final : public Muster::ClusterNode {
  public:
   explicit cluster_servant(std::shared_ptr<link_context> context);
 
-  void deliverAsync(std::pair<const Ice::Byte*, const Ice::Byte*> content, std::function<void()> response,
-                    std::function<void(std::exception_ptr)> error, const Ice::Current& current) override;
+  void deliver(std::pair<const Ice::Byte*, const Ice::Byte*> frame, const Ice::Current& current) override;
 
  private:
-  void take(byte_view content, const Ice::Current& current);
-
   const std::shared_ptr<link_context> context_;
   const std::shared_ptr<peer_names> names_;
 };
