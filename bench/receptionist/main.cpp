@@ -90,6 +90,7 @@ std::optional<int> read(int argc, char** argv, arguments& into) {
   app.add_option("--listen", into.peer.listen)->group("");
   app.add_option("--seed", into.peer.seeds)->group("");
   app.add_flag("--keep-majority", into.peer.keep_majority)->group("");
+  app.add_flag("--spin", into.peer.spins)->group("");
   app.add_flag("--raw-peer", into.is_raw_peer)->group("");
   try {
     app.parse(argc, argv);

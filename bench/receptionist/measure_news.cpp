@@ -1,6 +1,7 @@
 #include <cstdint>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <fmt/format.h>
@@ -22,8 +23,9 @@ std::vector<double> p50_and_p99(const std::vector<double>& samples) {
 
 // The time from registering on node a until the subscriber on node b has the listing. Each registration is withdrawn
 // before the next one.
-std::vector<double> one_change_at_a_time(receptionist_context& env, side contender, std::size_t subscriber_node) {
-  peer_group nodes{env, contender};
+std::vector<double> one_change_at_a_time(receptionist_context& env, side contender, std::size_t subscriber_node,
+                                         const std::vector<std::string>& muster_options = {}) {
+  peer_group nodes{env, contender, 3, muster_options};
   auto& a = nodes[0];
   auto& b = nodes[subscriber_node];
   b.ask("follow one-change-key-0");
@@ -57,6 +59,15 @@ std::vector<double> raw_one_way(receptionist_context& env) {
   return p50_and_p99(samples);
 }
 
+std::vector<row> variant_rows(std::string_view variant) {
+  std::vector<row> rows;
+  for (const auto* part : {"p50", "p99"}) {
+    rows.push_back(
+        {.measurement = "one-change", .label = fmt::format("the same, with {}, {}", variant, part), .unit = "µs"});
+  }
+  return rows;
+}
+
 }  // namespace
 
 void measure_one_change(receptionist_context& env) {
@@ -77,14 +88,11 @@ void measure_one_change(receptionist_context& env) {
   });
   for (auto& line : rows) env.rows.push_back(std::move(line));
 
-  // pg reaches the second node sooner than the third, and Muster sends in a random order. So measure at both.
-  std::vector<row> at_third;
-  for (const auto* part : {"p50", "p99"}) {
-    at_third.push_back({.measurement = "one-change",
-                        .label = fmt::format("the same, with the subscriber on the third node, {}", part),
-                        .unit = "µs"});
-  }
-  measure_in_turns(env, at_third, [&](side contender) { return one_change_at_a_time(env, contender, 2); });
+  // Both products send to the second node before the third.
+  measure_in_turns(env, variant_rows("the subscriber on the third node"),
+                   [&](side contender) { return one_change_at_a_time(env, contender, 2); });
+  measure_in_turns(env, variant_rows("Muster's `spin` at 1 ms"),
+                   [&](side contender) { return one_change_at_a_time(env, contender, 1, {"--spin"}); });
 }
 
 void measure_first_message(receptionist_context& env) {

@@ -47,7 +47,9 @@ std::shared_ptr<cluster::node> join(actor_system& system, const muster_node_opti
 
 struct muster_node::parts {
   explicit parts(const muster_node_options& settings)
-      : system{"bench", {.runs_on = os::actor_pool::make({}).value()}},
+      : system{"bench",
+               {.runs_on =
+                    os::actor_pool::make({.spin = settings.spins ? muster_node_options::spin : duration{0}}).value()}},
         node{join(system, settings)},
         services{receptionist::start(system, node)} {
     if (!node) return;

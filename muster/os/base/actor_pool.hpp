@@ -1,22 +1,15 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <cstddef>
-#include <map>
 #include <memory>
-#include <mutex>
 #include <string>
-#include <thread>
 
 #include "muster/actor/executor.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
 namespace muster::os {
-
-class own_threads;
-class turn_threads;
 
 /// The threads that run actor systems. One thread always stays free for system actors and timers, so user actors cannot
 /// delay them. An actor that blocks delays other user actors by about 10 ms. Then the pool adds a thread, up to 256
@@ -39,9 +32,13 @@ class actor_pool final : public actor_executor {
     bool tellers_help{true};
     /// The number of `actor_threads::blocking` turns that run in parallel. Their threads start on demand.
     std::size_t blocking_threads{64};
+    /// How long a thread keeps checking for the next turn before it sleeps. A turn that comes within this time starts
+    /// sooner, but the thread uses a whole processor meanwhile.
+    duration spin{0};
   };
 
-  /// Fails with `invalid_argument` if `threads` or `blocking_threads` exceeds 1024, or if `blocking_threads` is 0.
+  /// Fails with `invalid_argument` if `threads` or `blocking_threads` exceeds 1024, if `blocking_threads` is 0, or if
+  /// `spin` is negative or longer than a second.
   [[nodiscard]] static result<std::shared_ptr<actor_pool>> make(options settings);
   ~actor_pool() override;
 
@@ -59,28 +56,15 @@ class actor_pool final : public actor_executor {
   [[nodiscard]] std::size_t threads() const noexcept { return shared_threads_; }
 
  private:
+  struct parts;
+
   actor_pool(const options& settings, std::size_t threads);
   /// Queues a turn for the pool's threads.
   void submit(runnable& turn);
-  void call_keeper();
-  void keep() noexcept;
 
   const std::size_t shared_threads_;
   const bool tellers_help_;
-
-  std::mutex keeper_mutex_;
-  std::condition_variable keeper_called_;
-  // Guarded by `keeper_mutex_`.
-  std::multimap<instant, std::shared_ptr<runnable>> alarms_;
-  bool needs_tending_{true};  // true at first, in case some threads failed to start
-  bool stopping_{false};
-
-  std::mutex wait_mutex_;
-  std::condition_variable notified_;
-
-  const std::unique_ptr<turn_threads> threads_;
-  const std::unique_ptr<own_threads> own_threads_;
-  std::thread keeper_;
+  const std::unique_ptr<parts> parts_;
 };
 
 }  // namespace muster::os

@@ -27,6 +27,13 @@ TEST(actor_pool, refuses_more_than_1024_threads) {
   EXPECT_GE(actor_pool::make({}).value()->threads(), 1U);
 }
 
+TEST(actor_pool, refuses_a_spin_that_is_negative_or_longer_than_a_second) {
+  EXPECT_EQ(actor_pool::make({.spin = -1ns}).error().message,
+            "an actor pool's spin is 0 to 1000000 microseconds, not -1");
+  EXPECT_EQ(actor_pool::make({.spin = 2s}).error().message,
+            "an actor pool's spin is 0 to 1000000 microseconds, not 2000000");
+}
+
 TEST(actor_pool, answers_an_ask_from_outside) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   const auto doubler =

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <linux/futex.h>
+#include <sched.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -11,6 +12,7 @@
 #include <optional>
 
 #include "muster/base/instant.hpp"
+#include "muster/os/base/clock.hpp"
 
 namespace muster::os {
 
@@ -27,6 +29,12 @@ class thread_sleep {
   /// Wakes the sleeping thread. Call `let_go_on` first.
   static void wake(const thread_sleep* which) noexcept {
     syscall(SYS_futex, &which->may_go_on_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
+  }
+  /// Waits for `let_go_on` without sleeping, for at most `bound`. Call it without the lock.
+  void spin(duration bound) const noexcept {
+    if (bound == duration{0}) return;
+    // Yield, because the thread that brings the work may be waiting for this processor.
+    for (const instant end = now() + bound; !may_go_on() && now() < end;) sched_yield();
   }
   /// Sleeps until `let_go_on` or the timeout. Call it without the lock.
   void sleep(std::optional<duration> bound) noexcept {

@@ -45,6 +45,7 @@ bool is_asleep(pid_t thread) {
 
 turn_threads::turn_threads(options settings, const void* pool, std::function<void()> call_keeper)
     : pool_{pool},
+      spin_{settings.spin},
       spare_max_{settings.spare_max},
       call_keeper_{std::move(call_keeper)},
       schedule_{settings.shared, settings.blocking},
@@ -141,6 +142,7 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   self.next_idle = std::exchange(idle_, &self);
   const bool is_spare = schedule_.has_spare_threads();
   lock.unlock();
+  if (!is_spare) self.asleep.spin(spin_);
   self.asleep.sleep(is_spare ? std::optional{spare_max_} : std::nullopt);
   lock.lock();
   if (self.asleep.may_go_on()) {

@@ -29,6 +29,7 @@ class turn_threads {
     std::string name;
     std::size_t shared{1};    ///< the most turns of ordinary user actors that run at once
     std::size_t blocking{1};  ///< the most turns of the kind `turn_kind::blocking` that run at once
+    duration spin{0};         ///< see `actor_pool::options::spin`
     /// An extra thread exits after being idle for this long.
     duration spare_max{std::chrono::seconds{5}};
   };
@@ -73,6 +74,7 @@ class turn_threads {
   bool lend_slots(std::unique_lock<std::mutex>& lock);
 
   const void* const pool_;
+  const duration spin_;
   const duration spare_max_;
   const std::function<void()> call_keeper_;
 

@@ -1,10 +1,14 @@
 #include "muster/os/base/turn_threads.hpp"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <deque>
+#include <fstream>
 #include <string>
+
+#include <fmt/format.h>
 
 #include "muster/os/base/actor_pool.test.hpp"
 #include "tests/support/eventually.hpp"
@@ -45,6 +49,44 @@ TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   // never ran a turn.
   EXPECT_TRUE(eventually([&] { return threads_alive <= 2; }));
   threads.drain();
+}
+
+/// Runs one turn and returns the id of its thread.
+pid_t thread_of_a_turn(turn_threads& threads) {
+  pid_t thread = 0;
+  some_turn turn{false, [&] { thread = gettid(); }};
+  threads.execute(turn);
+  threads.drain();
+  return thread;
+}
+
+/// A field of the thread's /proc/pid/status (proc(5)).
+std::string status_of(pid_t thread, const std::string& field) {
+  std::ifstream file{fmt::format("/proc/self/task/{}/status", thread)};
+  std::string word;
+  while (file >> word && word != field + ":") {
+  }
+  file >> word;
+  return word;
+}
+
+TEST(turn_threads, spin_after_a_turn_and_still_run_the_next_turn_and_exit) {
+  turn_threads threads{{.name = "test", .spin = std::chrono::hours{1}}, nullptr, [] {}};
+  const pid_t thread = thread_of_a_turn(threads);
+  // The thread may sleep briefly on a lock, but then it must be seen running many times in a row.
+  int running_in_a_row = 0;
+  EXPECT_TRUE(eventually([&] {
+    running_in_a_row = status_of(thread, "State") == "R" ? running_in_a_row + 1 : 0;
+    return running_in_a_row == 50;
+  }));
+  EXPECT_NE(thread_of_a_turn(threads), 0);
+}
+
+TEST(turn_threads, sleep_when_the_time_to_spin_is_over) {
+  turn_threads threads{{.name = "test", .spin = std::chrono::milliseconds{1}}, nullptr, [] {}};
+  const pid_t thread = thread_of_a_turn(threads);
+  EXPECT_TRUE(eventually([&] { return status_of(thread, "State") == "S"; }));
+  EXPECT_NE(thread_of_a_turn(threads), 0);
 }
 
 }  // namespace

@@ -1,0 +1,91 @@
+#include "muster/os/base/pool_keeper.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "muster/os/base/clock.hpp"
+#include "muster/os/base/thread_start.hpp"
+#include "muster/os/base/turn_threads.hpp"
+
+namespace muster::os {
+namespace {
+
+/// Keeps an alarm's runnable alive until it has run, then deletes itself.
+class due_alarm final : public runnable {
+ public:
+  explicit due_alarm(std::shared_ptr<runnable> turn) : runnable{turn->turns()}, turn_{std::move(turn)} {}
+  void run() noexcept override {
+    const std::unique_ptr<due_alarm> self{this};
+    turn_->run();
+  }
+
+ private:
+  const std::shared_ptr<runnable> turn_;
+};
+
+}  // namespace
+
+void pool_keeper::start(turn_threads& threads, const std::string& name) {
+  thread_ = std::thread{[this, &threads] { keep(threads); }};
+  set_name(thread_, name);
+}
+
+void pool_keeper::stop() {
+  {
+    const std::lock_guard lock{mutex_};
+    stopping_ = true;
+  }
+  called_.notify_one();
+  thread_.join();
+}
+
+void pool_keeper::wake_at(instant when, std::shared_ptr<runnable> turn) {
+  // The replaced alarm may hold the last reference to its runnable, so destroy it outside the lock.
+  std::multimap<instant, std::shared_ptr<runnable>>::node_type before;
+  bool sooner = false;
+  {
+    const std::lock_guard lock{mutex_};
+    // A linear search is enough: each system has one alarm.
+    const auto set =
+        std::find_if(alarms_.begin(), alarms_.end(), [&](const auto& alarm) { return alarm.second == turn; });
+    if (set != alarms_.end()) before = alarms_.extract(set);
+    if (when != instant_never) {
+      const auto place = alarms_.emplace(when, std::move(turn));
+      sooner = place == alarms_.begin();
+    }
+  }
+  if (sooner) called_.notify_one();
+}
+
+void pool_keeper::call() {
+  const std::lock_guard lock{mutex_};
+  needs_tending_ = true;
+  called_.notify_one();
+}
+
+void pool_keeper::keep(turn_threads& threads) noexcept {
+  instant tend_at = instant_never;
+  std::unique_lock lock{mutex_};
+  while (!stopping_) {
+    const instant now = os::now();
+    if (!alarms_.empty() && alarms_.begin()->first <= now) {
+      auto turn = std::move(alarms_.extract(alarms_.begin()).mapped());
+      lock.unlock();
+      // Run the alarm on a pool thread, so that one system's many timers do not delay another's.
+      threads.execute(*std::make_unique<due_alarm>(std::move(turn)).release());
+      lock.lock();
+    } else if (needs_tending_ || tend_at <= now) {
+      needs_tending_ = false;
+      lock.unlock();
+      tend_at = threads.tend();
+      lock.lock();
+    } else if (const instant due = alarms_.empty() ? tend_at : std::min(tend_at, alarms_.begin()->first);
+               due != instant_never) {
+      called_.wait_until(lock, to_steady(due));
+    } else {
+      called_.wait(lock);
+    }
+  }
+}
+
+}  // namespace muster::os

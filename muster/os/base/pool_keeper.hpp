@@ -1,0 +1,44 @@
+#pragma once
+
+#include <condition_variable>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+
+#include "muster/actor/executor.hpp"
+#include "muster/base/instant.hpp"
+
+namespace muster::os {
+
+class turn_threads;
+
+/// The thread of an `actor_pool` that runs no actors. It queues alarms when they are due, and calls
+/// `turn_threads::tend`, which detects blocked threads and starts new ones. Thread-safe.
+class pool_keeper {
+ public:
+  /// Starts the thread. `threads` must live until `stop` returns.
+  void start(turn_threads& threads, const std::string& name);
+  /// Joins the thread. Alarms that are not yet due never run.
+  void stop();
+
+  /// See `actor_executor::wake_at`.
+  void wake_at(instant when, std::shared_ptr<runnable> turn);
+  /// Makes the thread call `turn_threads::tend` soon.
+  void call();
+
+ private:
+  void keep(turn_threads& threads) noexcept;
+
+  std::mutex mutex_;
+  std::condition_variable called_;
+  // Guarded by `mutex_`.
+  std::multimap<instant, std::shared_ptr<runnable>> alarms_;
+  bool needs_tending_{true};  // true at first, in case some threads failed to start
+  bool stopping_{false};
+
+  std::thread thread_;
+};
+
+}  // namespace muster::os
