@@ -134,9 +134,9 @@ void collect_changes(const registry_metrics& from, exposition& out) {
 }
 
 void collect_state(const registry_metrics& from, exposition& out) {
-  out.level("muster_objects", "Well-known objects in the catalog.", from.objects);
-  out.level("muster_adapters", "Adapters in the catalog.", from.adapters);
-  out.level("muster_applications", "Applications in the catalog.", from.applications);
+  out.level("muster_objects", "Well-known objects that this replica stores.", from.objects);
+  out.level("muster_adapters", "Adapters that this replica stores.", from.adapters);
+  out.level("muster_applications", "Applications that this replica stores.", from.applications);
   out.level("muster_database_used_bytes", "Bytes of the LMDB map in use.", from.map_used_bytes);
   out.level("muster_database_map_bytes", "Current size of the LMDB map.", from.map_bytes);
   out.level("muster_database_map_limit_bytes", "Size to which the LMDB map may grow.", from.map_limit_bytes);

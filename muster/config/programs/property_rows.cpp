@@ -20,8 +20,8 @@ constexpr auto rows = std::to_array<property_row>({
     {"IceGrid.InstanceName", identity, "", 0, 0, supported,
      "The category in the identities of the registry's own objects, such as the locator. The default is "
      "IceLocatorDiscovery.InstanceName, else the category of Ice.Default.Locator, else IceGrid. On a slave it must "
-     "equal the category of Ice.Default.Locator. A master that creates a new database does not use that category as "
-     "its default.",
+     "equal the category of Ice.Default.Locator. A master that creates a new database ignores "
+     "Ice.Default.Locator when it chooses the default.",
      ""},
     {"IceGrid.Registry.ReplicaName", identity, "Master", 0, 0, supported,
      "Name of this replica. Each replica needs a different name. The replica named exactly Master is the master.", ""},
@@ -67,7 +67,7 @@ constexpr auto rows = std::to_array<property_row>({
      "is a slave, its master must also allow it.",
      ""},
     {"IceGrid.Registry.SessionTimeout", seconds, "30", -int_max, day_s, supported,
-     "A session ends when its client is silent for 1.5 times this time. With 0 or less, a session ends only when its "
+     "A session ends when its client is silent for 1.5 times this value. With 0 or less, a session ends only when its "
      "connection closes.",
      ""},
     {"IceGrid.Registry.ReplicaSessionTimeout", seconds, "30", 1, day_s, supported,
