@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/timer_queue.hpp"
+#include "muster/actor/timer_key.hpp"
 #include "muster/actor/watcher_set.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"

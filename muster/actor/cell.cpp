@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <exception>
+#include <map>
+#include <unordered_map>
 #include <utility>
 
 #include "muster/actor/kernel_state.hpp"
@@ -56,6 +58,18 @@ turn_kind turns_of(const spawn_options& options, cell::level at) noexcept {
 }
 
 }  // namespace
+
+/// The watches and timers that the actor has set.
+struct cell::activities {
+  struct timer {
+    timer_key key;
+    duration period{0};
+    std::shared_ptr<envelope> content;
+  };
+
+  std::unordered_map<any_ref, std::unique_ptr<envelope>> watched;
+  std::map<std::uint64_t, timer> timers;
+};
 
 cell::cell(init_args args)
     : endpoint{std::move(args.path), args.incarnation, local_hash(args.incarnation)},
@@ -206,6 +220,8 @@ void cell::run() noexcept {
   }
 }
 
+bool cell::has_lost_lease() const { return lease_ && lease_->has_expired(executor_); }
+
 bool cell::end_drain() noexcept {
   if (std::exchange(drain_budget_, 0) == 0 || life_ != life::running || has_lost_lease()) return false;
   guard("on_drained", [&] { call_on_drained(); });
@@ -279,14 +295,14 @@ bool cell::may_restart() {
 }
 
 void cell::cancel_activities() noexcept {
-  for (auto& [number, entry] : timers_) {
-    kernel_->timers().cancel(entry.key);
+  if (const auto cancelled = std::move(activities_)) {
+    for (const auto& [number, entry] : cancelled->timers) {
+      kernel_->timers().cancel(entry.key);
+    }
+    for (const auto& [target, notification] : cancelled->watched) {
+      if (target) refs::target(target)->remove_watcher(this);
+    }
   }
-  timers_.clear();
-  for (const auto& [target, notification] : watched_) {
-    if (target) refs::target(target)->remove_watcher(this);
-  }
-  watched_.clear();
   for (const auto& child : children_) {
     child->handle_stop(stop_now_.load(std::memory_order_relaxed) ? stop_when::now : stop_when::drained);
   }
@@ -320,8 +336,15 @@ void cell::end() noexcept {
 
 // --- watches, timers and signals ---
 
+cell::activities& cell::ensure_activities() {
+  if (!activities_) activities_ = std::make_unique<activities>();
+  return *activities_;
+}
+
+void cell::add_child(boost::intrusive_ptr<cell> child) { children_.push_back(std::move(child)); }
+
 void cell::watch(const any_ref& target, std::unique_ptr<envelope> notification) {
-  const auto [place, is_new] = watched_.insert_or_assign(target, std::move(notification));
+  const auto [place, is_new] = ensure_activities().watched.insert_or_assign(target, std::move(notification));
   if (!is_new) return;
   if (target) {
     refs::target(target)->add_watcher(this);
@@ -331,12 +354,13 @@ void cell::watch(const any_ref& target, std::unique_ptr<envelope> notification) 
 }
 
 void cell::unwatch(const any_ref& target) {
-  if (watched_.erase(target) != 0 && target) refs::target(target)->remove_watcher(this);
+  if (activities_ && activities_->watched.erase(target) != 0 && target) refs::target(target)->remove_watcher(this);
 }
 
 void cell::deliver_watched(const endpoint_ptr& stopped) {
   // The actor may have called `unwatch` while this signal was queued.
-  auto watched = watched_.extract(refs::any(stopped));
+  if (!activities_) return;
+  auto watched = activities_->watched.extract(refs::any(stopped));
   if (watched.empty()) return;
   if (watched.mapped()) {
     watched.mapped()->deliver(*this);
@@ -347,16 +371,16 @@ void cell::deliver_watched(const endpoint_ptr& stopped) {
 
 timer_id cell::set_timer(duration delay, duration period, std::unique_ptr<envelope> item) {
   const timer_key key{due_after(executor_.now(), delay), kernel_->next_number()};
-  timers_.emplace(key.number, timer{key, period, std::move(item)});
+  ensure_activities().timers.emplace(key.number, activities::timer{key, period, std::move(item)});
   kernel_->timers().add(key, this);
   return timer_id{key.number};
 }
 
 bool cell::cancel_timer(timer_id id) {
-  const auto found = timers_.find(id.value());
-  if (found == timers_.end()) return false;
-  kernel_->timers().cancel(found->second.key);
-  timers_.erase(found);
+  if (!activities_) return false;
+  const auto cancelled = activities_->timers.extract(id.value());
+  if (cancelled.empty()) return false;
+  kernel_->timers().cancel(cancelled.mapped().key);
   return true;
 }
 
@@ -365,12 +389,14 @@ void cell::deliver_alarm(std::uint64_t number) {
     backoff_ = {};
     return;
   }
-  const auto found = timers_.find(number);
-  if (found == timers_.end()) return;
+  if (!activities_) return;
+  auto& timers = activities_->timers;
+  const auto found = timers.find(number);
+  if (found == timers.end()) return;
   // Hold a reference to the message, because the actor may cancel the timer while handling it.
   const std::shared_ptr<envelope> item = found->second.content;
   if (found->second.period == duration{0}) {
-    timers_.erase(found);
+    timers.erase(found);
   } else {
     auto& [key, period, message] = found->second;
     const instant now = executor_.now();

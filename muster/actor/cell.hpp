@@ -3,11 +3,9 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
@@ -15,7 +13,7 @@
 #include "muster/actor/lease.hpp"
 #include "muster/actor/mailbox.hpp"
 #include "muster/actor/spawn_options.hpp"
-#include "muster/actor/timer_queue.hpp"
+#include "muster/actor/timer_key.hpp"
 #include "muster/actor/watcher_set.hpp"
 #include "muster/base/event.hpp"
 
@@ -103,7 +101,7 @@ class cell : public endpoint, public runnable {
     if (drain_budget_ == 0) drain_budget_ = drain_messages_max;
   }
   [[nodiscard]] bool takes_children() const noexcept { return life_ == life::running && !stop_asked_; }
-  void add_child(boost::intrusive_ptr<cell> child) { children_.push_back(std::move(child)); }
+  void add_child(boost::intrusive_ptr<cell> child);
   /// If `notification` is not null, it is delivered instead of `terminated`.
   void watch(const any_ref& target, std::unique_ptr<envelope> notification);
   void unwatch(const any_ref& target);
@@ -155,11 +153,7 @@ class cell : public endpoint, public runnable {
     running,   ///< an instance handles messages
     stopping,  ///< waits for its children
   };
-  struct timer {
-    timer_key key;
-    duration period{0};
-    std::shared_ptr<envelope> content;
-  };
+  struct activities;
 
   // Implemented by `typed_cell` and called on the turn. The first four propagate exceptions from user code.
   virtual void make_instance() = 0;  ///< also calls `on_start`
@@ -191,9 +185,11 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] bool may_start() const noexcept {
     return life_ == life::starting && children_.empty() && backoff_ == timer_key{};
   }
-  [[nodiscard]] bool has_lost_lease() const { return lease_ && lease_->has_expired(executor_); }
+  [[nodiscard]] bool has_lost_lease() const;
   void start() noexcept;
   void handle(std::unique_ptr<envelope> item) noexcept;
+  /// Creates `activities_` if it is null.
+  [[nodiscard]] activities& ensure_activities();
   /// Cancels the instance's timers and watches, and asks its children to stop.
   void cancel_activities() noexcept;
   void begin_stop() noexcept;
@@ -224,8 +220,7 @@ class cell : public endpoint, public runnable {
   std::uint64_t generation_{0};
   std::vector<std::unique_ptr<envelope>> stash_;  // messages that wait for the next instance
   std::vector<boost::intrusive_ptr<cell>> children_;
-  std::unordered_map<any_ref, std::unique_ptr<envelope>> watched_;
-  std::map<std::uint64_t, timer> timers_;
+  std::unique_ptr<activities> activities_;  // null until the first watch or timer; many actors have neither
   std::vector<instant> failures_;
   timer_key backoff_{};
   std::size_t drain_budget_{0};  // messages left until `on_drained` must be called; 0: not requested

@@ -1,28 +1,15 @@
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <memory>
 
 #include "muster/actor/endpoint.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/guarded.hpp"
+#include "muster/actor/timer_key.hpp"
 #include "muster/base/instant.hpp"
 
 namespace muster::actor_kernel {
-
-/// Identifies a timer within a system. Timers that expire at the same instant fire in the order of their numbers.
-struct timer_key {
-  instant due{};
-  std::uint64_t number{0};
-  friend auto operator<=>(const timer_key&, const timer_key&) = default;
-};
-
-/// `now + delay`, clamped to the range from `now` to `instant_never`.
-[[nodiscard]] inline instant due_after(instant now, duration delay) noexcept {
-  if (delay <= duration{0}) return now;
-  return delay >= instant_never - now ? instant_never : now + delay;
-}
 
 /// Holds all timers of an actor system. They share one *alarm*, which is a request to the executor's `wake_at`. Any
 /// thread may use the queue.

@@ -7,6 +7,10 @@
 
 namespace muster {
 
+void byte_writer::reserve(std::size_t total_bytes) { out_.reserve(total_bytes); }
+
+void byte_writer::u8(std::uint8_t value) { out_.push_back(value); }
+
 void byte_writer::u64(std::uint64_t value) {
   std::array<std::uint8_t, sizeof value> octets{};
   boost::endian::store_little_u64(octets.data(), value);
@@ -28,13 +32,12 @@ void byte_writer::string(std::string_view text) {
 
 void byte_writer::blob(byte_view content) {
   size(content.size());
-  out_.insert(out_.end(), content.begin(), content.end());
+  raw(content);
 }
 
-void byte_writer::id(const uuid& value) {
-  const auto& octets = value.octets();
-  out_.insert(out_.end(), octets.begin(), octets.end());
-}
+void byte_writer::id(const uuid& value) { raw(value.octets()); }
+
+void byte_writer::raw(byte_view content) { out_.insert(out_.end(), content.begin(), content.end()); }
 
 byte_view byte_reader::take(std::uint64_t wanted) noexcept {
   if (wanted > rest_.size()) {

@@ -17,9 +17,9 @@ namespace muster {
 class byte_writer {
  public:
   /// Allocates room for this many bytes in total. The writer still grows if it needs more.
-  void reserve(std::size_t total_bytes) { out_.reserve(total_bytes); }
+  void reserve(std::size_t total_bytes);
 
-  void u8(std::uint8_t value) { out_.push_back(value); }
+  void u8(std::uint8_t value);
   void u64(std::uint64_t value);
   /// Unsigned LEB128: one byte below 128, ten at most.
   void size(std::uint64_t value);
@@ -27,7 +27,7 @@ class byte_writer {
   void blob(byte_view content);
   void id(const uuid& value);
   /// Appends bytes without a length prefix.
-  void raw(byte_view content) { out_.insert(out_.end(), content.begin(), content.end()); }
+  void raw(byte_view content);
 
   [[nodiscard]] std::size_t written_bytes() const noexcept { return out_.size(); }
   [[nodiscard]] bytes take() && { return std::move(out_); }

@@ -12,9 +12,6 @@ namespace muster::config {
 using property_map = std::map<std::string, std::string, std::less<>>;
 
 /// The value of a property; empty if it is not set.
-[[nodiscard]] inline std::string value_of(const property_map& properties, std::string_view name) {
-  const auto found = properties.find(name);
-  return found == properties.end() ? std::string{} : found->second;
-}
+[[nodiscard]] std::string value_of(const property_map& properties, std::string_view name);
 
 }  // namespace muster::config

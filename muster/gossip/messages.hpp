@@ -6,19 +6,13 @@
 #include <variant>
 #include <vector>
 
-#include "muster/base/strong.hpp"
 #include "muster/gossip/identity.hpp"
+#include "muster/gossip/stable_hash.hpp"
 
 /// The gossip messages. They may be lost, duplicated or reordered. message_codec.hpp encodes them, and
 /// docs/protocols/gossip.md has the rules. An *origin* is one incarnation of a node, and owns the registrations made
 /// there. Its *version* counts its operations; each operation adds or removes one registration.
 namespace muster::gossip {
-
-/// The stable hash of a node's name. Each `digest` message covers the nodes in one range of these hashes.
-using place = strong<struct place_tag, std::uint64_t>;
-
-/// The top bits of a node's place select one of these buckets.
-inline constexpr std::size_t bucket_count = 256;
 
 /// A summary of an origin at version `at`: it has `count` registrations, whose hashes add up to `checksum`. A copy that
 /// does not match the mark is wrong or incomplete.

@@ -4,12 +4,18 @@
 #include <cstdint>
 #include <string_view>
 
+#include "muster/base/strong.hpp"
 #include "muster/gossip/identity.hpp"
-#include "muster/gossip/messages.hpp"
 
 /// Hashes that are equal on all processors and in all program versions. Nodes exchange them to compare
 /// their registrations, so they are part of the wire format. They are not cryptographic.
 namespace muster::gossip {
+
+/// The stable hash of a node's name. Each `digest` message covers the nodes in one range of these hashes.
+using place = strong<struct place_tag, std::uint64_t>;
+
+/// The top bits of a node's place select one of these buckets.
+inline constexpr std::size_t bucket_count = 256;
 
 /// The finalizer of splitmix64 (Steele, Lea, Flood, "Fast splittable pseudorandom number generators", 2014, figure 16):
 /// each bit of the result depends on all bits of the input, and no two inputs give the same result.

@@ -2,6 +2,7 @@
 #include <limits>
 #include <utility>
 
+#include "muster/membership/member_pool.hpp"
 #include "muster/membership/protocol.hpp"
 
 namespace muster::membership {

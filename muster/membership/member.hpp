@@ -1,11 +1,9 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "muster/base/bytes.hpp"
@@ -47,22 +45,6 @@ using member_ptr = std::shared_ptr<const member>;
 [[nodiscard]] std::uint64_t mixed(std::uint64_t value) noexcept;
 /// The hash of a name or an address, for local indexes.
 [[nodiscard]] std::uint64_t text_key(std::string_view text) noexcept;
-
-/// Lets the many `participant` objects of a large simulation share their `member` objects. Not thread-safe.
-class member_pool {
- public:
-  /// Returns the member with exactly these values, creating it if necessary.
-  [[nodiscard]] member_ptr share(std::string_view name, incarnation number, std::string_view address, byte_view meta);
-
-  /// Includes expired entries that have not been purged yet.
-  [[nodiscard]] std::size_t size() const noexcept { return known_.size(); }
-
- private:
-  void forget_unused();
-
-  std::unordered_multimap<std::uint64_t, std::weak_ptr<const member>> known_;
-  std::size_t forget_at_{1024};
-};
 
 /// Makes a member with its key.
 [[nodiscard]] member_ptr make_member(std::string_view name, incarnation number, std::string_view address,

@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "muster/membership/departed.hpp"
+#include "muster/membership/member_pool.hpp"
 #include "muster/membership/message_codec.hpp"
 #include "muster/membership/news_queue.hpp"
 #include "muster/membership/suspicion.hpp"

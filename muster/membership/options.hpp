@@ -14,6 +14,8 @@
 
 namespace muster::membership {
 
+class member_pool;
+
 /// The identity of a process, and the timing and bounds of the protocol. The defaults tolerate a pause of 2 s and
 /// detect a silent member within 5 s in a cluster of ten. The terms and formulas come from SWIM (Das, Gupta, Motivala,
 /// DSN 2002) and Lifeguard (Dadgar, Phillips, Currey, DSN 2018).

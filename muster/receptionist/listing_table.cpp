@@ -248,7 +248,7 @@ void listing_table::publish_reach() {
   if (!std::exchange(reach_changed_, false)) return;
   const auto gone_count = [](const unreachable_ptr& of) { return of ? of->gone.size() : 0; };
   if (gone_count(unreachable_) == gone_count(unreachable_published_) &&
-      !any_of_difference(unreachable_.get(), unreachable_published_.get(), [](const auto&) { return true; })) {
+      same_origins(unreachable_.get(), unreachable_published_.get())) {
     unreachable_ = unreachable_published_;  // the changes of this turn cancel out
     return;
   }

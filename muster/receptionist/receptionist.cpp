@@ -123,6 +123,14 @@ result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::no
   return try_start(system, std::shared_ptr<directory>{std::make_shared<cluster_directory>(joined)}, requested);
 }
 
+result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested) {
+  return try_start(system, std::shared_ptr<directory>{}, requested);
+}
+
+handle start(actor_system& system, std::nullptr_t, const options& requested) {
+  return start(system, std::shared_ptr<directory>{}, requested);
+}
+
 handle start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& requested) {
   auto started = try_start(system, joined, requested);
   if (!started) throw refused{std::move(started).error()};

@@ -68,15 +68,11 @@ class handle {
 /// The same with a custom directory, for tests and other kinds of cluster.
 [[nodiscard]] result<handle> try_start(actor_system& system, std::shared_ptr<directory> registrations,
                                        const options& requested = {});
-[[nodiscard]] inline result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested = {}) {
-  return try_start(system, std::shared_ptr<directory>{}, requested);
-}
+[[nodiscard]] result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested = {});
 
 /// Like `try_start`, but these throw `muster::refused`.
 handle start(actor_system& system, const std::shared_ptr<cluster::node>& joined, const options& requested = {});
 handle start(actor_system& system, std::shared_ptr<directory> registrations, const options& requested = {});
-inline handle start(actor_system& system, std::nullptr_t, const options& requested = {}) {
-  return start(system, std::shared_ptr<directory>{}, requested);
-}
+handle start(actor_system& system, std::nullptr_t, const options& requested = {});
 
 }  // namespace muster::receptionist

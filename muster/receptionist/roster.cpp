@@ -15,6 +15,24 @@ constexpr std::size_t chunk_rows_usual = 128;
 /// A smaller chunk is merged with the next one, so that removals do not leave many tiny chunks.
 constexpr std::size_t chunk_rows_least = 32;
 
+/// Returns true if `visit(origin)` is true for any origin that is in exactly one of the two sets.
+template <typename Visit>
+bool any_of_difference(const unreachable_origins* a, const unreachable_origins* b, Visit&& visit) {
+  const std::span<const origin_ptr> left = a ? std::span{a->origins} : std::span<const origin_ptr>{};
+  const std::span<const origin_ptr> right = b ? std::span{b->origins} : std::span<const origin_ptr>{};
+  std::size_t i = 0, j = 0;
+  while (i < left.size() || j < right.size()) {
+    if (i < left.size() && j < right.size() && left[i] == right[j]) {
+      ++i, ++j;
+    } else if (j == right.size() || (i < left.size() && left[i] < right[j])) {
+      if (visit(left[i++])) return true;
+    } else if (visit(right[j++])) {
+      return true;
+    }
+  }
+  return false;
+}
+
 /// Collects the chunks of a new roster.
 class builder {
  public:
@@ -122,6 +140,9 @@ bool chunk::have_one_type(std::span<const row> rows) noexcept {
                              [&](const row& value) { return is_named(value) && value.type == rows.front().type; });
 }
 
+origin_record::origin_record(gossip::origin_id origin, bool is_this_node, std::shared_ptr<row_resolver> shared_resolver)
+    : id{std::move(origin)}, is_own{is_this_node}, resolver{std::move(shared_resolver)} {}
+
 bool unreachable_origins::contains(const origin_ptr& which) const noexcept {
   return std::binary_search(origins.begin(), origins.end(), which);
 }
@@ -181,6 +202,9 @@ roster_ptr roster::of_one(const gossip::shared_text& key, row value, unreachable
   return pointer{made};
 }
 
+roster::roster(gossip::shared_text key, std::size_t rows, unreachable_ptr unreachable) noexcept
+    : rows_{static_cast<std::uint32_t>(rows)}, key_{std::move(key)}, unreachable_{std::move(unreachable)} {}
+
 roster::~roster() {
   if (is_single()) std::destroy_at(reinterpret_cast<row*>(this + 1));
   const roster_view* view = views_.load(std::memory_order_acquire);
@@ -199,6 +223,23 @@ roster::position roster::lower_bound(const row& which) const noexcept {
   const auto found = std::ranges::lower_bound(rows, which);
   return {number, static_cast<std::size_t>(std::distance(rows.begin(), found))};
 }
+
+bool roster::is_single() const noexcept { return items().empty(); }
+
+std::size_t roster::chunk_count() const noexcept { return is_single() ? 1 : items().size(); }
+
+std::span<const row> roster::rows_of(std::size_t chunk_number) const noexcept {
+  static_assert(sizeof(roster) % alignof(row) == 0);
+  if (is_single()) return {reinterpret_cast<const row*>(this + 1), 1};
+  return items()[chunk_number]->items();
+}
+
+std::span<const row> roster::rows_for_types_of(std::size_t chunk_number) const noexcept {
+  const auto rows = rows_of(chunk_number);
+  return is_single() || items()[chunk_number]->has_one_type() ? rows.first(1) : rows;
+}
+
+const row& roster::front() const noexcept { return rows_of(0).front(); }
 
 bool roster::contains(const row& which) const noexcept {
   bool found = false;
@@ -235,6 +276,10 @@ const roster_view& roster::keep_view(std::unique_ptr<roster_view> made) const no
       return *made.release();
     }
   }
+}
+
+bool same_origins(const unreachable_origins* a, const unreachable_origins* b) {
+  return !any_of_difference(a, b, [](const origin_ptr&) { return true; });
 }
 
 bool reach_differs(const roster& of, const unreachable_origins* now) noexcept {

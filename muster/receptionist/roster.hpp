@@ -22,8 +22,7 @@ class row_resolver;
 
 /// An *origin*: one incarnation of a node. All `row`s of that incarnation share this record.
 struct origin_record : boost::intrusive_ref_counter<origin_record> {
-  origin_record(gossip::origin_id origin, bool is_this_node, std::shared_ptr<row_resolver> shared_resolver)
-      : id{std::move(origin)}, is_own{is_this_node}, resolver{std::move(shared_resolver)} {}
+  origin_record(gossip::origin_id origin, bool is_this_node, std::shared_ptr<row_resolver> shared_resolver);
 
   const gossip::origin_id id;
   const bool is_own;
@@ -59,24 +58,10 @@ struct unreachable_origins : boost::intrusive_ref_counter<unreachable_origins> {
   [[nodiscard]] bool contains(const origin_ptr& which) const noexcept;
   [[nodiscard]] bool is_gone(const origin_ptr& which) const noexcept;
 };
-/// Returns true if `visit(origin)` is true for any origin that is in exactly one of the two sets.
-template <typename Visit>
-bool any_of_difference(const unreachable_origins* a, const unreachable_origins* b, Visit&& visit) {
-  const std::span<const origin_ptr> left = a ? std::span{a->origins} : std::span<const origin_ptr>{};
-  const std::span<const origin_ptr> right = b ? std::span{b->origins} : std::span<const origin_ptr>{};
-  std::size_t i = 0, j = 0;
-  while (i < left.size() || j < right.size()) {
-    if (i < left.size() && j < right.size() && left[i] == right[j]) {
-      ++i, ++j;
-    } else if (j == right.size() || (i < left.size() && left[i] < right[j])) {
-      if (visit(left[i++])) return true;
-    } else if (visit(right[j++])) {
-      return true;
-    }
-  }
-  return false;
-}
 using unreachable_ptr = boost::intrusive_ptr<const unreachable_origins>;
+
+/// True if both sets have the same `origins`. It does not compare `gone`.
+[[nodiscard]] bool same_origins(const unreachable_origins* a, const unreachable_origins* b);
 
 /// Up to 256 rows. Successive versions of a roster share their unchanged chunks.
 class chunk final : public counted_array<chunk, row> {
@@ -133,7 +118,7 @@ class roster final : public counted_array<roster, chunk_ptr> {
   [[nodiscard]] bool has_rows_of(const origin_ptr& which) const noexcept;
   /// True if the rows have different types, or a remote row has an unnamed type.
   [[nodiscard]] bool is_mixed() const noexcept { return is_marked(); }
-  [[nodiscard]] const row& front() const noexcept { return rows_of(0).front(); }
+  [[nodiscard]] const row& front() const noexcept;
   [[nodiscard]] const unreachable_ptr& unreachable() const noexcept { return unreachable_; }
 
   /// Visits the rows from the lower bound of `from`, in order, until `visit(row)` returns false.
@@ -142,8 +127,9 @@ class roster final : public counted_array<roster, chunk_ptr> {
     const auto [number, offset] = lower_bound(from);
     std::size_t begin = offset;
     for (std::size_t i = number; i < chunk_count(); ++i, begin = 0) {
-      for (const row& value : rows_of(i).subspan(begin)) {
-        if (!visit(value)) return;
+      const auto rows = rows_of(i);
+      for (std::size_t at = begin; at < rows.size(); ++at) {
+        if (!visit(rows[at])) return;
       }
     }
   }
@@ -158,8 +144,7 @@ class roster final : public counted_array<roster, chunk_ptr> {
   template <typename Visit>
   void for_each_type(Visit&& visit) const {
     for (std::size_t i = 0; i < chunk_count(); ++i) {
-      const std::span<const row> rows = rows_of(i);
-      for (const row& each : is_single() || items()[i]->has_one_type() ? rows.first(1) : rows) visit(each);
+      for (const row& each : rows_for_types_of(i)) visit(each);
     }
   }
 
@@ -173,18 +158,15 @@ class roster final : public counted_array<roster, chunk_ptr> {
 
  private:
   friend counted_array;
-  roster(gossip::shared_text key, std::size_t rows, unreachable_ptr unreachable) noexcept
-      : rows_{static_cast<std::uint32_t>(rows)}, key_{std::move(key)}, unreachable_{std::move(unreachable)} {}
+  roster(gossip::shared_text key, std::size_t rows, unreachable_ptr unreachable) noexcept;
 
   [[nodiscard]] static pointer of_one(const gossip::shared_text& key, row value, unreachable_ptr unreachable);
   /// True if the only row is stored inline.
-  [[nodiscard]] bool is_single() const noexcept { return items().empty(); }
-  [[nodiscard]] std::size_t chunk_count() const noexcept { return is_single() ? 1 : items().size(); }
-  [[nodiscard]] std::span<const row> rows_of(std::size_t chunk_number) const noexcept {
-    static_assert(sizeof(roster) % alignof(row) == 0);
-    if (is_single()) return {reinterpret_cast<const row*>(this + 1), 1};
-    return items()[chunk_number]->items();
-  }
+  [[nodiscard]] bool is_single() const noexcept;
+  [[nodiscard]] std::size_t chunk_count() const noexcept;
+  [[nodiscard]] std::span<const row> rows_of(std::size_t chunk_number) const noexcept;
+  /// The chunk's rows, or only its first row if they all have one type.
+  [[nodiscard]] std::span<const row> rows_for_types_of(std::size_t chunk_number) const noexcept;
 
   friend bool same_content(const pointer& a, const pointer& b) noexcept;
   friend bool differs_for(const pointer& a, const pointer& b, std::string_view type) noexcept;

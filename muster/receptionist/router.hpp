@@ -99,11 +99,11 @@ class router {
     const auto all = refs.view();
     if (all.empty()) return {};
     const std::vector<any_ref> candidates{all.begin(), all.end()};
-    const actor_ref<T>& chosen = all[loads_->take_least(candidates)];
+    const actor_ref<T>& chosen = all[loads_.take_least(candidates)];
     return {chosen, in_flight{static_cast<const void*>(nullptr),
-                              [loads = loads_, chosen](const void*) { loads->give_back(chosen); }}};
+                              [loads = loads_, chosen](const void*) { loads.give_back(chosen); }}};
   }
-  [[nodiscard]] std::size_t in_flight_to(const any_ref& ref) const { return loads_->in_flight(ref); }
+  [[nodiscard]] std::size_t in_flight_to(const any_ref& ref) const { return loads_.in_flight(ref); }
 
  protected:
   explicit router(choice strategy) : choose_{std::move(strategy)} {}
@@ -112,7 +112,7 @@ class router {
   [[nodiscard]] const Derived& derived() const noexcept { return static_cast<const Derived&>(*this); }
 
   choice choose_;
-  std::shared_ptr<receptionist::load_table> loads_{std::make_shared<receptionist::load_table>()};
+  receptionist::load_table loads_;
 };
 
 }  // namespace muster

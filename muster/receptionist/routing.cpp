@@ -1,5 +1,8 @@
 #include "muster/receptionist/routing.hpp"
 
+#include <unordered_map>
+
+#include "muster/actor/guarded.hpp"
 #include "muster/gossip/stable_hash.hpp"
 
 namespace muster::receptionist {
@@ -10,8 +13,18 @@ std::uint64_t rendezvous_rank(std::uint64_t key_hash, const actor_address& of) n
   return gossip::mixed(key_hash ^ gossip::hash_text(of.path, node));
 }
 
-std::size_t load_table::take_least(std::span<const any_ref> candidates) {
-  return state_.with([&](state& loads) {
+struct load_table::shared {
+  struct state {
+    std::unordered_map<any_ref, std::size_t> counts;  ///< zero counts are removed
+    std::size_t next{0};
+  };
+  actor_kernel::guarded<state> loads;
+};
+
+load_table::load_table() : shared_{std::make_shared<shared>()} {}
+
+std::size_t load_table::take_least(std::span<const any_ref> candidates) const {
+  return shared_->loads.with([&](shared::state& loads) {
     const std::size_t first = loads.next % candidates.size();
     std::size_t best = first;
     std::size_t least = static_cast<std::size_t>(-1);
@@ -31,22 +44,18 @@ std::size_t load_table::take_least(std::span<const any_ref> candidates) {
   });
 }
 
-void load_table::give_back(const any_ref& ref) {
-  state_.with([&](state& loads) {
+void load_table::give_back(const any_ref& ref) const {
+  shared_->loads.with([&](shared::state& loads) {
     const auto found = loads.counts.find(ref);
     if (found != loads.counts.end() && --found->second == 0) loads.counts.erase(found);
   });
 }
 
 std::size_t load_table::in_flight(const any_ref& ref) const {
-  return state_.with([&](const state& loads) {
+  return shared_->loads.with([&](const shared::state& loads) {
     const auto found = loads.counts.find(ref);
     return found == loads.counts.end() ? 0 : found->second;
   });
-}
-
-std::size_t load_table::size() const {
-  return state_.with([](const state& loads) { return loads.counts.size(); });
 }
 
 }  // namespace muster::receptionist

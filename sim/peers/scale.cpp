@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "muster/cluster/node_core.hpp"
+#include "muster/membership/member_pool.hpp"
 #include "sim/peers/frames.hpp"
 #include "sim/peers/scenario.hpp"
 #include "sim/plot.hpp"

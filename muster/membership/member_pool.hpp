@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <unordered_map>
+
+#include "muster/membership/member.hpp"
+
+namespace muster::membership {
+
+/// Lets the many `participant` objects of a large simulation share their `member` objects. Not thread-safe.
+class member_pool {
+ public:
+  /// Returns the member with exactly these values, creating it if necessary.
+  [[nodiscard]] member_ptr share(std::string_view name, incarnation number, std::string_view address, byte_view meta);
+
+  /// Includes expired entries that have not been purged yet.
+  [[nodiscard]] std::size_t size() const noexcept { return known_.size(); }
+
+ private:
+  void forget_unused();
+
+  std::unordered_multimap<std::uint64_t, std::weak_ptr<const member>> known_;
+  std::size_t forget_at_{1024};
+};
+
+}  // namespace muster::membership
