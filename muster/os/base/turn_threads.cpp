@@ -142,7 +142,7 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   self.next_idle = std::exchange(idle_, &self);
   const bool is_spare = schedule_.has_spare_threads();
   lock.unlock();
-  if (!is_spare) self.asleep.spin(spin_);
+  self.asleep.spin(spin_);
   self.asleep.sleep(is_spare ? std::optional{spare_max_} : std::nullopt);
   lock.lock();
   if (self.asleep.may_go_on()) {

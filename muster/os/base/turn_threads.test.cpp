@@ -60,11 +60,11 @@ pid_t thread_of_a_turn(turn_threads& threads) {
   return thread;
 }
 
-/// A field of the thread's /proc/pid/status (proc(5)).
-std::string status_of(pid_t thread, const std::string& field) {
+/// "R" if the thread runs or is ready to run, "S" if it sleeps (proc(5), /proc/pid/status).
+std::string state_of(pid_t thread) {
   std::ifstream file{fmt::format("/proc/self/task/{}/status", thread)};
   std::string word;
-  while (file >> word && word != field + ":") {
+  while (file >> word && word != "State:") {
   }
   file >> word;
   return word;
@@ -76,16 +76,32 @@ TEST(turn_threads, spin_after_a_turn_and_still_run_the_next_turn_and_exit) {
   // The thread may sleep briefly on a lock, but then it must be seen running many times in a row.
   int running_in_a_row = 0;
   EXPECT_TRUE(eventually([&] {
-    running_in_a_row = status_of(thread, "State") == "R" ? running_in_a_row + 1 : 0;
+    running_in_a_row = state_of(thread) == "R" ? running_in_a_row + 1 : 0;
     return running_in_a_row == 50;
   }));
   EXPECT_NE(thread_of_a_turn(threads), 0);
 }
 
+TEST(turn_threads, spin_if_the_pool_has_that_option) {
+  actor_system system{"pool", {.runs_on = pool_of({.threads = 1, .spin = std::chrono::seconds{1}})}};
+  const auto worker = system.spawn<request>("worker", [](const request& asked) { asked.reply_to.tell(gettid()); });
+  pid_t thread = 0;
+  int running_in_a_row = 0;
+  EXPECT_TRUE(eventually([&] {
+    // Start over if the thread has slept. On a busy machine the second may pass before the count is complete.
+    if (running_in_a_row == 0) {
+      const auto make_request = [](const actor_ref<int>& reply_to) { return request{.reply_to = reply_to}; };
+      thread = system.ask<int>(worker, make_request, generous).get().value();
+    }
+    running_in_a_row = state_of(thread) == "R" ? running_in_a_row + 1 : 0;
+    return running_in_a_row == 50;
+  }));
+}
+
 TEST(turn_threads, sleep_when_the_time_to_spin_is_over) {
   turn_threads threads{{.name = "test", .spin = std::chrono::milliseconds{1}}, nullptr, [] {}};
   const pid_t thread = thread_of_a_turn(threads);
-  EXPECT_TRUE(eventually([&] { return status_of(thread, "State") == "S"; }));
+  EXPECT_TRUE(eventually([&] { return state_of(thread) == "S"; }));
   EXPECT_NE(thread_of_a_turn(threads), 0);
 }
 
