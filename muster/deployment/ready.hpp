@@ -24,7 +24,7 @@ struct finished_activation {
   duration elapsed{};
 };
 
-/// The effects of the `node_tracker`. The driver performs them in the order of the members. So it publishes the new
+/// The effects of the `node_tracker`. Its caller performs them in the order of the members. So it publishes the new
 /// `picture`, this replica's knowledge of nodes and servers, before any caller gets an answer.
 struct ready {
   std::optional<deployment::picture> picture;

@@ -192,7 +192,7 @@ TEST_F(push, an_entry_that_was_removed_never_comes_back_through_late_updates) {
   EXPECT_EQ(net_.at("B").changes, changes);
 }
 
-TEST_F(push, an_unreachable_peer_gets_nothing_and_keeps_its_registrations) {
+TEST_F(push, a_silent_unreachable_peer_gets_nothing_and_keeps_its_registrations) {
   net_.start_all(3);
   net_.add("C", "stays");
   net_.settle();

@@ -64,8 +64,8 @@ struct event {
   std::string sentence;  ///< readable without the other fields
 };
 
-/// The effects for the driver to carry out. Any order is safe. Publish the changes first if local consumers should see
-/// them before peers do.
+/// The effects that the caller of `poll_ready` must carry out. Any order is safe. Publish the changes first if local
+/// consumers should see them before peers do.
 struct ready {
   /// The net changes since the last `poll_ready`. Opposite changes cancel out.
   std::vector<change> changes;

@@ -1,5 +1,7 @@
 #pragma once
 
+// The effects of a node. The *driver* is the code that calls `node::poll_ready` and carries them out.
+
 #include <cstdint>
 #include <map>
 #include <optional>

@@ -1,5 +1,7 @@
 #pragma once
 
+// The effects of the protocol. The *driver* is the code that calls `participant::poll_ready` and carries them out.
+
 #include <cstdint>
 #include <optional>
 #include <string>

@@ -91,7 +91,7 @@ TEST(refs_of_a_remote_listing, can_be_sent_to_and_watched) {
   EXPECT_TRUE(r.c.run_until([&] { return heard == paths{"go", "ended"}; }, seconds{1}));
   r.c.run(seconds{3});
   EXPECT_EQ(heard, (paths{"go", "ended"})) << "the end is reported once";
-  EXPECT_EQ(r.refs("B"), paths{"A/user/one"}) << "an unwatched actor stays registered";
+  EXPECT_EQ(r.refs("B"), paths{"A/user/one"}) << "without while_alive(), a stopped actor stays registered";
 }
 
 TEST(refs_of_a_remote_listing, equal_those_that_come_with_a_message) {

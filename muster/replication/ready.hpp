@@ -1,5 +1,7 @@
 #pragma once
 
+// The effects of a replica. The *driver* is the code that calls `replica::poll_ready` and carries them out.
+
 #include <cstdint>
 #include <memory>
 #include <optional>

@@ -47,8 +47,8 @@ class network {
   void process_started(node_index at);
   void process_ended(node_index at);
 
-  /// Opens a connection from the process at `from` to the process that runs at `to` when the first message arrives. If
-  /// no process runs there, the connection breaks.
+  /// Opens a connection from the process at `from` to the machine `to`. When the first message arrives there, the
+  /// process that is then running accepts the connection. If no process runs there, the connection breaks.
   [[nodiscard]] peer_id connect(node_index from, node_index to);
   [[nodiscard]] bool is_open(peer_id peer) const;
   /// The machine at the other end.

@@ -22,7 +22,7 @@ enum class sabotage : std::uint8_t {
   tail_is_not_written,     ///< changes that a replica drops are reported as saved to a file, but are not
   clones_a_master,         ///< a slave gets a copy of the master's disk and starts as master
   swallows_heartbeats,     ///< the network never delivers an empty `append`
-  loses_completions,       ///< a caller's answer is lost in the driver
+  loses_completions,       ///< the replication core answers a call, but the caller never gets the answer
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
 inline constexpr std::size_t sabotages = 10;
