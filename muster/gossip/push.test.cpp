@@ -198,6 +198,7 @@ TEST_F(push, a_silent_unreachable_peer_gets_nothing_and_keeps_its_registrations)
   net_.settle();
   net_.gossip("A").handle_member_unreachable(net_.at("C").id);
   net_.gossip("C").handle_member_unreachable(net_.at("A").id);  // otherwise C sends messages that A answers
+  net_.cut("B", "C");                                           // otherwise C learns A's change from B
   std::size_t to_c = 0;
   net_.on_send = [&](const origin_id& from, const origin_id& to, const message&) {
     to_c += from == net_.at("A").id && to == net_.at("C").id ? 1U : 0U;
@@ -206,6 +207,7 @@ TEST_F(push, a_silent_unreachable_peer_gets_nothing_and_keeps_its_registrations)
   net_.run(seconds{10});
   EXPECT_EQ(to_c, 0U);
   EXPECT_TRUE(net_.shows("A", "stays"));
+  EXPECT_FALSE(net_.shows("C", "new"));
   net_.introduce("A", "C");
   net_.settle();
   EXPECT_TRUE(net_.shows("C", "new"));

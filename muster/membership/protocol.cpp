@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <utility>
+
 #include "muster/membership/member_pool.hpp"
 
 namespace muster::membership {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <thread>  // unused here, but programs get std::jthread through this header
 
 #include "muster/actor/executor.hpp"
 #include "muster/base/instant.hpp"
