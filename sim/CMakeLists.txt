@@ -17,8 +17,8 @@ add_executable(muster-sim ${main})
 target_link_libraries(muster-sim PRIVATE muster_warnings muster_sim)
 
 if(MUSTER_SANITIZE)
-  # The files run.test.cpp test the simulator: that a seed repeats its run, that the runs cover all situations, and that
-  # planted bugs are detected. A sanitizer adds nothing to that. The tests at the end of this file do run the cores
+  # Each run.test.cpp tests the simulator itself: that a seed repeats its run, that the runs cover all situations, and
+  # that planted bugs are detected. A sanitizer adds nothing to that. The tests at the end of this file do run the cores
   # under the sanitizers.
   list(FILTER tests EXCLUDE REGEX "/run\\.test\\.cpp$")
 endif()

@@ -19,9 +19,9 @@ std::string_view flaw_of(const node_protocol::server_status& status, const inten
   if (found == host.processes().end()) {
     if (status.state != server_state::inactive) return "has no process, but is not inactive";
     if (status.is_enabled && wanted.activation == "always") return "does not run, although it always should";
-    // An operator may start a manual or disabled server by hand. The node cannot tell such a process from a very late
-    // registration by one that has ended. So endpoints without a process are a flaw only for an enabled server that
-    // starts on demand.
+    // An operator may start a manual or disabled server by hand. To the node, the registration of such a process looks
+    // the same as a very late registration of a process that has ended. So endpoints without a process are a flaw only
+    // for an enabled server that starts on demand.
     return status.is_enabled && status.starts_on_demand && !status.adapters.empty() ? "has dead endpoints" : "";
   }
   const auto& process = found->second;

@@ -69,7 +69,7 @@ struct connection {
   stream<node_protocol::to_node> to_node;
 };
 
-/// All connections of a run. The machines of replicas have the first indices, those of nodes the following ones.
+/// All connections of a run. The machines are numbered: first the replicas, then the nodes.
 class network {
  public:
   explicit network(site& place) : site_{place}, cuts_{place.settings.replicas + place.settings.nodes, place.random} {}

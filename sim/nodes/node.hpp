@@ -17,7 +17,7 @@ class node {
   node(site& place, const history& committed, replica_list& replicas, network& wires, std::size_t number);
 
   void start();
-  /// Stops the node cleanly. However the node ends, a simulated service manager starts it again.
+  /// Stops the node cleanly. A simulated service manager starts the node again after every stop or kill.
   void stop();
   void kill();
   /// Kills the node and its servers. Its connections become silent, but do not close.
@@ -56,7 +56,7 @@ class node {
   turn_timer timer_;
 
   std::unique_ptr<grid_node::node> core_;
-  std::uint64_t life_{0};  ///< counts the ends of the process
+  std::uint64_t life_{0};  ///< how often the process has ended
   std::map<node_protocol::link_id, open_link> links_;
   std::map<std::string, instant> actions_;  ///< by server: the time of the host's last action
   std::map<std::string, instant> events_;   ///< by server: the time of the host's last event

@@ -31,7 +31,7 @@ class replica {
   void catch_up(std::uint64_t serial);
   void accept(connection& opened);
 
-  // Call the following three only while the replica runs.
+  // Call the following three functions only while the replica runs.
   /// Sends the command to the node that this replica's catalog names for the server.
   void request(const std::string& server, node_protocol::command command, const call_done& done);
   void locate(const std::string& id, const locate_done& done);

@@ -37,8 +37,8 @@ struct site {
   }
 };
 
-/// Schedules the turns of one simulated replica or node. Inputs that arrive at the same instant lead to only one turn,
-/// as they do on a strand of the real program.
+/// Schedules the *turns* of one simulated replica or node. A turn carries out the effects of the inputs so far. Inputs
+/// that arrive at the same instant lead to only one turn, as they do on a strand of the real program.
 class turn_timer {
  public:
   turn_timer(scheduler& clock, task turn) : clock_{clock}, turn_{std::move(turn)} {}

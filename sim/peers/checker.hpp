@@ -27,10 +27,10 @@ namespace muster::sim::peers {
 /// 1. The visible registrations of an origin are exactly those that it had at that version (a subset if a bound is
 ///    exceeded). Versions never decrease, and never exceed the origin's own.
 /// 2. Only members have visible registrations. Those of a departed or replaced incarnation vanish in the same turn.
-///    Neither the registrations nor the incarnation return within `removed_horizon`.
+///    Neither the registrations nor the incarnation return within half of `removed_horizon`.
 /// 3. A vanished registration returns only if its origin registers it again.
 /// 4. Each incarnation is up, then alternately unreachable and reachable, then left or removed. The member list and the
-///    registration news agree with these events.
+///    `registration_news` agree with these events.
 /// 5. An actor message is delivered at most once, in order, to the intended incarnation.
 /// 6. Frames, members, registrations and remembered removals stay within their bounds.
 /// 7. Listings are correct: listing_checker.hpp.
@@ -142,8 +142,8 @@ class checker {
   void check_name(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_members(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void follow(view& state, const cluster::member_event& event);
-  /// Tells `message_checker` which nodes were declared unreachable or removed. If the run has had a fault, it then
-  /// accepts that messages of these nodes are lost.
+  /// Tells `message_checker` which nodes were declared unreachable or removed. If the run has had a fault, the messages
+  /// of these nodes may then be lost without a violation.
   void note_verdicts(node_index at, const cluster::node_core& core, const cluster::ready& effects);
   void check_reach(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_changes(view& state, const cluster::node_core& core, const cluster::registration_news& news);

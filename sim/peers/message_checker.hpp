@@ -37,7 +37,7 @@ class message_checker {
   void on_paused(node_index index);
   void on_resumed(node_index index);
   /// One node declares another unreachable or removed. After a fault anywhere, this can happen even to a healthy node,
-  /// so it then counts as a fault of both nodes.
+  /// so the declaration then counts as a fault of both nodes.
   void on_verdict(node_index by, node_index about);
   /// The node has left gracefully.
   void on_left(node_index index);

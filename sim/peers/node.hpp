@@ -107,7 +107,7 @@ class node {
   /// Whether this is an actor message from a sender that has just become a member, or is not one yet.
   [[nodiscard]] bool is_of_newcomer(const bytes& frame) const;
   void end_receptionist_turn();
-  /// Sends a message to `target`, as a caller does that has just found it in a listing of the receptionist.
+  /// Sends a message to `target`, like a caller that has just found `target` in a listing of the receptionist.
   void tell_listed(const actor_address& target);
   static void tell(process& by, const actor_address& target, std::uint64_t number);
   void withdraw_all(process& p);

@@ -21,7 +21,7 @@ namespace muster::sim::peers {
 /// Checks every remote watch against the real state of its actor:
 ///
 /// 1. A watch yields `terminated` at most once. After `unwatch` it may do so only until the node's next `on_turn`.
-/// 2. A watch on a running actor never yields `terminated` just because a node is unreachable. The only reasons are:
+/// 2. A watch on a running actor never yields `terminated` just because a node is unreachable. The allowed reasons are:
 ///    - the actor's node has left, was removed or replaced, or stayed unknown for `unknown_node_timeout`;
 ///    - the watching node has ended;
 ///    - the scenario has a low `watches_per_node_max`, so watches may exceed it.
@@ -56,8 +56,8 @@ class watch_checker {
   [[nodiscard]] watch_number on_watch(node_index at, const actor_address& target);
   void on_unwatch(node_index at, watch_number number);
   cause on_terminated(node_index at, watch_number number, standing of_node);
-  /// Called at the end of a node's *turn*, in which it handles a batch of inputs, after it has reported every
-  /// `terminated`.
+  /// Called at the end of a node's *turn*, in which the node handles a batch of inputs. By then the node has reported
+  /// every `terminated` of the turn.
   void on_turn(node_index at, bool is_member);
 
   [[nodiscard]] const actor_node& node_of(node_index at, watch_number number) const;

@@ -17,7 +17,7 @@ struct numbered {
 constexpr std::uint64_t own_timer = UINT64_MAX;
 constexpr std::uint64_t entity_count = 8;
 
-/// Reports everything that it does to the checker.
+/// An actor that informs the checker of each of its actions.
 class witness final : public actor<numbered> {
  public:
   witness(const std::string& key, checker* judge, const process* host)
@@ -46,7 +46,7 @@ class senders final : public programs::workload {
   }
 
   void start(process& started) override {
-    // In some of their processes, node D only sends, and node E takes no part.
+    // Some processes of node E take no part. Some processes of node D send messages but host nothing.
     if (started.name == "E" && site_.random.chance(1, 3)) return;
     const auto services = receptionist::start(*started.system, started.node);
     const handles made{services,

@@ -25,13 +25,14 @@ namespace muster::sim::replicas {
 ///    disk holds a prefix of one history of changes. Only one machine is ever master in a term.
 /// 3. A disk's history only grows, with two exceptions. The operator may order a copy of another replica's database.
 ///    And a machine may drop a diverged tail: its last changes, which the master does not have. It must first save
-///    exactly these changes to a file, and it must not drop a change that it knows another replica has held.
+///    exactly these changes to a file. If it knows that another replica has held a change, it must not drop that
+///    change.
 /// 4. The published state equals the state that the disk would load, and the result of all changes of the history.
 /// 5. If a caller gets an error which says that nothing changed, its change is on no disk. A replica does not change
 ///    its data in the phases `refused`, `start_refused` and `stepped_down`.
 /// 6. Each call is answered once and within a time limit. Successes come in order, each with the serial of its own
-///    change. A call that would leave the state as it is writes no change. Like a barrier, it is answered only when all
-///    active slaves hold the earlier changes.
+///    change. A call that would leave the state as it is writes no change. Like a barrier (`replica::handle_barrier`),
+///    such a call is answered only when all active slaves hold the earlier changes.
 /// 7. The log and the queues stay within their limits.
 class checker {
  public:

@@ -166,7 +166,7 @@ void fault_injector::refused_start(node_index index) {
     return;
   }
   if (cluster_.intended(index).order.role != role::master) return;
-  // This replica may not start as master, because another one has more changes or a higher term. So the simulated
+  // This replica was refused as master, because another replica has more changes or a higher term. So the simulated
   // operator chooses the master again. A careful operator never gives up an acknowledged change. A reckless one chooses
   // the replica with the highest term.
   const auto standing = [&](node_index i) {

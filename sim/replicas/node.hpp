@@ -29,7 +29,7 @@ struct start_order {
   std::optional<std::string> copy_from;  ///< --initdb-from-replica
 };
 
-/// A step that has just become durable on one machine's disk.
+/// A commit that has just become durable on one machine's disk.
 struct durable_step {
   replication::commit::kind operation{replication::commit::kind::changes};
   std::vector<replication::log_entry> appended;
@@ -86,7 +86,7 @@ class node {
   [[nodiscard]] const catalog::state& published() const;
   [[nodiscard]] const disk& storage() const noexcept { return disk_; }
   [[nodiscard]] disk& storage() noexcept { return disk_; }
-  /// The saved diverged tails, by file name.
+  /// The saved diverged tails (changes that the replica dropped because the master lacks them), by file name.
   [[nodiscard]] const std::map<std::string, bytes>& files() const noexcept { return files_; }
 
   void start(const start_order& order);

@@ -153,7 +153,7 @@ void recovery::check_change_goes_through() {
     return false;
   };
   for (int attempt = 0; attempt < 40; ++attempt) {
-    // A commit that began on a failing disk may end the master's process only now. The process then restarts.
+    // A commit that began before the disk was repaired can still fail and end the master's process, which restarts.
     if (cluster_.at(master_).runs()) tickets.push_back(cluster_.call(master_));
     if (wait_until(one_succeeded, change_bound / 40)) break;
     if (!cluster_.watch().violation().empty()) return;

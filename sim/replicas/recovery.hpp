@@ -26,7 +26,7 @@ class recovery {
   /// Runs events until `holds` returns true, for at most `bound`. Calls `holds` every 20 ms.
   template <typename Condition>
   bool wait_until(Condition holds, duration bound);
-  /// Whether this replica's list of replicas has all of them, the master first, with their present endpoints.
+  /// Whether this replica lists all replicas with their present endpoints, and lists the master first.
   [[nodiscard]] bool knows_all(node_index index);
   [[nodiscard]] bool converged();
   /// Does what the replicas' error messages advise. A rightly refused slave restarts with a copy of the master's

@@ -39,7 +39,7 @@ struct fault_weights {
   std::uint32_t disk_full{0};
   std::uint32_t disk_broken{0};
   std::uint32_t disk_slow{0};
-  std::uint32_t stage_fails{0};    ///< one slave fails to apply the next change
+  std::uint32_t stage_fails{0};    ///< one replica fails to apply the next change
   std::uint32_t copy_database{0};  ///< restart with initdb_from_replica
   std::uint32_t new_endpoints{0};
   std::uint32_t restore_backup{0};  ///< `muster db restore` of an older copy

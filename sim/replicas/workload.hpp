@@ -17,8 +17,8 @@ struct wanted_change {
   std::string description;  ///< for the trace
 };
 
-/// Generates random changes of objects, adapters and small applications. It uses few names, so that changes collide,
-/// and replace and remove each other. Some changes are malformed.
+/// Generates random changes of objects, adapters and small applications. It uses few names, so that changes often
+/// replace or remove the entries of earlier changes. Some changes are malformed.
 class workload {
  public:
   workload(prng& random, std::size_t names, std::uint32_t invalid_percent) noexcept

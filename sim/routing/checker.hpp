@@ -16,7 +16,7 @@ struct receiver {
   const programs::process* host{nullptr};
   bool is_worker{false};
   instant since{};
-  bool is_retired{false};  ///< its program has stopped or unsubscribed it
+  bool is_retired{false};  ///< its program has stopped it or unsubscribed it
   any_ref ref{};
   std::map<const programs::process*, std::uint64_t> last_number_from{};
 };
