@@ -38,9 +38,10 @@ target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
 # MUSTER_BUILD is the build directory that tests install from. MUSTER_CXX compiles programs that use the library.
 #
 # Only a release build without sanitizers runs the tests of packages, of ./dev run and of Muster as a subproject.
-# Packages are made only from such a build, and ./dev run is a script. Sanitizer builds also leave out the tests of
-# compiler errors, installed files, refused settings and IceStorm. In those builds, the unit tests in muster/config
-# still cover refused settings, and the other tests of nodes cover all code that the IceStorm test runs.
+# Packages are made only from such a build. ./dev run is a script, so one kind of build is enough to test it. Sanitizer
+# builds also leave out the tests of compiler errors, installed files, refused settings and IceStorm. In those builds,
+# the unit tests in muster/config still cover refused settings, and the other tests of nodes cover all code that the
+# IceStorm test runs.
 if(TARGET muster)
   file(GLOB scripts CONFIGURE_DEPENDS test_*.py)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR MUSTER_SANITIZE)

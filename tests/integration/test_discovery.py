@@ -63,7 +63,7 @@ class DiscoveryTest(unittest.TestCase):
 
     def test_icegridadmin_finds_the_grid(self):
         add(self.grid.add("Master").start(), "found")
-        # icegridadmin has the plug-in built in, with other names for its properties.
+        # icegridadmin contains the plug-in, but uses other names for the plug-in's properties.
         done = subprocess.run(
             ["icegridadmin", f"--IceGridAdmin.Discovery.Address={ADDRESS}",
              f"--IceGridAdmin.Discovery.Port={self.port}", "--IceGridAdmin.Discovery.Interface=127.0.0.1",

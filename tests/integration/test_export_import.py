@@ -176,7 +176,7 @@ class TextTest(TransferTest):
         start = b"\x07IceGrid" + (30708).to_bytes(4, "little")
         self.file.write_bytes(start + bytes(5) + b"more")
         self.assertIn("is damaged", muster("db", "import", self.file, self.master.database, status=1))
-        # A sanitizer ends the process when an allocation fails.
+        # The next case makes an allocation fail, and a sanitizer would then end the process.
         if not IS_SANITIZED:
             self.file.write_bytes(start + b"\x00\xff" + (2**30).to_bytes(4, "little"))
             done = run("prlimit", f"--as={2**32}", MUSTER, "db", "import", self.file, self.master.database)

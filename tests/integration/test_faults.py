@@ -56,7 +56,7 @@ class StoppedSlaveTest(unittest.TestCase):
         self.assertIn("slave1", self.master.log())
 
     def test_two_suspended_slaves_delay_many_changes_by_only_one_timeout(self):
-        # `self.other` keeps answering.
+        # The test suspends `self.stopped` and a third slave. The slave `self.other` keeps answering.
         third = self.grid.add("slave3").start()
         wait_active_slaves(self.master, 3)
         with administration(self.master) as (client, admin):

@@ -145,7 +145,7 @@ class NamesTest(unittest.TestCase):
             with self.assertRaises(IceGrid.DeploymentException) as refused:
                 admin.addObjectWithType(None, TYPE)
             self.assertTrue(refused.exception.reason)
-            # An object without a type, or with an empty one, is still an object.
+            # An empty type is allowed.
             admin.addObjectWithType(nameless, "")
             self.assertEqual(admin.getObjectInfo(Ice.Identity(name="x")).type, "")
 

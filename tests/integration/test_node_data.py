@@ -176,7 +176,7 @@ class TakeOverTest(NodeTest):
     def test_a_node_refuses_the_directory_of_a_stock_node_that_runs_servers(self) -> None:
         old = self.start_stock_node()
         old.grid.admin().startServer("a")
-        self.start_grid()  # A node with another directory may run beside it.
+        self.start_grid()  # A node with another directory may run beside the stock node.
         second = self.grid.add_node("node2").start(wait=False, IceGrid__Node__Data=old.data)
         self.assertEqual(second.wait_end(), 1)
         self.assertIn(f"icegridnode (pid {old.process.pid}) runs servers in this directory", second.log())

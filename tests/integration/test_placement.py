@@ -58,8 +58,8 @@ class FaultTest(PlacementTest):
         serve(members, 200)
         whole_since = time.monotonic()
 
-        # A new cluster cannot be relied on to survive the loss of a member until all members have been reachable for
-        # the majority delay.
+        # A new cluster reliably survives the loss of a member only after all members have been reachable for
+        # `cluster.majority-delay`.
         def is_established() -> bool:
             nonlocal whole_since
             if any(member.do("reachable") != once_each(members) for member in members):

@@ -111,8 +111,8 @@ class LifeTest(unittest.TestCase):
         self.start()
         idle = [self.routed(self.router(**properties)) for properties in (
             {}, NO_CONTROL, {**NO_CONTROL, "Ice.ACM.Client.Timeout": "1"})]
-        # Like a router of Ice 3.8, this router reports a timeout and never pings the session. Its client never calls
-        # the session either; it calls only the locator.
+        # Like a router of Ice 3.8, this router reports a session timeout and never pings the session. Its client never
+        # calls the session either; it calls only the locator.
         client = self.routed(self.router(**{"Glacier2.SessionTimeout": str(TIMEOUT_S)})).ice_getCommunicator()
         self.outlive_silent_sessions(client.stringToProxy(self.grid.locator).ice_ping)
         for session in idle:

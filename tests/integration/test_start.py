@@ -107,7 +107,8 @@ class ServiceTest(unittest.TestCase):
         slave.replica_name = "Master"
         slave.start(**{"Ice.Default.Locator": self.grid.locator})
         os.remove(master.log_file)
-        # If the replica wrongly opened its port for a moment, one attempt could miss that, so the test makes several.
+        # If the replica wrongly opened its port for a moment, one attempt could miss that. So the test makes several
+        # attempts.
         for attempt in range(6):
             master.start(wait=False, env={"NOTIFY_SOCKET": self.path})
             let_in = False

@@ -99,7 +99,8 @@ class StockCppTest(unittest.TestCase):
             self.master.kill()
             succeeded, failed, slowest_ms = client.outcome()
             self.assertEqual((succeeded, failed), (3000, 0))
-            # The benchmark measures the delay. Here it only has to be shorter than a timeout.
+            # The benchmark measures how long the failover takes. This test checks only that no ping waits for a
+            # timeout.
             self.assertLess(slowest_ms, 1000)
             self.master.start()
             wait_active_slaves(self.master, 1)

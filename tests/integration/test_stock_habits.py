@@ -55,7 +55,7 @@ class DirectoryTest(BothTest):
 
     def test_tools_can_read_while_another_reader_has_the_same_process_id(self) -> None:
         """LMDB has one reader lock for each process id. A replica in another container may have the same process id as
-        the tool, so the test holds the lock for that id."""
+        the tool, and hold that lock. The test imitates this by taking the lock itself."""
         locks = self.enterContext(Path(self.ours.database, "lock.mdb").open("r+b"))
         for verb, *more in (["stat"], ["check"], ["backup", str(self.copy)]):
             with Program("sh", "-c", 'read go; exec "$@"', "sh", MUSTER, "db", verb, self.ours.database, *more) as tool:

@@ -246,7 +246,7 @@ class InvalidApplicationsTest(unittest.TestCase):
         self.check_owners("stored")
         self.assertNotIn("does not apply", self.slave.log())
 
-        group = descriptors.group(IceGrid.RandomLoadBalancingPolicy("+2"))  # the released program refuses the sign
+        group = descriptors.group(IceGrid.RandomLoadBalancingPolicy("+2"))  # the released version refuses the "+"
         self.grid.admin(self.master).addApplication(descriptors.application("signed", [group]))
         wait_until(lambda: self.stored(self.slave) == self.stored(self.master), "the slave has taken a snapshot")
         self.check_reported(self.run_as(self.slave, MUSTER), "stored")

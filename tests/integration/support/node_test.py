@@ -17,8 +17,8 @@ from support.nodes import NodeGrid
 State = IceGrid.ServerState
 IS_ROOT = os.geteuid() == 0
 IS_SANITIZED = bool(os.environ.get("MUSTER_SANITIZED"))
-# The time limit for a step that must not wait for a timeout. It is long enough for a busy machine, and shorter than the
-# timeouts of the programs.
+# The time limit for a step that must finish without waiting for any timeout. The limit is long enough for a busy
+# machine, and shorter than the timeouts of the programs.
 IMMEDIATE_S = 8 if IS_SANITIZED else 4
 
 
