@@ -95,8 +95,8 @@ std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const IceGrid::Re
           ? registry->createAdminSessionFromSecureConnection()
           : registry->createAdminSession(properties.getPropertyWithDefault("IceGridAdmin.Username", "muster"),
                                          properties.getPropertyWithDefault("IceGridAdmin.Password", "none"));
-  // Requests do not keep a session alive, so the connection sends heartbeats within the session's timeout. The
-  // connection is null if the registry runs in the same communicator.
+  // Requests may not be enough to keep a session alive, so the connection sends heartbeats within the session's
+  // timeout. The connection is null if the registry runs in the same communicator.
   const auto connection = registry->ice_getCachedConnection();
   if (!connection) return session->ice_invocationTimeout(admin_request_timeout_ms);
   if (const int timeout_s = registry->getSessionTimeout(); timeout_s > 0) {

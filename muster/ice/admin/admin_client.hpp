@@ -37,8 +37,8 @@ class admin_client {
 
   [[nodiscard]] result<std::vector<std::string>> application_names() const;
   [[nodiscard]] result<IceGrid::ApplicationInfo> application(const std::string& name) const;
-  /// All applications, the oldest first. As in the registry, the older application wins if two use the same server,
-  /// adapter or object name.
+  /// All applications, the oldest first. The order matters: as in the registry, the older application wins if two use
+  /// the same server, adapter or object name.
   [[nodiscard]] result<std::vector<IceGrid::ApplicationInfo>> applications() const;
   [[nodiscard]] result<IceGrid::ApplicationDescriptor> default_templates() const;
   [[nodiscard]] result<IceGrid::ServerState> server_state(const std::string& id) const;

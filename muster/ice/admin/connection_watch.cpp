@@ -24,7 +24,7 @@ void connection_watch::add_client(const Ice::ConnectionPtr& connection, session:
   answer_heartbeats(connection);
   if (timeout_ == duration::zero()) return;
   // The run time would close an idle connection before the session's time is up. By default it would also send
-  // heartbeats on a timer while a request waits, for example for an allocation.
+  // heartbeats on a timer while a request waits, for example for an allocation. So switch off both behaviours.
   const auto configured = connection->getACM();
   const bool is_default = configured.heartbeat == Ice::ACMHeartbeat::HeartbeatOnDispatch;
   connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff,

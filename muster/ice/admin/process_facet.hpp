@@ -8,9 +8,9 @@
 
 namespace muster::ice {
 
-/// Opens the adapter `Ice.Admin` if the operator has set `Ice.Admin.Endpoints`. Its facet `Process` calls `on_shutdown`
-/// for `shutdown`. Ice's built-in `Process` facet would destroy the communicator and leave a process that serves
-/// nothing.
+/// Opens the adapter `Ice.Admin` if the operator has set `Ice.Admin.Endpoints`. A `shutdown` request to its `Process`
+/// facet calls `on_shutdown`. Ice's built-in `Process` facet would destroy the communicator and leave a process that
+/// serves nothing.
 ///
 /// The communicator must have been made with `Ice.Admin.DelayCreation`. `on_shutdown` is called on the adapter's
 /// thread, perhaps more than once, and must not block. If the adapter cannot be opened, the error is `unavailable`, and

@@ -45,8 +45,8 @@ void open(const std::shared_ptr<session_host>& host, session_host::open_request 
 }
 
 // Asks the Glacier2 router for its session timeout, and then opens the session. The router is waiting for the session
-// meanwhile, so this function must not block. The router's answer also proves that its `SessionControl` is reachable,
-// which the registry later pings to check that the session is still in use.
+// meanwhile, so this function must not block. The router's answer also proves that its `SessionControl` is reachable.
+// The registry later pings that object to check that the session is still in use.
 void create(const std::shared_ptr<session_host>& host, session_host::open_request request, session_router router,
             given_session response, refuse exception) {
   exception = host->traced(request.kind, request.user, std::move(exception));

@@ -1,4 +1,5 @@
-// Calls the session managers as a Glacier2 router does. They listen at other endpoints than the registry's clients use.
+// Calls the session managers as a Glacier2 router does. The managers have endpoints of their own, separate from the
+// registry's client endpoints.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

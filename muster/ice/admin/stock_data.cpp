@@ -57,8 +57,8 @@ void add_registrations(transfer::registry_data& out, const IceGrid::ObjectInfoSe
   }
 }
 
-/// icegridregistry stores its own well-known objects, such as its locator, together with the users' objects. Its own
-/// are those whose identity has the instance name as category.
+/// icegridregistry stores its own well-known objects, such as its locator, together with the users' objects. An object
+/// is one of its own if the category of the identity is the instance name.
 void remove_own_objects(IceGrid::ObjectInfoSeq& objects) {
   std::set<std::string> instances;
   for (const auto& [proxy, type] : objects) {
@@ -81,7 +81,7 @@ IceGrid::AdapterInfoSeq dynamic_adapters(IceGrid::AdminPrx& admin, const catalog
         if (adapter.id == id) out.push_back(std::move(adapter));
       }
     } catch (const IceGrid::AdapterNotExistException&) {
-      // Its server has just stopped.
+      // The adapter's server has just stopped.
     }
   }
   return out;

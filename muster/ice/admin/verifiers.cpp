@@ -132,7 +132,7 @@ class verifier_factory {
 
  private:
   // Reads the proxy from the property if the communicator has it. That also applies further properties of the proxy,
-  // such as `<property>.Locator`.
+  // such as `<property>.PreferSecure`.
   [[nodiscard]] result<std::shared_ptr<Ice::ObjectPrx>> proxy_of(const std::string& property,
                                                                  const std::string& configured) const {
     try {
