@@ -9,8 +9,9 @@
 
 namespace muster::ice {
 
-/// Decodes a proxy of encoding 1.1. Null for the null proxy. `encoded` must be exactly one well-formed proxy. `corrupt`
-/// if the Ice run time refuses it nevertheless, for example because it names a later version of the protocol.
+/// Decodes a proxy of encoding 1.1. Null for the null proxy. `encoded` must be exactly one well-formed proxy. Fails
+/// with `corrupt` if the Ice run time still refuses the proxy, for example because the proxy names a later version of
+/// the protocol.
 [[nodiscard]] result<std::shared_ptr<Ice::ObjectPrx>> to_proxy(const Ice::CommunicatorPtr& communicator,
                                                                byte_view encoded);
 
