@@ -118,7 +118,7 @@ result<config::property_map> cluster_properties(const cluster_transport_options&
   out["Ice.PrintProcessId"] = "0";
   out["Ice.PrintAdapterReady"] = "0";
   if (config::value_of(out, "Ice.Warn.Dispatch").empty()) out["Ice.Warn.Dispatch"] = "0";
-  // In KiB. Twice the frame limit, so that Ice does not close the connection over a slightly oversized frame. The
+  // In KiB. Twice the frame limit, so that Ice does not close the connection because of a slightly oversized frame. The
   // receiver drops and counts such a frame.
   out["Ice.MessageSizeMax"] = fmt::to_string(2 * options.frame_bytes_max / 1024 + 1);
   out[adapter + ".Endpoints"] = options.listen;

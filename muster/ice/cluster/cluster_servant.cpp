@@ -18,8 +18,8 @@ std::shared_ptr<const std::string> peer_names::of(const Ice::ConnectionPtr& conn
     const std::lock_guard lock{mutex_};
     by_connection_.insert_or_assign(connection.get(), name);
   }
-  // Ice calls the callback immediately if the connection is already closed. Until the callback runs, no other
-  // connection can reuse the pointer.
+  // Ice calls the callback immediately if the connection is already closed. The callback removes the cache entry before
+  // another connection can get the same pointer value.
   connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
     if (const auto self = weak.lock()) {
       const std::lock_guard lock{self->mutex_};

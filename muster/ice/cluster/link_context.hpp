@@ -34,7 +34,7 @@ class receiver_gate {
   void frame_lost(std::string_view address, const cluster::shared_frame& frame) const;
 
  private:
-  /// Calls `function(receiver)`, if there is one.
+  /// Calls `function(receiver)`, unless the gate is closed.
   template <typename Function>
   void enter(Function&& function) const;
 

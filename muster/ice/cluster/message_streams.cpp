@@ -16,8 +16,8 @@ namespace muster::ice {
 namespace {
 
 // `message_streams` has a communicator of its own, which gets only the program's properties with these prefixes. The
-// other properties configure the adapters, plug-ins and logs of the program's main communicator, which must not be
-// opened a second time.
+// other properties configure the adapters, plug-ins and logs of the program's main communicator. These adapters,
+// plug-ins and logs must not be opened a second time.
 constexpr std::array<std::string_view, 19> inherited_by_streams{"Ice.ACM.Client.",
                                                                 "Ice.AcceptClassCycles",
                                                                 "Ice.ClassGraphDepthMax",
