@@ -103,8 +103,8 @@ void fill_daemon(const config::locator_settings& locator, completion& to) {
   to.force("Ice.Admin.DelayCreation", "1");
   // This enables the admin facets but opens no port: administrators reach the facets through their sessions.
   to.fill("Ice.Admin.Enabled", "1");
-  // The facet Logger sends with a communicator of its own. These timeouts limit its queue and its shutdown time if a
-  // remote logger is stuck.
+  // The `Logger` facet uses a communicator of its own to send log messages. These timeouts limit its queue and its
+  // shutdown time if a remote logger is stuck.
   to.fill("Ice.Admin.Logger.Properties", "Ice.Override.Timeout=5000 Ice.Override.CloseTimeout=500");
   // A slave or a node receives messages from replicas on connections that it has opened itself. Ice dispatches them in
   // the client thread pool, which must keep their order.
@@ -132,7 +132,8 @@ config::property_map complete_node_properties(const config::node_settings& setti
   return properties;
 }
 
-// An error message names the `configured` values, not the `completed` ones, because the operator knows only those.
+// An error message names the `configured` values, not the `completed` ones, because the operator knows only the
+// configured values.
 result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, const config::property_map& completed,
                                         event_log& log) {
   try {

@@ -146,8 +146,8 @@ void registry_host::open() {
     end_unless_closed();
     return;
   }
-  // The first client must already find this replica among the well-known objects. So the adapters take requests only
-  // after the service has published the new endpoints.
+  // Even the first client must find this replica among the well-known objects. So the adapters take requests only after
+  // the service has published the new endpoints.
   service_->set_endpoints(endpoints());
   service_->describe([this](const replication::status&) { background_.post([this] { activate_adapters(); }); });
 }

@@ -70,8 +70,8 @@ class registry_host final : public registry::listener {
     std::vector<std::function<result<void>(const open_adapters&)>> add_servants;
     /// Called on the background thread once the replica serves clients.
     std::function<void()> on_ready;
-    /// Called when the process must end. `sentence` describes the failure, and is empty for a clean shutdown. It is
-    /// called on any thread, perhaps more than once, and must not block.
+    /// Called when the process must end. `sentence` describes the failure, and is empty for a clean shutdown. The
+    /// callback runs on any thread, perhaps more than once, and must not block.
     std::function<void(std::string sentence)> on_end;
   };
 
