@@ -38,7 +38,7 @@ struct link_table::link {
   std::atomic<bool> is_closing{false};
   std::string close_reason;  ///< guarded by the table's mutex
 
-  // Only the connection's dispatch uses these.
+  // Only the thread that dispatches the connection's requests uses these two members.
   bytes incoming;
   std::size_t incoming_bytes_max{first_message_bytes_max};
 };
@@ -76,7 +76,7 @@ void link_table::add(link_id id, const Ice::ConnectionPtr& connection) {
     connection->setACM(Ice::nullopt, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatOff);
     connection->setCloseCallback([this](const Ice::ConnectionPtr& closed) { forget(closed); });
   } catch (const Ice::CommunicatorDestroyedException&) {
-    // The process ends.
+    // The process is shutting down.
   }
 }
 
@@ -106,7 +106,8 @@ void link_table::close(link_id id, std::string reason) {
     const std::lock_guard lock{mutex_};
     closing->close_reason = std::move(reason);
   }
-  // A graceful close would wait until the peer has read all queued messages.
+  // A graceful close would wait until the peer has read all queued messages. So close forcefully if many bytes are
+  // still queued.
   const bool is_stuck = closing->unsent_bytes > first_message_bytes_max;
   closing->connection->close(is_stuck ? Ice::ConnectionClose::Forcefully : Ice::ConnectionClose::Gracefully);
 }
