@@ -6,8 +6,8 @@
 
 namespace muster::ice {
 
-/// A slave forwards registrations to its master, which answers a refused one with `Muster::RegistrationRefused`.
-///
+// A slave forwards registrations to its master. If the master refuses one, it throws `Muster::RegistrationRefused`.
+
 /// The exception that the master throws for a refusal.
 [[nodiscard]] std::exception_ptr to_slice(const registry::registration_refusal& why);
 /// The outcome that the slave reports for an exception of the forwarded request.

@@ -59,13 +59,15 @@ class replica_transport::discovery_round {
     transport_->service_->handle_discovery_complete(question_.round);
   }
 
-  /// How this replica learned of a locator. It decides whether the locator may name replicas without TLS.
+  /// How this replica learned of a locator. The source decides whether this replica may connect without TLS to the
+  /// replicas that the locator names.
   ///
   /// A configured locator with TLS is trusted: the operator has chosen it, and its certificate proves its identity.
   /// Such a locator may name any replica. The other locators are not trusted: those recorded for known replicas, those
   /// that another locator reported, and configured ones without TLS. If all internal endpoints of this replica use TLS,
-  /// it contacts the replicas that they name only over TLS. Without this rule, a process that listens at a client
-  /// endpoint, or at an address that a replica had before the grid used TLS, could lead a slave to a false master.
+  /// it uses only TLS to contact a replica that an untrusted locator names. Without this rule, a process that listens
+  /// at a client endpoint, or at an address that a replica had before the grid used TLS, could lead a slave to a false
+  /// master.
   enum class source { configured, recorded, reported };
 
   /// At each endpoint of `locator`, looks up the replica that runs there, and then asks that replica to describe
@@ -130,15 +132,15 @@ class replica_transport::discovery_round {
     try {
       start();
     } catch (const Ice::LocalException&) {
-      // The request could not be sent, for example because the process ends. That counts as no answer.
+      // The request could not be sent, for example because the process is shutting down. That counts as no answer.
     }
   }
 
   using found = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
   using failed = std::function<void(const std::exception_ptr&)>;
 
-  /// Looks up an object. Tries again if the connection was lost: an earlier round may have opened it, and it may have
-  /// ended while this process was suspended, which only shows when it is used.
+  /// Looks up an object. Tries again if the connection was lost. A connection from an earlier round may have ended
+  /// while this process was suspended, and Ice notices that only at the next request.
   static void find(const std::shared_ptr<Ice::LocatorPrx>& locator, const Ice::Identity& id, const found& on_found,
                    const failed& on_failed, bool is_second = false) {
     attempt([&] {
@@ -166,8 +168,8 @@ class replica_transport::discovery_round {
     }
   }
 
-  /// Closes the connection of a question that timed out. If the network has silently dropped the connection, later
-  /// questions would be lost on it as well, for up to a quarter of an hour.
+  /// Closes the connection to a locator if a request to it timed out. If the network has silently dropped the
+  /// connection, later requests would be lost on it as well, for up to a quarter of an hour.
   static void close_silent_connection(const std::shared_ptr<Ice::LocatorPrx>& locator, const std::exception_ptr& why) {
     try {
       std::rethrow_exception(why);
@@ -370,8 +372,8 @@ void replica_transport::discover(replication::discover request) {
     if (const auto internal = direct(endpoints->objects.internal)) {
       discovery_round::ask_recorded_replica(round, internal);
     }
-    // The internal endpoints may have got another port when that replica restarted. The client endpoints have a fixed
-    // port.
+    // The internal endpoints may have a different port after a restart of that replica. So also ask the locator at its
+    // client endpoints, which have a fixed port.
     if (const auto client = direct(endpoints->objects.client)) {
       discovery_round::ask_locator(round, client->ice_identity({"Locator", options_.instance_name}),
                                    discovery_round::source::recorded);
