@@ -45,8 +45,8 @@ void own_threads::work(thread_state& state) noexcept {
     if (state.asked == nullptr) return;
     runnable& turn = *std::exchange(state.asked, nullptr);
     lock.unlock();
-    // `run` returns a runnable that must be scheduled next, but only after a runnable whose `is_brief` is true. That is
-    // false for a runnable with its own thread, so the result is always null.
+    // `turn_chain::run` can return a successor to schedule, but only if `turn.is_brief()` is true. A runnable with its
+    // own thread is never brief, so the result is always null.
     int length = 0;
     static_cast<void>(turn_chain::run(pool_, turn, turn_chain::on::user_slot, length));
     lock.lock();

@@ -17,8 +17,8 @@ void block_signals(std::initializer_list<int> signals) noexcept;
 /// ending the process.
 void let_writes_fail() noexcept;
 
-/// A thread that waits for signals and calls a function for each one received, outside of any signal handler's
-/// restrictions. The signals must be blocked everywhere (see `block_signals`).
+/// A thread that waits for signals and calls a function for each one received. The function is not a signal handler, so
+/// the restrictions on handlers do not apply. The signals must be blocked everywhere (see `block_signals`).
 class signal_listener {
  public:
   /// `received` is called on the listener's own thread. It must not block, so it should post any work to another
