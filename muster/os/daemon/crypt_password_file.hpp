@@ -24,7 +24,7 @@ class crypt_password_file {
   [[nodiscard]] static result<crypt_password_file> parse(std::string_view text, std::string_view name_in_messages);
 
   /// Takes as long as computing the hash, which is slow on purpose (milliseconds to a second), even for an unknown
-  /// user. Never call it on a thread that serves others; see `crypt_password_worker`.
+  /// user. Never call it on a thread that serves requests; see `crypt_password_worker`.
   [[nodiscard]] bool accepts(std::string_view user, std::string_view password) const;
 
   [[nodiscard]] std::size_t user_count() const noexcept { return hashes_.size(); }

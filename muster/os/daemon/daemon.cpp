@@ -175,7 +175,7 @@ result<void> daemon_link::write_pid() {
 }
 
 result<void> daemon_link::replace_pid() {
-  // Open the file again, because another daemon may have removed it on exit since this one opened it.
+  // Open the file again, because another daemon may have exited meanwhile and removed the file.
   if (auto again = open_pid_file(pid_file_)) open_pid_file_ = std::move(again);
   const std::string text = fmt::format("{}\n", ::getpid());
   const int fd = open_pid_file_.get();
