@@ -47,7 +47,7 @@ http_response answer_of(const http_handler& handler) {
 }
 
 /// One connection. It reads a request, answers it, and repeats that for as long as both sides keep the connection open.
-/// Each pending operation holds a reference to it, so it lives until the last one ends.
+/// Each pending operation holds a reference to this object, so the object lives until the last operation ends.
 class connection : public std::enable_shared_from_this<connection> {
  public:
   connection(tcp::socket socket, const http_options& options, const http_routes& routes, std::size_t& open)

@@ -35,7 +35,7 @@ struct http_options {
 /// A small HTTP/1.1 server with a thread of its own. It answers GET and HEAD for a fixed set of paths, and everything
 /// else with 404 or 405.
 ///
-/// A misbehaving client can only occupy one of `connections_max` connections until a timeout. Headers are bounded,
+/// At worst, a misbehaving connection occupies one of the `connections_max` slots until a timeout. Headers are bounded,
 /// bodies are not read, and connections beyond the limit are answered with 503 and closed.
 class http_server {
  public:
