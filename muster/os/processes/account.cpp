@@ -50,7 +50,8 @@ std::vector<gid_t> groups_of(const account& member) {
     const int room = static_cast<int>(groups.size());
     int count = room;
     const bool has_all = ::getgrouplist(member.name.c_str(), member.group, groups.data(), &count) >= 0;
-    // If memory runs out, the call fails and fills in nothing. The zeros in the list would mean root's group.
+    // If memory runs out, the call fails and fills in nothing. Do not return the list then: it holds only zeros, and 0
+    // is root's group.
     if (!has_all && count <= room) return {member.group};
     groups.resize(static_cast<std::size_t>(count));
     if (has_all) return groups;

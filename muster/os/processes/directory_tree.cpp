@@ -48,7 +48,7 @@ result<void> hand_over_level(const directory& here, uid_t previous, const accoun
     if (!entry && errno == ENOENT) continue;
     struct stat status {};
     if (!entry || ::fstat(entry.get(), &status) != 0) return here.failure("open", name);
-    // A hard link may lead to another user's file outside the directory.
+    // A hard link may lead to another user's file outside the directory. Such a file keeps its owner.
     const bool is_foreign = status.st_nlink > 1 && status.st_uid != previous;
     if (S_ISDIR(status.st_mode)) {
       const auto below = here.child(name);

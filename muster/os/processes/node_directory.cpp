@@ -32,7 +32,7 @@ bool is_configured_in(const directory& servers, const listed_process& child) {
   constexpr std::string_view option = "--Ice.Config=";
   return std::ranges::any_of(command_line_of(child.pid), [&](const std::string& word) {
     if (!word.starts_with(option)) return false;
-    // In a container the same path may mean another directory.
+    // In a container the same path may mean another directory, so resolve it from the root of the parent process.
     const std::filesystem::path file = fmt::format("/proc/{}/root/{}", child.parent, word.substr(option.size()));
     std::error_code unknown;
     return std::filesystem::equivalent(file.parent_path().parent_path().parent_path(), servers.path(), unknown);

@@ -74,7 +74,7 @@ TEST_F(hosted_process, inherits_no_files_signal_handling_or_process_group) {
   const file_descriptor high{::fcntl(low.get(), F_DUPFD, 200)};
   let_writes_fail();
   EXPECT_EQ(run(shell("ls /proc/$$/fd; true")), "0\n1\n2\n");
-  // A shell would clear the signal mask itself.
+  // A shell would clear the signal mask itself, so `cat` runs without a shell.
   EXPECT_THAT(run({.id = "s", .executable = "cat", .options = {"--", "/proc/self/status"}, .communicators = {{}}}),
               HasSubstr("SigBlk:\t0000000000000000\nSigIgn:\t0000000000000000"));
   const pid_t pid = start(sleeper).pid;

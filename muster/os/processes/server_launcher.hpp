@@ -21,7 +21,7 @@ class server_launcher {
   /// `output_directory` is absolute or empty.
   explicit server_launcher(std::string output_directory);
 
-  /// Refuses another server if it would leave the node too few open files for its own work.
+  /// Fails if one more server would leave the node too few open files for its own work.
   [[nodiscard]] result<void> check_room(std::size_t running) const;
 
   /// `configuration` is the path for --Ice.Config; `record` is as in `spawn_request`.

@@ -19,7 +19,7 @@ namespace {
 
 enum class spawn_step { record, streams, user, working_directory, configuration, execute };
 
-/// The child sends this through a pipe. Shared memory would not do, because ThreadSanitizer turns vfork into fork.
+/// The child sends this through a pipe. Shared memory would not work, because ThreadSanitizer turns vfork into fork.
 struct failed_step {
   spawn_step step{};
   int errno_value{};
@@ -88,7 +88,7 @@ class child_setup {
            redirect(STDOUT_FILENO, request_.standard_output) && redirect(STDERR_FILENO, request_.standard_error);
   }
 
-  /// Leaves `report_fd_` open, the pipe for failures, which exec closes.
+  /// Leaves `report_fd_` (the pipe for failures) open. A successful exec closes that pipe.
   void close_other_files() const {
     constexpr int first = STDERR_FILENO + 1;
     ::syscall(SYS_close_range, first, report_fd_ - 1, 0);
@@ -121,7 +121,7 @@ class child_setup {
   void execute() const {
     int reason = ENOENT;
     for (const std::string& path : request_.paths) {
-      // Unlike execve, this runs a script without a `#!` line in the shell.
+      // Unlike execve, execvpe passes a script to the shell if the script has no `#!` line.
       ::execvpe(path.c_str(), arguments_.data(), variables_.data());
       const int failure = errno;
       if (failure != ENOENT && failure != ENOTDIR && failure != EACCES) return;
