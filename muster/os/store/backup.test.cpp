@@ -189,7 +189,7 @@ TEST(check, survives_damaged_pages_and_reports_them) {
     reported += check_database(scratch.path() / "copy", reader) ? 0U : 1U;
     data.seekp(at).write(page.data(), static_cast<std::streamsize>(page.size())).flush();
   }
-  // Not every damaged page can be found: pages in the middle of a long value have no structure.
+  // Not every damaged page can be detected: pages in the middle of a long value have no structure.
   EXPECT_GE(reported, 5U) << "of " << pages;
   content_reader reader;
   EXPECT_TRUE(check_database(scratch.path() / "copy", reader));

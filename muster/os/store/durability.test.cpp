@@ -103,7 +103,7 @@ void expect_intact(const std::filesystem::path& directory, std::uint64_t acknowl
 
 constexpr int steps_until_cut = 19;
 /// Sanitizers are slow, so with them only every n-th disk event (a write or a sync) is tested. A commit has five
-/// events, so n must not be a multiple of five: it would hit the same event of each commit.
+/// events, so n must not be a multiple of five: the test would then hit the same event of each commit.
 constexpr std::uint64_t events_at_a_time = tests::threads_sanitized ? 14 : tests::sanitized ? 4 : 1;
 
 /// Cuts the power before a writer's first disk event, then before the second event of a new writer, and so on, until a

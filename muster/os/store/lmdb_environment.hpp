@@ -13,7 +13,8 @@
 #include "muster/base/result.hpp"
 
 /// RAII wrappers for LMDB's handles. Functions that return `int` return LMDB's own status (0 is success). The store
-/// needs that to distinguish MDB_MAP_FULL, after which it can grow the map, from other reasons for "full".
+/// needs that status to distinguish MDB_MAP_FULL, after which it can grow the map, from other errors such as a full
+/// disk.
 namespace muster::os::lmdb {
 
 /// The error code for an LMDB status.

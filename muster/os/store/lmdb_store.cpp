@@ -379,8 +379,8 @@ int lmdb_store::make_room_on_disk(const replication::commit& step, std::uint64_t
   if (status == 0) write_ahead(pages_wanted);
   if (!is_disk_full(status)) return status;
   env_.forget_dead_readers();
-  // The disk is full, so the step must fit into the file as it is. A step that does not enlarge the database always
-  // fits. Other steps need enough free pages in the file.
+  // The disk is full, so the step must fit into the file as it is. A step that does not enlarge the database is always
+  // accepted. Other steps need enough free pages in the file.
   bool shrinking = false;
   if (const int failure = check_if_shrinking(step, shrinking); failure != 0) return failure;
   std::uint64_t free_pages = 0;

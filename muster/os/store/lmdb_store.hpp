@@ -30,11 +30,12 @@ namespace muster::os {
 ///   next unused pages with zeros in advance. Writing to them later changes no file metadata, so a commit does not wait
 ///   for the file system's journal.
 /// - **Replacement**: a snapshot from another replica replaces all rows. The new rows are written in one transaction
-///   that stays open from step to step. They do not arrive in the order of their keys, so a separate transaction for
-///   each step would rewrite the whole tree every time. The transaction is committed early when it has become large, or
-///   when a change arrives between its steps. Its rows stay invisible to `load` until the replacement is complete.
+///   that stays open from step to step. The rows do not arrive in the order of their keys, so a separate transaction
+///   for each step would rewrite the whole tree every time. The transaction is committed early when it has become
+///   large, or when an ordinary change arrives between two steps of the replacement. The new rows stay invisible to
+///   `load` until the replacement is complete.
 ///
-/// Only the strand may call it, except for `measure`. A process may have only one open store of a file.
+/// Only the strand may call the store, except for `measure`. A process may have only one open store of a file.
 class lmdb_store final : public replication::store {
  public:
   struct options {
@@ -74,7 +75,7 @@ class lmdb_store final : public replication::store {
     std::uint64_t generation = 0;  ///< 0 if there is none
     lmdb::transaction txn;
     std::uint64_t bytes_in_txn = 0;
-    /// The number of pages of each table. The transaction uses at most the sum of these numbers in the map, however
+    /// The number of pages of each table. Their sum is the most that the transaction uses of LMDB's memory map, however
     /// often it has rewritten a page.
     std::map<std::uint8_t, std::uint64_t> tree_pages;
     [[nodiscard]] std::uint64_t pages() const noexcept;
@@ -96,8 +97,8 @@ class lmdb_store final : public replication::store {
   void warn_of_surroundings();
   void warn(event warning, std::string_view message) const;
 
-  // These functions manage space. `pages_end` counts from the start of the file. So does `env_.pages_reached()`, which
-  // is the end of the pages ever used. `pages_wanted` is the number of pages that one step needs.
+  // These functions manage space. `pages_end` and `env_.pages_reached()` are positions, in pages from the start of the
+  // file; the latter is the end of the pages ever used. `pages_wanted` is the number of pages that one step needs.
   [[nodiscard]] int admit(const replication::commit& step, std::uint64_t pages_wanted, bool& on_reserve);
   [[nodiscard]] int make_room_on_disk(const replication::commit& step, std::uint64_t pages_wanted);
   [[nodiscard]] int check_if_shrinking(const replication::commit& step, bool& out);
