@@ -155,8 +155,8 @@ class contents_builder {
   contents out_;
   std::vector<application_part> blamed_;
   std::map<std::string, std::string> servers_;  // server id -> its node
-  // Maps the id of an adapter or replica group to its owner. Both kinds share this map, because a locate request looks
-  // up both by the same id.
+  // Maps the id of an adapter or replica group to its owner. Both kinds share this map, because the id in a locate
+  // request may name either kind.
   std::map<std::string, std::string> adapters_;
   std::set<Ice::Identity> objects_;
 };

@@ -68,8 +68,8 @@ struct contents {
   std::vector<std::string> nodes;
   /// Messages about parts that are accepted, but have no effect or need the user's attention.
   std::vector<std::string> warnings;
-  /// Messages about invalid parts. A master refuses such an application, but an earlier version of Muster may have
-  /// stored it.
+  /// Messages about invalid parts. A master refuses an application that has problems, but an earlier version of Muster
+  /// may have stored such an application.
   std::vector<std::string> problems;
 };
 

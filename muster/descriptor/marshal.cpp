@@ -132,7 +132,7 @@ class descriptor_reader {
 
   template <slice_members Value>
   void read(Value& value) {
-    // The tuple has const references, but the value that they refer to is not constant.
+    // `ice_tuple` returns const references. Casting the const away is safe, because `value` is not const.
     std::apply([this](const auto&... members) { (this->read(mutable_member(members)), ...); }, value.ice_tuple());
   }
 

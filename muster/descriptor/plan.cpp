@@ -52,7 +52,7 @@ class second_pass {
   template <typename Value>
   void visit([[maybe_unused]] Value& value) {
     if constexpr (!std::is_same_v<Value, bool>) {
-      // The tuple has const references, but the value that they refer to is not constant.
+      // `ice_tuple` returns const references. Casting the const away is safe, because `value` is not const.
       std::apply(
           [this]<typename... Member>(const Member&... members) { (this->visit(const_cast<Member&>(members)), ...); },
           value.ice_tuple());

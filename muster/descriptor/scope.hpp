@@ -39,7 +39,7 @@ class descriptor_scope {
 
   [[nodiscard]] const IceGrid::ApplicationDescriptor& application() const noexcept { return application_; }
   [[nodiscard]] variables& names() noexcept { return names_; }
-  /// Changes how problems and warnings name this place. Call it once the variables in the place's id are expanded.
+  /// Changes how problems and warnings name this place. Call it after the variables in the place's id are expanded.
   void rename(std::string_view kind, std::string_view name);
 
   void refuse(std::string_view reason) const;

@@ -81,7 +81,7 @@ class logged_variables {
 }
 
 /// Applies the update to the servers and server instances of a node. The ids of both the existing and the new ones are
-/// expanded with the updated variables. One whose id cannot be expanded is kept.
+/// expanded with the updated variables. A server or instance whose id cannot be expanded is kept.
 void replay_servers(const IceGrid::ApplicationDescriptor& after, IceGrid::NodeDescriptor& node,
                     const IceGrid::NodeUpdateDescriptor& update) {
   const auto outer = logged_scope(nullptr, "application", after.name, after.variables);

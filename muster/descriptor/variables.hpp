@@ -13,9 +13,9 @@ namespace muster::descriptor {
 /// The variables of one scope of an application (Ice manual, "Using Descriptor Variables and Parameters"). They hide
 /// those of the outer scope, which must outlive this one.
 ///
-/// Expansion has two passes, because only a running node knows its machine. `substitute` is the first pass, and
-/// `finish_text` the second. Both passes use the same escapes. In a run of `$` characters before `{`, each `$$` stands
-/// for one `$`, and a remaining single `$` begins a reference.
+/// Expansion has two passes, because only a running node knows the values that describe its machine. `substitute` is
+/// the first pass, and `finish_text` the second. Both passes use the same escapes. In a run of `$` characters before
+/// `{`, each `$$` stands for one `$`, and a remaining single `$` begins a reference.
 class variables {
  public:
   using values = std::map<std::string, std::string, std::less<>>;

@@ -9,13 +9,13 @@ inline constexpr std::size_t mebibyte = std::size_t{1} << 20U;
 
 /// The size of all files of an application. A file counts each time that it is included.
 inline constexpr std::size_t file_bytes_max = 16 * mebibyte;
-/// The memory for their elements, attributes and text, after entities are replaced.
+/// The memory for the elements, attributes and text of all files, after entities are replaced.
 inline constexpr std::size_t tree_bytes_max = 128 * mebibyte;
 /// The nesting of elements, counted through includes.
 inline constexpr std::size_t depth_max = 64;
 inline constexpr std::size_t includes_max = 10'000;
-/// The total size of the `targets` attributes of the includes that lead to one file. Each `<target>` is compared with
-/// all of them.
+/// The total size of the `targets` attributes of the includes that lead to one file. It is bounded because each
+/// `<target>` element is compared with every name in these attributes.
 inline constexpr std::size_t target_bytes_max = 2'000;
 /// The number of warnings about elements. Further ones are dropped.
 inline constexpr std::size_t element_warnings_max = 100;
@@ -23,7 +23,7 @@ inline constexpr std::size_t element_warnings_max = 100;
 inline constexpr std::size_t databases_max = 256;
 /// Declarations of entities and attributes in the DOCTYPE of one file.
 inline constexpr std::size_t declarations_max = 1'000;
-/// Entities may grow a file to this size, or by this factor if that is more.
+/// Entities may grow a file to `entity_bytes_max`, or to `entity_factor_max` times its size if that is more.
 inline constexpr std::size_t entity_bytes_max = 4 * mebibyte;
 inline constexpr int entity_factor_max = 2;
 
