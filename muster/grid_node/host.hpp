@@ -10,8 +10,8 @@
 #include "muster/descriptor/server_plan.hpp"
 
 /// The *host* is the node's interface to the files and processes of its machine. This file has the actions that the
-/// node requests and the events that the host reports. The host performs the actions of one server in their order, and
-/// reports its events in their order.
+/// node requests and the events that the host reports. For each server, the host performs the actions in order and
+/// reports the events in order.
 namespace muster::grid_node {
 
 using shared_plan = std::shared_ptr<const descriptor::server_plan>;

@@ -79,8 +79,8 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
     if (auto* peer = learn(listed.internal); peer != nullptr && !peer->link) {
       peer->retries.reset();
       peer->deadline = shared_.now;
-      search_soon();  // Search too, to learn this replica's client endpoints. If it restarts with other internal
-                      // endpoints, the node can ask for them there.
+      search_soon();  // The search finds this replica's client endpoints. If the replica restarts with other internal
+                      // endpoints, the node can ask for the new ones through the client endpoints.
     }
   }
 }

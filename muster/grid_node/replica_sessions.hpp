@@ -32,9 +32,9 @@ class replica_sessions {
   /// Returns whether the node must carry out this assignment. If so, it records in `applied_` which database, term and
   /// serial the assignment comes from.
   [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
-  /// Whether this source may make the node delete data. A master whose term is older than the latest term that the node
-  /// has followed may assign servers, because it may have been restored from a backup. It may not delete data, because
-  /// it may instead be a deposed master whose successor has undone the removals.
+  /// Whether this source may make the node delete data. A master's term can be older than the latest term that the node
+  /// has followed. Such a master is allowed to assign servers, because it might have been restored from a backup. It is
+  /// not allowed to delete data, because a newer master might have replaced it and undone the removals.
   [[nodiscard]] bool may_remove(link_id link) const;
   /// The replica has sent `welcome`.
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }

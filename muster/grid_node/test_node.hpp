@@ -30,7 +30,7 @@ inline descriptor::server_plan test_plan(descriptor::activation_mode mode = desc
 }
 
 /// A grid node in virtual time. Its actions on the machine, such as spawning a process, are simulated and finish
-/// immediately. The test plays the replicas and the server "s".
+/// immediately. The test acts as the replicas and the server "s".
 class test_node {
  public:
   explicit test_node(options settings = {}, const std::vector<found_server>& found = {})
