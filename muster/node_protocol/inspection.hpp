@@ -38,7 +38,8 @@ struct facet_reply {
 
 enum class file_kind : std::uint8_t { standard_output, standard_error, log };
 
-/// How far a file has been read. The reader keeps it, so the file's machine has nothing to clean up.
+/// How far a file has been read. The requester keeps this position, so the process that reads the file has no state to
+/// clean up.
 struct file_position {
   bytes file{};  ///< identifies the file, even after it is renamed
   std::uint64_t offset{0};

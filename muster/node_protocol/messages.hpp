@@ -27,8 +27,8 @@ inline constexpr std::uint32_t version_newest = 2;
 /// closes. Each side numbers its own links and never uses a number again.
 using link_id = strong<struct link_tag, std::uint64_t>;
 
-/// How up to date a replica's copy of the database is. `term` numbers the periods in which one master ruled, and
-/// `serial` numbers the changes.
+/// How up to date a replica's copy of the database is. A term is a numbered period with one master, and `serial`
+/// numbers the changes.
 struct position {
   uuid database{};
   std::uint64_t term{0};
@@ -170,9 +170,9 @@ struct assignment {
   std::vector<removal> removed{};
 };
 
-/// Sent before an assignment that lists these servers as `dropped`, if an administrator is removing them. It tells the
-/// node not to warn yet that their data is kept. A later assignment lists them as `removed` if the change of the
-/// application succeeds, or as `dropped` again if it fails.
+/// Sent before an assignment that lists these servers as `dropped`, if an administrator is removing them. A node
+/// normally warns that it keeps the data of a dropped server; this notice postpones that warning. A later assignment
+/// lists the servers as `removed` if the change of the application succeeds, or as `dropped` again if it fails.
 struct removal_notice {
   static constexpr std::uint32_t since_version = 2;
 
