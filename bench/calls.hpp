@@ -26,15 +26,14 @@ enum class located_kind : std::uint8_t { object, adapter, group };
 [[nodiscard]] start_call locate_calls(const std::vector<std::shared_ptr<Ice::LocatorPrx>>& proxies, located_kind kind,
                                       std::uint64_t count);
 
-/// Call `number` adds the object of that number with `addObjectWithType`.
+/// The n-th call adds object n with `addObjectWithType`.
 [[nodiscard]] start_call add_object_calls(const std::vector<std::shared_ptr<IceGrid::AdminPrx>>& proxies);
 
-/// Call `number` registers the adapter `number` % `count` with `setAdapterDirectProxy`. An adapter's proxy never
-/// changes.
+/// The n-th call registers adapter n % `count` with `setAdapterDirectProxy`. An adapter's proxy never changes.
 [[nodiscard]] start_call register_adapter_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& proxies,
                                                 std::uint64_t count);
 
-/// Registers three members for each group: call `number` registers member `number` % 3 of group `number` / 3.
+/// Registers three members for each group: the n-th call registers member n % 3 of group n / 3.
 [[nodiscard]] start_call register_member_calls(const std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>>& proxies);
 
 }  // namespace muster::bench

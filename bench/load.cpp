@@ -118,7 +118,7 @@ load_result run_window(const window& settings, std::uint64_t& first_number, cons
   const auto began = clock::now();
   const auto before = loop.answered();
   loop.measure(true);
-  // Extend the window if the calls are so slow that it holds too few of them.
+  // Extend the measured period if too few calls have been answered in it.
   do {
     std::this_thread::sleep_for(settings.length);  // tidy: allow, because the load runs meanwhile
   } while (loop.answered() - before < answers_min + settings.in_flight && clock::now() - began < settings.length * 20);

@@ -18,7 +18,7 @@ using start_call = std::function<void(std::size_t lane, std::uint64_t number, st
 
 struct load_result {
   double per_second = 0;
-  std::vector<double> latencies_us;  // of the calls that began and ended within the window
+  std::vector<double> latencies_us;  // of the calls that began and ended within the measured period
   std::uint64_t failures = 0;
   std::string first_failure;
 };

@@ -22,7 +22,7 @@ std::shared_ptr<IceGrid::ServerDescriptor> make_server(const programs& where, co
   server->activation = "on-demand";
   server->applicationDistrib = false;
   server->allocatable = false;
-  // Under root, servers run as the user `nobody` by default, which cannot read the work directory.
+  // If the node runs as root, servers run as the user `nobody` by default, which cannot read the work directory.
   if (::geteuid() == 0) server->user = "root";
   for (auto n = number; n < shape.adapters; n += shape.servers) {
     IceGrid::AdapterDescriptor adapter{};

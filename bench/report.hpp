@@ -8,13 +8,14 @@
 namespace muster::bench {
 
 [[nodiscard]] double median(std::vector<double> samples);
-/// The smallest sample that is not exceeded by the fraction `part` of all samples. `part` is above 0 and at most 1.
+/// The smallest sample x such that at least the fraction `part` of all samples is at or below x. `part` is above 0 and
+/// at most 1.
 [[nodiscard]] double quantile(std::vector<double> samples, double part);
 
 /// The column names of the two baselines.
 struct side_names {
   std::string stock = "stock";        ///< the product that Muster is compared with
-  std::string constant = "constant";  ///< the upper limit that the underlying layer allows
+  std::string constant = "constant";  ///< the best possible figure, such as that of Ice alone
 };
 
 /// The goal for Muster's figure in a row: a ratio to one of the two baselines (`side_names`), or an absolute value.

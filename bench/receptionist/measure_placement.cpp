@@ -20,7 +20,7 @@ class counting_entity final : public actor<work> {
   std::atomic<std::size_t>& received_;
 };
 
-/// Looks the key up for each message.
+/// Sends to an entity by its key, so that the time of each message includes the lookup of the key.
 struct by_key {
   entities<work> carts;
   void tell(work item) const { carts.tell("4711", item); }

@@ -168,8 +168,8 @@ await(Key, Size, State) ->
     State#state.follower ! {await, self(), Key, Size},
     receive {reached, Key, Time} -> Time end.
 
-%% Known maps each key to its member count and the time of its last change. Asked lists the processes that wait for a
-%% count.
+%% The argument Known maps each key to its member count and the time of its last change. The argument Asked lists the
+%% processes that wait for a count.
 follow(Keys, Known, Asked) ->
     receive
         {follow, Key} ->
