@@ -1,5 +1,5 @@
-// A faulty member joins properly and then sends arbitrary frames under its own name while time passes. The node may log
-// warnings, but must keep its own registrations and a valid member list, and must not crash.
+// A faulty member joins properly and then sends arbitrary frames under its own name while time passes. The node under
+// test may log warnings, but must keep its own registrations and a valid member list, and must not crash.
 //
 // The input is a sequence of steps: channel, length, payload.
 

@@ -1,4 +1,4 @@
-// Fuzzes the command lines that `muster receptionist` reads.
+// Fuzzes the commands that `muster receptionist` reads from standard input.
 
 #include <cstddef>
 #include <cstdint>
