@@ -26,7 +26,7 @@ struct confirmation {
 ///
 /// A *removal* tells a node to delete the data of a removed server or service. It is held back until `release_removals`
 /// or `cancel_removals`, so that a failed update deletes nothing. Removals stay in memory until their node confirms
-/// them, so a node that was away gets them unless the master has restarted.
+/// them, so a disconnected node gets them when it returns, unless the master has restarted.
 class assignments {
  public:
   assignments(shared_state& shared, node_sessions& sessions, const picture_builder& pictures)
@@ -56,7 +56,7 @@ class assignments {
   [[nodiscard]] bool is_subscribed(const std::string& node) const { return subscribers_.contains(node); }
   /// True until the node has confirmed the removals of the change with this serial.
   [[nodiscard]] bool has_removals(const std::string& node, std::uint64_t serial) const;
-  /// The same for all nodes together.
+  /// True until all nodes have confirmed the removals of that change.
   [[nodiscard]] bool has_removals(std::uint64_t serial) const;
 
  private:
@@ -90,8 +90,8 @@ class assignments {
   by_name<std::deque<unconfirmed>> subscribers_;
   by_name<name_set> withheld_;                      ///< by node; no set is empty
   by_name<std::vector<pending_removal>> removals_;  ///< by node
-  /// By node: the servers that were added while it was away. Any data that the node has under these ids comes from
-  /// another registry, and must not be deleted.
+  /// By node: the servers that were added while the node was not subscribed. Any data that the node has under these ids
+  /// comes from another registry, and must not be deleted.
   by_name<name_set> never_sent_;
   std::uint64_t last_number_{0};
 };

@@ -12,8 +12,8 @@
 
 namespace muster::deployment {
 
-/// Who waits for the outcome of a request: a caller of `node_tracker`, identified by its ticket, or the activation of
-/// an adapter, identified by the adapter's id.
+/// The party that waits for the outcome of a request: a caller of `node_tracker`, identified by its ticket, or the
+/// activation of an adapter, identified by the adapter's id.
 using requester = std::variant<ticket, std::string>;
 
 /// Sends requests to nodes, and finishes each exactly once within its time limit. A request is held back while its node

@@ -35,11 +35,11 @@ struct options {
   duration replication_timeout{std::chrono::seconds{2}};
   /// While a replica group has no active member, the number of members being activated doubles at this interval.
   duration widening_interval{std::chrono::seconds{2}};
-  /// Replica groups skip a server for this long after its activation has failed.
+  /// For this long after a server's activation has failed, replica groups start that server only as a last resort.
   duration failure_pause{std::chrono::seconds{5}};
 
   std::size_t nodes_max{10'000};
-  /// Limits, for each node, both the servers that it reports and the removed servers and services whose data it has yet
+  /// The most servers that one node may report. Also the most removed servers and services whose data one node has yet
   /// to delete.
   std::size_t servers_max{100'000};
   std::size_t requests_max{20'000};  ///< for each node

@@ -60,8 +60,8 @@ struct picture {
     return found != nullptr ? found->owner : descriptor::server_owner{};
   }
 
-  /// Whether the node has not reported yet, but is expected to within seconds. A request for such a node waits for the
-  /// report, at most for `options::arrival_timeout`.
+  /// Whether the node has not reported yet, but is expected to report within seconds. A request for such a node waits
+  /// for the report, at most for `options::arrival_timeout`.
   [[nodiscard]] bool is_awaited(std::string_view node) const noexcept {
     const auto* condition = activity.nodes.find(node);
     return condition != nullptr && condition->presence == locator::node_presence::awaited;

@@ -28,7 +28,7 @@ class picture_builder {
   void handle_ended(const std::string& node);
   void handle_applications_changed();
   void handle_owner(const std::string& server, const descriptor::server_owner& owner);
-  /// For `failure_pause`, replica groups start this server only as a last resort.
+  /// For the duration of `failure_pause`, replica groups start this server only as a last resort.
   void handle_failed_activation(const std::string& server);
   void tick();
 

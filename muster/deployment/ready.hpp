@@ -11,7 +11,7 @@
 
 namespace muster::deployment {
 
-/// The caller's number for a call that is answered later.
+/// Identifies a call that is answered later. The caller chooses the number.
 using ticket = strong<struct deployment_ticket_tag, std::uint64_t>;
 
 struct outgoing {
@@ -24,8 +24,8 @@ struct finished_activation {
   duration elapsed{};
 };
 
-/// The effects of the `node_tracker`. Its caller performs them in the order of the members. So it publishes the new
-/// `picture`, this replica's knowledge of nodes and servers, before any caller gets an answer.
+/// The effects of the `node_tracker`. The code that calls `poll_ready` performs them in the order of the members. So it
+/// publishes the new `picture`, this replica's knowledge of nodes and servers, before it delivers any answer.
 struct ready {
   std::optional<deployment::picture> picture;
   std::vector<outgoing> messages;

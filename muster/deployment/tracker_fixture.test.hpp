@@ -39,7 +39,7 @@ inline wire::server_status active(const std::string& id) {
   return status;
 }
 
-/// The `node_tracker` of a master that serves clients, in virtual time. The test plays the nodes, except that the
+/// The `node_tracker` of a master that serves clients, in virtual time. The test acts as the nodes, except that the
 /// fixture answers the tracker's pings for them.
 class tracker_fixture : public ::testing::Test {
  public:
