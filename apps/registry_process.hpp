@@ -27,8 +27,7 @@
 
 namespace muster::apps {
 
-/// One replica as a process. It creates the parts of the replica in the order of the members below, and destroys them
-/// in reverse order.
+/// One replica as a process. It creates, connects and destroys the parts of the replica.
 class registry_process final : public daemon_process {
  public:
   registry_process(config::registry_settings settings, config::property_map properties, event_log& log, lifetime& life);

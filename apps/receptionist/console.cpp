@@ -61,7 +61,7 @@ void console::receive(context&, console_message message) {
 void console::show(const console_event& entry) {
   if (has_ended_) return;
   if (lost_ > 0) show_lost_count();
-  // After a gap, the count of lost events must come before the next event.
+  // If events were lost, their count must be shown before the next event.
   if (lost_ == 0 && options_->out->write(entry, self_->now())) return;
   if (lost_++ == 0) self_->after(lost_retry, show_lost{});
 }
@@ -392,7 +392,7 @@ void console::run(std::size_t line, const unsubscribe_key& command) {
 
 void console::run(std::size_t line, const send_text& command) {
   find(line, command.key, [this, line, command](const any_listing& found) {
-    // Actors of other message types could not decode the text.
+    // Send only to echo actors, because actors of other message types cannot decode the message.
     const auto receivers = found.as<echo_message>();
     for (const auto& ref : receivers.refs) ref.tell(echo_message{command.text, self_node_.name, self_->self()});
     json::object fields;

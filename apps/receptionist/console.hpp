@@ -28,15 +28,15 @@ struct console_line {
   std::size_t number{0};
   std::string text;
   bool is_too_long{false};
-  std::shared_ptr<const void> held;  ///< released after the command has run, so that `line_reader` may read on
+  std::shared_ptr<const void> held;  ///< released after the command has run, so that `line_reader` may continue
 };
 /// Leaves the cluster and exits, at the end of the input or on a signal.
 struct end_console {};
-/// The output cannot be written. The console leaves and exits with a failure.
+/// The output cannot be written. The console leaves the cluster and exits with a failure.
 struct output_broken {
   std::string why;
 };
-/// The node has left.
+/// The node has left the cluster.
 struct node_left {};
 /// A timer message: try again to report how many events were lost.
 struct show_lost {};
