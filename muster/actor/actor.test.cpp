@@ -237,7 +237,8 @@ struct note {
   static constexpr bool dies_with_actor = true;
 };
 
-// Without this mark, internal messages would become dead letters, and every shutdown would log warnings about them.
+// Without `dies_with_actor`, internal messages would become dead letters, and every shutdown would log warnings about
+// them.
 TEST(actor, makes_no_dead_letters_of_messages_marked_dies_with_actor) {
   test_system t;
   probe<std::variant<int, note>> p{t.system};

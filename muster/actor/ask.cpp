@@ -48,9 +48,9 @@ void question::end_with(error cause) {
 }
 
 void question::handle_terminated(const endpoint_ptr&) {
-  // The ask fails once the target has stopped and no actor that could answer holds its `reply_to`. This function
-  // writes `target_stopped_` and then reads `holders_`. `release_holder` does the reverse. So at least one of them sees
-  // both writes.
+  // The ask fails once the target has stopped and no actor that could answer holds its `reply_to`. This function writes
+  // `target_stopped_` and then reads `holders_`. `release_holder` writes `holders_` and then reads `target_stopped_`.
+  // So at least one of the two functions sees both writes.
   target_stopped_.store(true);
   if (holders_.load() <= 0) end_without_answer();
 }

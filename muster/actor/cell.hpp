@@ -42,8 +42,8 @@ template <typename Envelope, typename... Args>
 /// `run`, which handles a batch of messages. `mailbox` ensures that one turn runs at a time. The system's directory
 /// keeps the cell alive until the actor has stopped, so a scheduled turn needs no reference of its own.
 ///
-/// Stopping has this order: destroy the instance, turn queued messages into dead letters, free the name, notify the
-/// watchers, notify the parent.
+/// An actor stops in these steps: destroy the instance, turn queued messages into dead letters, free the name, notify
+/// the watchers, notify the parent.
 class cell : public endpoint, public runnable {
  public:
   enum class level : std::uint8_t {
@@ -161,7 +161,7 @@ class cell : public endpoint, public runnable {
   virtual void call_on_drained() = 0;
   virtual void call_on_terminated(terminated notice) = 0;
   virtual void drop_instance() noexcept = 0;
-  /// Drops the stored arguments for the instance's constructor. They may hold a ref to this actor, which would form a
+  /// Drops the constructor arguments that were kept for restarts. They may hold a ref to this actor, which would form a
   /// cycle.
   virtual void drop_source() noexcept = 0;
   [[nodiscard]] virtual bool has_instance() const noexcept = 0;

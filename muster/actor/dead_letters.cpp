@@ -61,7 +61,7 @@ void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& 
       return;
     }
     ++locked.lines;
-    // Log under the lock, so that the log is unused once `close` returns.
+    // Log under the lock, so that no write to the log happens after `close` has returned.
     log(letter, std::exchange(locked.left_out, 0));
   });
 

@@ -49,7 +49,7 @@ class dead_letters {
   struct options {
     event_log* log{nullptr};
     std::function<instant()> now;
-    /// The most lines that are logged in each `log_window`. The next line says how many were left out.
+    /// The most lines that are logged in each `log_window`. The next line that is logged says how many were left out.
     std::size_t log_lines_max{10};
     duration log_window{std::chrono::seconds{10}};
   };

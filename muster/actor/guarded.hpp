@@ -7,8 +7,8 @@
 namespace muster::actor_kernel {
 
 /// A value with its mutex. Code under the lock must be short, must not call user code, and must not take another of the
-/// kernel's locks, except through `executor::wake_at`. Destroy elements that were removed from the value only after the
-/// lock is released.
+/// kernel's locks, except through `actor_executor::wake_at`. Destroy elements that were removed from the value only
+/// after the lock is released.
 template <typename T>
 class guarded {
  public:

@@ -83,7 +83,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// the system actors stop even if user actors are busy, so that the node still leaves its cluster. When `bound` has
   /// passed, it gives up on the busy actors and names them in a `timed_out` error.
   [[nodiscard]] result<void> shutdown(duration bound);
-  /// After a shutdown, waits until the log is unused and may be destroyed.
+  /// After a shutdown, waits for the last write to the log. The log may then be destroyed.
   void wait_for_log();
 
  private:

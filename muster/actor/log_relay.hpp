@@ -12,9 +12,10 @@
 
 namespace muster::actor_kernel {
 
-/// A queue in front of the program's log. That log is user code, which may tell actors, block or throw, so the relay
-/// calls it later, from a separate task on the executor (a *turn*). It passes the events in order, and holds no lock
-/// during the call. If the log falls behind, the relay drops events and logs their count. Any thread may use it.
+/// A queue in front of the program's log. That log is user code, which may send messages, block or throw. So the relay
+/// calls the log later, from a separate task on the executor (a *turn*). The relay passes the events in order, and
+/// holds no lock during the call. If the log falls behind, the relay drops events and logs their count. Any thread may
+/// use the relay.
 class log_relay final : public event_log, public runnable, public std::enable_shared_from_this<log_relay> {
  public:
   /// `to` may be null: then nothing is logged.

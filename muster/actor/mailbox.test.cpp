@@ -99,7 +99,8 @@ TEST(mailbox, keeps_each_writers_order_and_loses_nothing_under_contention) {
       if (list == nullptr) {
         if (!box.rest()) continue;
         ++rests;
-        // Exactly one `push` returns `wake` for an idle reader, so an actor would be scheduled only once. Wait for it.
+        // Exactly one `push` returns `wake` for an idle reader, so an actor would be scheduled only once. Wait for that
+        // `push`.
         while (wakes.load() < rests) std::this_thread::yield();
         continue;
       }

@@ -33,7 +33,7 @@ class death_watch {
       : target_{std::move(target)}, watcher_{std::move(watcher)} {}
 
   [[nodiscard]] actor_address target() const { return target_->address(); }
-  /// Notifies the watcher that the actor or its node is gone. Any thread; repeated calls are harmless.
+  /// Notifies the watcher that the actor or its node is gone. Any thread may call it, and repeated calls are harmless.
   void terminated() const { watcher_->handle_terminated(target_); }
 
   friend bool operator==(const death_watch& a, const death_watch& b) {
@@ -60,7 +60,7 @@ class remote_route {
   [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& message) = 0;
 
   /// Calls `subscription.terminated()` when the actor stops, or when its node crashes or is removed. If the actor is
-  /// already known to be gone, it calls it immediately. `unwatch` cancels this.
+  /// already known to be gone, that call happens immediately. `unwatch` cancels the subscription.
   virtual void watch(const death_watch& subscription) = 0;
   virtual void unwatch(const death_watch& subscription) = 0;
 
@@ -68,7 +68,7 @@ class remote_route {
   virtual void stop(const actor_address& target, stop_when when) = 0;
 
   /// Tells other nodes to stop sending to this system, which is shutting down. Calls `then` once, on any thread, when
-  /// they have stopped or a timeout expires. That may be inside this call.
+  /// they have stopped or a timeout expires. `then` may run before this function returns.
   virtual void begin_leave(std::function<void()> then) { then(); }
 };
 

@@ -38,10 +38,10 @@ struct spawn_options {
   /// The most messages that the actor handles in one *turn*, that is, before it gives up its thread. 0 uses the
   /// system's setting.
   std::size_t batch_max{0};
-  /// Promises that the actor's turns are short and never block. The receiver of the first message that it sends in a
-  /// turn may then run next on the same thread, so a chain of brief actors wakes no other thread. If a brief actor was
-  /// made by `spawn_system` and is idle, it may even handle a message on the sender's thread, inside `tell`. This needs
-  /// `teller_may_handle` in the message's type.
+  /// Promises that the actor's turns are short and never block. The receiver of the first message that the actor sends
+  /// in a turn may then run next on the same thread, so a chain of brief actors wakes no other thread. If a brief actor
+  /// was made by `spawn_system` and is idle, it may even handle a message on the sender's thread, inside `tell`. For
+  /// that, the message's type must set `teller_may_handle`.
   bool is_brief{false};
   /// The threads that run the actor. An executor without threads (see test_system.hpp) ignores this option.
   actor_threads threads{actor_threads::shared};
