@@ -39,8 +39,8 @@ struct refused_instance final : std::exception {
   [[nodiscard]] const char* what() const noexcept override { return "too many instances"; }
 };
 
-/// Counts instances. Ice asks this manager for a factory each time before Ice creates an instance or skips a slice. The
-/// factory creates nothing, so Ice falls back to the generated factories.
+/// Counts instances. Before Ice creates an instance or skips a slice, it asks this manager for a factory. The factory
+/// creates nothing, so Ice falls back to the generated factories.
 class instance_counter final : public Ice::ValueFactoryManager {
  public:
   explicit instance_counter(reader& from) : from_{from} {}
@@ -72,9 +72,9 @@ class instance_counter final : public Ice::ValueFactoryManager {
 };
 
 /// Returns an upper bound on the number of class instances in `content` that have an indirection table but no type
-/// name. Ice recurses into such an instance before it asks for a factory, so `instance_counter` would see them too
-/// late. This function searches for their byte pattern. Other bytes can match the pattern by chance, but too rarely to
-/// affect a real message.
+/// name. Ice recurses into such an instance before it asks for a factory, so `instance_counter` would count the
+/// instance too late. This function searches for the byte pattern of such instances. Other bytes can match the pattern
+/// by chance, but too rarely to affect a real message.
 std::size_t nameless_instances(byte_view content) noexcept {
   constexpr unsigned with_table_and_size = 0x18;
   constexpr unsigned type_id_mask = 3;  // mask for the kind of type id: none, string, index or compact id

@@ -58,7 +58,8 @@ template <typename T, typename Some, std::size_t Count = 0>
 
 }  // namespace members_kernel
 
-/// Boost.PFR's own count is not used, because it breaks g++ 12 if a member has an initialiser such as `{"a", "b"}`.
+/// The number of members. Boost.PFR's own count is not used, because it fails with g++ 12 if a member has an
+/// initialiser such as `{"a", "b"}`.
 template <plain_aggregate T>
 inline constexpr std::size_t member_count =
     members_kernel::count<T, std::conditional_t<std::copy_constructible<T>, some_lvalue, some_rvalue>>();

@@ -7,7 +7,7 @@ namespace muster::message {
 namespace {
 
 constexpr std::size_t size_max = 0x7fffffff;
-/// Sizes below this value take one byte. As a first byte, it means that a size of four bytes follows.
+/// Sizes below this value take one byte. A first byte with this value means that the size follows in four bytes.
 constexpr std::uint8_t long_size = 255;
 
 template <std::size_t Count>
