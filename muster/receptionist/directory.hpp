@@ -39,7 +39,8 @@ struct directory_news {
 
   std::vector<gossip::change> changes{};
   std::vector<reachability> reach{};
-  /// The receptionist withdraws these registrations and logs an error, because it may already have acknowledged them.
+  /// The receptionist withdraws these registrations. It may already have acknowledged them, so it reports the refusal
+  /// as an error in the log.
   std::vector<late_refusal> refused{};
   /// The directory accepts no more registrations.
   struct closing {
@@ -54,8 +55,8 @@ struct directory_news {
 /// The interface to the registrations of all nodes. The receptionist writes the local registrations and is notified of
 /// those of other nodes. The implementations are `local_directory` and `cluster_directory`.
 ///
-/// The receptionist calls the directory only during its own turns, one call at a time. Such a turn may run inside a
-/// user's `tell`, so an implementation must not block or take a lock that the sender may hold.
+/// The receptionist calls the directory only from the receptionist's actor, one call at a time. That actor may run
+/// inside a user's `tell`, so an implementation must not block or take a lock that the sender may hold.
 class directory {
  public:
   directory() = default;
@@ -92,7 +93,8 @@ class directory {
   [[nodiscard]] virtual bool is_open() const { return true; }
   /// Forgets the local registrations after a reopening, so that they can be added again.
   virtual void forget_own() {}
-  /// Sends this turn's additions and removals. The receptionist calls it before it notifies local actors.
+  /// Sends the additions and removals made since the last call. The receptionist calls it before it notifies local
+  /// actors.
   virtual void commit() = 0;
 };
 

@@ -13,10 +13,10 @@ namespace muster::receptionist {
 /// Deferred reclamation for one writer and many readers, in which no thread ever waits. A replaced object is kept until
 /// no reader can still be using it.
 ///
-/// Each reader increments a counter in one of two columns. A retired object can be freed once every counter has been
-/// seen at zero after its retirement. New readers use only one column at a time, so the counters of the other column
-/// always fall to zero. This follows McKenney's "Sleepable RCU" (LWN, 2006), except that the writer polls instead of
-/// waiting.
+/// There are two columns of counters. A reader increments one counter, and decrements it when it has finished. A
+/// retired object can be freed once every counter has been seen at zero after its retirement. At any moment all new
+/// readers use the same column, so the counters of the other column eventually fall to zero. This follows McKenney's
+/// "Sleepable RCU" (LWN, 2006), except that the writer polls instead of waiting.
 class grace {
   struct alignas(64) stripe {
     std::array<std::atomic<std::uint64_t>, 2> reading{};

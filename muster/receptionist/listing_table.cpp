@@ -137,7 +137,8 @@ bool listing_table::handle_some(pending_news& batch, std::size_t changes_max) {
     }
   }
   if (batch.next < batch.news.changes.size()) return false;
-  // Apply reachability last: a removed node must not appear reachable while it still has rows.
+  // Apply reachability last. Removing a node also takes it out of the unreachable set, so any rows that it still had
+  // would appear reachable.
   for (const reachability& update : batch.news.reach) set_reach(update);
   return true;
 }

@@ -27,7 +27,7 @@ using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
 
 /// The receptionist's sans-IO state: the registrations under each key (the key's *roster*), the subscribers, and the
 /// last roster that each subscriber received. A *row* is one registration in a roster, and its *origin* is the
-/// incarnation of the node that made it. Only the table's owner calls it. Other threads read the results from
+/// incarnation of the node that made it. Only one owner calls the table. Other threads read the results from
 /// `published`.
 ///
 /// The owner passes any number of inputs (a *turn*) and then calls `poll_notices`, which publishes the changes and

@@ -26,7 +26,7 @@ struct registered {
   any_ref ref;
 };
 
-/// The actor is not registered under this key on this node. It may never have been.
+/// The actor is not registered under this key on this node. The answer does not say whether it was registered before.
 struct deregistered {
   any_key key;
   any_ref ref;
@@ -42,9 +42,9 @@ enum class refusal : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(refusal why) noexcept;
 
-/// The registration failed. If the request's `reply_to` does not accept this type, there are two cases. If it belongs
-/// to an `ask`, the `ask` fails with an error. If it is an actor, this answer becomes a dead letter and an error is
-/// logged.
+/// The registration failed. If the request's `reply_to` does not accept this type, there are two cases. If `reply_to`
+/// belongs to an `ask`, the `ask` fails with an error. If `reply_to` is an actor, this answer becomes a dead letter and
+/// an error is logged.
 struct register_refused {
   any_key key;
   any_ref ref;

@@ -61,7 +61,8 @@ class handle {
 ///
 /// A gossip interval in the options is applied to the node. The errors are:
 /// - `invalid_argument`: an option is invalid.
-/// - `conflict`: the receptionist already runs without this node, or the node joined with a different gossip interval.
+/// - `conflict`: the receptionist was started with no node or with another node, or the node joined with a different
+///   gossip interval.
 /// - `unavailable`: the system is stopping.
 [[nodiscard]] result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& joined,
                                        const options& requested = {});

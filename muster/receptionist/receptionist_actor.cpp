@@ -293,7 +293,8 @@ void receptionist_actor::handle(context& self, find& command) {
   command.kind->tell(command.reply_to, command.key, table_.current(command.key));
   add_one(shared_->counted.listings_told);
   // If the asker is a subscriber of this key, open a new `listing_channel` to it. On the old channel, a newer listing
-  // could replace one that is in the mailbox ahead of this answer. The asker would then see this older answer last.
+  // could replace a listing that is queued ahead of this answer. This older answer would then arrive after the newer
+  // listing.
   const auto asker = watched_.find(command.reply_to);
   if (asker == watched_.end()) return;
   if (const auto subscription = asker->second.subscriptions.find(command.key);

@@ -65,8 +65,7 @@ TEST_F(registering, is_not_acknowledged_before_lookup_shows_the_actor) {
   EXPECT_EQ(seen, 1U);
 }
 
-/// Calls `look` at the moment when a message becomes a dead letter, which is inside the `tell`. An actor could check
-/// the state only later, in its next turn.
+/// Calls `look` each time that a dead letter is logged.
 class letters_seen final : public event_log {
  public:
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t chunk_rows_max = 256;
 constexpr std::size_t chunk_rows_usual = 128;
-/// A smaller chunk is merged with the next one, so that removals do not leave many tiny chunks.
+/// A chunk with fewer rows than this is merged with the next one, so that removals do not leave many tiny chunks.
 constexpr std::size_t chunk_rows_least = 32;
 
 /// Returns true if `visit(origin)` is true for any origin that is in exactly one of the two sets.

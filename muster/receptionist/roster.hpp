@@ -32,7 +32,8 @@ struct origin_record : boost::intrusive_ref_counter<origin_record> {
 using origin_ptr = boost::intrusive_ptr<const origin_record>;
 
 /// One registration under a key. Rows are sorted by node and then path, so the order is the same on all nodes. A
-/// removed node that rejoins gets a new `origin_record`. Its rows do not interleave with those of the old record.
+/// removed node that rejoins gets a new `origin_record`. The rows of the new record do not interleave with the rows of
+/// the old record.
 struct row {
   origin_ptr origin;
   gossip::shared_text path;
@@ -121,7 +122,8 @@ class roster final : public counted_array<roster, chunk_ptr> {
   [[nodiscard]] const row& front() const noexcept;
   [[nodiscard]] const unreachable_ptr& unreachable() const noexcept { return unreachable_; }
 
-  /// Visits the rows from the lower bound of `from`, in order, until `visit(row)` returns false.
+  /// Visits the rows in order, beginning with the first row that is not less than `from`, until `visit(row)` returns
+  /// false.
   template <typename Visit>
   void visit_from(const row& from, Visit&& visit) const {
     const auto [number, offset] = lower_bound(from);
@@ -185,8 +187,8 @@ class roster final : public counted_array<roster, chunk_ptr> {
 };
 using roster_ptr = roster::pointer;
 
-/// True if replacing the roster's set of unreachable origins with `now` would change the reachability of any row, or
-/// hide one.
+/// True if replacing the roster's set of unreachable origins with `now` would hide a row or change the reachability of
+/// a row.
 [[nodiscard]] bool reach_differs(const roster& of, const unreachable_origins* now) noexcept;
 /// Returns a roster whose set of unreachable origins is `now`, or the same roster if that changes nothing.
 [[nodiscard]] roster_ptr seen_with(const roster_ptr& rows, const unreachable_ptr& now);

@@ -18,7 +18,7 @@
 namespace muster {
 
 /// A token from `router::pick_least_in_flight`. One message to the chosen actor counts as in flight until the last copy
-/// of the token is destroyed. Keep it until the answer arrives, for example in the callback of an `ask`.
+/// of the token is destroyed. Keep the token until the answer arrives, for example in the callback of an `ask`.
 using in_flight = std::shared_ptr<const void>;
 
 /// The base of `group_router` and `path_router`. It chooses among the routees (the possible recipients) and sends to
