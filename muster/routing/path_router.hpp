@@ -18,7 +18,7 @@ namespace muster {
 
 /// An actor path at which the members of a cluster may each have an actor that accepts T. Define it once, in a header
 /// that the actor and its clients share. The definition registers T as a message type, so that the actor's program can
-/// decode it:
+/// decode such messages:
 ///
 ///     inline const muster::well_known_path<job> worker_path{"/user/worker"};
 template <typename T>

@@ -8,7 +8,7 @@ namespace muster::routing {
 namespace {
 
 /// The address of the node actor, which runs as long as its node is a member. So if a watch on it ends while the node
-/// is still a member, the node runs an older build that does not support `any_incarnation`.
+/// is still a member, the node has refused the watch: its older build does not support `any_incarnation`.
 actor_address node_actor_of(const actor_node& node) { return {node, std::string{cluster::node_path}, any_incarnation}; }
 
 }  // namespace

@@ -14,8 +14,8 @@
 namespace muster::routing {
 
 /// Tracks which members of the cluster have an actor at one path. These actors are the *routees*. The table asks each
-/// member once, and then sets a watch that ends when the actor at that member starts or stops. When the watch ends, it
-/// asks again. See "Paths" in docs/protocols/cluster.md. It does no I/O. Internal to this folder.
+/// member once, and then sets a watch that ends when the actor at that member starts or stops. When the watch ends, the
+/// table asks again. See "Paths" in docs/protocols/cluster.md. The table does no I/O. Internal to this folder.
 class routee_table {
  public:
   struct watch_change {

@@ -34,7 +34,7 @@ class topic {
     static_assert(named_message<T>, "the type of a topic needs a muster::message_name, even if it is a variant");
   }
 
-  /// Returns the number of nodes that it sent to. A message without subscribers is not a dead letter.
+  /// Returns the number of nodes to which the message was sent. A message without subscribers is not a dead letter.
   std::size_t publish(const T& content) const {
     return for_each_relay([&](const actor_ref<T>& relay) { relay.tell(content); });
   }

@@ -88,7 +88,8 @@ TEST_F(publishing, reaches_no_subscriber_of_a_topic_with_another_name_or_type) {
 
 TEST_F(publishing, reaches_a_node_only_while_it_has_subscribers) {
   nodes.start_all(2);
-  // B's relay, the actor that passes messages on to B's subscribers, survives the short pause but not a long one.
+  // B's relay is the actor that passes messages on to B's subscribers. It keeps running during a short time without
+  // subscribers, but stops during a long one.
   for (const seconds pause : {seconds{1}, seconds{5}, seconds{5}}) {
     const auto stopping = subscriber_on("B");
     const auto leaving = subscriber_on("B");

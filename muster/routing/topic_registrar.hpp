@@ -11,8 +11,8 @@
 namespace muster::routing {
 
 /// A *relay* is the actor that copies a topic's messages to the subscribers on its node. The `topic_registrar` keeps a
-/// timer for each relay, which sends it this message. The registrar then stops the relay if the topic has no local
-/// subscribers. Otherwise it registers the relay again if the last attempt has failed.
+/// timer for each relay, and gets this message when the timer expires. The registrar then stops the relay if the topic
+/// has no local subscribers. Otherwise it registers the relay again if the last attempt has failed.
 struct relay_timeout {
   static constexpr bool dies_with_actor = true;
   topic_id id;
