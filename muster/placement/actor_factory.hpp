@@ -19,7 +19,7 @@ struct actor_ended {
   actor_incarnation incarnation;
 };
 
-/// The functions that a `region`, which runs singletons or entities on this node, needs for one actor class.
+/// The functions that a `region` needs for one actor class. A region runs singletons or entities on this node.
 struct actor_factory {
   /// Creates the cell (the kernel's object for one actor) for a key, without running user code. The cell will send
   /// `actor_ended` to `region`.

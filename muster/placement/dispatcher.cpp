@@ -81,7 +81,7 @@ tell_outcome dispatcher::send(key_endpoint& to, letter_ptr& item) {
 
 bool dispatcher::has_room(const state& locked, std::string_view key, std::size_t size_bytes) const {
   // `waiting_max` limits the waiting messages of all entities together. The messages that already wait for this entity
-  // count twice against it, so one stuck entity can use only half of the limit.
+  // count twice towards that limit, so one stuck entity can use only half of the limit.
   const auto own_queue = locked.waiting.find(key);
   const std::size_t extra =
       setup_.kind == layout::entities && own_queue != locked.waiting.end() ? own_queue->second.size() : 0;

@@ -32,7 +32,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] const region_setup& setup() const noexcept { return setup_; }
   /// Returns the endpoint for a key, or null if the key is invalid.
   [[nodiscard]] actor_kernel::endpoint_ptr find(std::string_view key) override;
-  /// Routes a letter. It may take ownership of `item` if the outcome is `accepted`, and never does otherwise.
+  /// Routes a letter. If the outcome is `accepted`, the dispatcher may have taken ownership of `item`. With any other
+  /// outcome, the caller still owns `item`.
   [[nodiscard]] actor_kernel::tell_outcome send(key_endpoint& to, letter_ptr& item);
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;

@@ -13,9 +13,9 @@ namespace muster {
 /// The options of a `cluster::singleton` or of `entities` on one node. Counts and times must be above zero.
 struct placement_options {
   /// After its start, this node runs neither the singleton nor an entity until it has seen this many members, including
-  /// itself. The default is 1. This matters because a new process cannot know whether it is cut off from a running
-  /// cluster. With the cluster option `keep_majority` there is a second condition, which applies at all times: the node
-  /// must reach more members than half the number of its seeds.
+  /// itself. The default is 1. A higher value is useful because a new process cannot know whether it is cut off from a
+  /// running cluster. With the cluster option `keep_majority` there is a second condition, which applies at all times:
+  /// the number of reachable members must exceed half the number of seeds.
   std::optional<std::size_t> members_min{};
 
   /// The most messages that wait on this node for their actor to move or start. At most half of them may be for the

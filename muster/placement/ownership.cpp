@@ -40,8 +40,8 @@ void ownership::handle_lease(bool has_new_lease) {
 }
 
 void ownership::handle_status(const status& received) {
-  // Ignore outdated statuses, and senders that are not peers. An answer would tell such a sender that this node has
-  // recorded which slots it claims, although it has not. The sender will repeat its status.
+  // Ignore outdated statuses, and senders that are not peers. If this node answered such a sender, the sender would
+  // wrongly believe that this node has recorded its claims. The sender will repeat its status.
   const auto found = peers_.find(received.from);
   if (found == peers_.end() || received.version < found->second.version) return;
   peer& sender = found->second;
@@ -49,8 +49,8 @@ void ownership::handle_status(const status& received) {
   sender.version = received.version;
   sender.confirmed = received.confirmed;
   sender.announced = received.announced;
-  // A sender that has confirmed no version of ours needs our status: it has just started, or it had given this node up
-  // as stopped and forgotten its status.
+  // A sender that has confirmed no version of ours needs our status: it has just started, or it considered this node
+  // stopped and has forgotten our status.
   sender.needs_status = sender.needs_status || received.wants_answer || received.confirmed == 0;
 }
 
@@ -115,8 +115,8 @@ void ownership::advance_slots() {
     claiming_ &= contested;
   }
 
-  // While this node is a host, it keeps a slot that belongs elsewhere until another node has claimed the slot. All
-  // peers must also be reachable, because that node needs their confirmation before it can open the slot.
+  // While this node is a host, it closes a slot that belongs elsewhere only after another node has claimed the slot.
+  // All peers must also be reachable, because the claiming node needs their confirmation before it can open the slot.
   slot_set to_close = open_ & ~wanted;
   if (is_host()) to_close &= reaches_all() ? contested : slot_set{};
   if (to_close.any()) closed_in_ = version_ + 1;

@@ -42,15 +42,15 @@ class ownership {
   /// Whether this node wants to run actors.
   void set_willing(bool is_willing) noexcept { is_willing_ = is_willing; }
   void handle_status(const status& received);
-  /// That member does not have this region, so it claims nothing.
+  /// Records that the member `node` does not have this region, and therefore claims nothing.
   void handle_absent(const actor_node& node);
   /// All actors of these stopping slots have ended.
   void handle_stopped(const slot_set& slots) noexcept { stopping_ &= ~slots; }
   /// Sends this node's `status` again to the members that have not confirmed it.
   void handle_retry();
 
-  /// Carry these out in the order of the fields. The statuses come last, because they promise the peers that this node
-  /// already routes its messages according to `local` and `remote`.
+  /// Carry out these effects in the order of the fields. The statuses come last, because they promise the peers that
+  /// this node already routes its messages according to `local` and `remote`.
   struct effects {
     slot_set local;  ///< deliver their messages here
     remote_slots remote;

@@ -64,9 +64,10 @@ void region_actor::wait_for_members(context& self, const cluster::tenant_news& n
   }
   // A node may run actors only under a *lease*. With `keep_majority`, the lease needs the votes of other members
   // (docs/protocols/placement.md). A node that is cut off may still have valid votes from processes that have since
-  // restarted. The new processes do not know about that node. So they run no actors until those votes have expired,
-  // unless they find a member that may already run actors, or reach as many members as there are seeds. A node that has
-  // lost its lease waits in the same way, because other nodes may have started the actors meanwhile.
+  // restarted. The new processes do not know about that node, so they run no actors until those votes have expired.
+  // They skip this wait if they find a member that is already allowed to run actors, or if they reach as many members
+  // as there are seeds. A node that has lost its lease waits in the same way, because other nodes may have started the
+  // actors meanwhile.
   const bool keeps_lease = news.lease != nullptr && news.lease == lease_;
   if (quorum > 1 && !keeps_lease) core_.doubt_cluster();
   if (has_enough && keeps_lease && founding_timer_) return;
@@ -113,8 +114,8 @@ void region_actor::handle(context& self, region_timer timer) {
 // --- effects ---
 
 void region_actor::on_drained(context& self) {
-  // Without a quorum this node's lease, its right to run actors, will expire. So give up the slots (the groups of keys
-  // whose actors run here) now, while the actors can still stop gracefully.
+  // If the node has no quorum, its lease (the right to run actors) will expire. So give up the slots (the groups of
+  // keys whose actors run here) now, while the actors can still stop gracefully.
   core_.set_willing(has_factory_ && !is_leaving_ && has_quorum_);
   while (apply(self, core_.poll_effects())) {
   }

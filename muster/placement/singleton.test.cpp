@@ -111,7 +111,7 @@ TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a
   EXPECT_EQ(singleton_.running_on, names{"B"});
   EXPECT_EQ(singleton_.most_at_once, 1U);
 
-  // C restarts on A's side of a partition. The vote that C's previous process gave, that B may serve, is still valid.
+  // C restarts on A's side of a partition. C's previous process voted that B may serve, and that vote is still valid.
   nodes_.kill("C", true);
   nodes_.network.heal_all();
   nodes_.split({"A", "C"});
