@@ -60,9 +60,9 @@ struct join_options {
   std::shared_ptr<const inbound_codecs> codecs{};
 };
 
-/// Makes the system a cluster node, over Ice. Call it once per system. It returns as soon as the node listens, and the
-/// node is usable from then on. Joining continues in the background until it succeeds; `node::subscribe` reports the
-/// success.
+/// Makes the system a cluster node, over Ice. Call it once per system. The call returns as soon as the node listens,
+/// and the node is usable from then on. Joining continues in the background until it succeeds; `node::subscribe`
+/// reports the success.
 ///
 /// The node lives as long as the system, even if the handle is dropped. Fails with `invalid_argument` for a bad option
 /// or property, `already_exists` if the system is already a node or the port is in use, or `not_found` for a missing

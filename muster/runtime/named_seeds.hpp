@@ -20,7 +20,7 @@ namespace muster::cluster {
 
 /// Wraps a transport to support host names as seeds. A frame for such a seed goes to all addresses of the host, except
 /// this node's own. The name is resolved in the background for each send, so a new or changed DNS record is picked up.
-/// Other frames pass through. Any thread may use it. Internal to this folder.
+/// Other frames pass through unchanged. Any thread may use this transport. Internal to this folder.
 class named_seeds final : public transport, public std::enable_shared_from_this<named_seeds> {
  public:
   using found = std::function<void(result<std::vector<std::string>>)>;
