@@ -214,7 +214,7 @@ class chaos {
     ASSERT_TRUE(g_.run_until(all_settled, seconds{120})) << report();
     for (const auto& name : names_) {
       // A master may have marked a commit as acknowledged and died before it answered. When it returns as a slave, the
-      // new master may lack that commit and rightly refuses it. The operator then replaces that slave's database.
+      // new master may lack that commit and rightly refuse the slave. The operator then replaces that slave's database.
       if (needs_operator(name)) {
         options settings = options_of(name, role::slave);
         settings.initdb_from_replica = master;

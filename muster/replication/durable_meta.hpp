@@ -26,8 +26,8 @@ struct durable_meta {
   /// The role of the replica that last wrote this database; nothing before the first start. A master begins a new term
   /// unless this is `master`.
   std::optional<role> last_role;
-  /// The other replicas of this database that this one has met, the most recent at the end. A starting master asks
-  /// them.
+  /// The other replicas of this database that this one has met, the most recent at the end. A starting master asks them
+  /// whether it may serve.
   std::vector<replica_info> known_replicas;
   /// `history.terms` as it was before this master began its term. It is kept until the term has a change or a slave.
   /// Until then no other replica depends on the term, so this value is restored if the replica restarts as a slave.

@@ -40,7 +40,7 @@ class follower {
   void handle_closed(peer_id from, const closed& received, instant now);
   void handle_peer_gone(peer_id peer, instant now);
   void handle_tail_saved(const result<std::string>& outcome, instant now);
-  /// An `io_error` never gets here, because the whole replica fails with it.
+  /// An `io_error` needs no special handling here, because the whole replica fails right after this call.
   void handle_committed(const result<void>& outcome, instant now);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const;

@@ -19,8 +19,8 @@ namespace muster::replication {
 /// may be in progress. One such write, a `commit`, is called a *step*.
 ///
 /// `position().last` and the log always equal the store's content. Some other values, such as the acknowledged serial
-/// and the known replicas, may be newer here than in the store. The next step stores them. If none comes before
-/// `flush_due`, an extra step does.
+/// and the known replicas, may be newer here than in the store. The next step stores them. If no step begins before
+/// `flush_due`, an extra step stores them.
 class journal {
  public:
   journal(durable_meta meta, change_log log, const options& options);
@@ -40,8 +40,8 @@ class journal {
   void note_acknowledged(serial upto, instant now);
   /// Another replica also holds all changes up to `upto`. A lower value than before has no effect.
   void note_replicated(serial upto, instant now);
-  /// This replica has met another one, or knows new endpoints of it. The other becomes the last of the known replicas.
-  /// This is stored immediately, because the next start needs it and it happens rarely.
+  /// This replica has met `replica`, or has learned its new endpoints. `replica` becomes the last of the known
+  /// replicas. This is stored immediately, because the next start needs it and it happens rarely.
   void note_replica(const replica_info& replica, instant now);
   /// A slave follows this master in its present term. So the term must stay in this replica's history, even if the
   /// replica restarts as a slave (see `durable_meta::terms_before`).

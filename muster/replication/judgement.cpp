@@ -89,7 +89,7 @@ std::string objection(const self_description& self, const durable_meta& known, c
   return {};
 }
 
-/// Whether `other` is a master that `self` has replaced. It steps down as soon as it meets `self`.
+/// Whether `other` is a master that `self` has replaced. Such a master steps down as soon as it meets `self`.
 bool is_predecessor(const self_description& other, const self_description& self) {
   return other.role == role::master && self.history.has_copy() && other.history.database == self.history.database &&
          other.history.terms.current().number < self.history.terms.current().number;
@@ -178,8 +178,8 @@ start_verdict judge_start(const self_description& self, const durable_meta& know
     const bool other_steps_down = reason.empty() && is_predecessor(other, self);
     if (other.name == self.name && !is_forced_read_only && !other_steps_down) {
       // All masters have the same name, so a replaced master meets its successor here. In that case `reason` explains
-      // the conflict better, so it takes precedence. Even --force allows no two replicas with one name, unless the
-      // other steps down.
+      // the conflict better, so it takes precedence. Even with --force, two replicas may have the same name only if
+      // `other` will step down.
       if (options.force) reason.clear();
       out.refused = reason.empty() ? fmt::format(
                                          "'{}' is running already, and --force does not stop it. Stop it first, or "

@@ -74,7 +74,7 @@ class leader {
   /// until `expected_after_answer_` proposals are queued.
   instant gather_until_{};
   std::size_t expected_after_answer_{0};
-  /// After `storage_full` the master commits changes one by one, so that changes that free space succeed.
+  /// After `storage_full` the master commits changes one by one, so that a change which frees space can succeed.
   std::size_t batch_changes_max_{1};
   std::string reported_master_;
 };

@@ -50,7 +50,7 @@ struct options {
   /// While a slave is about to become active, the master already waits for its acknowledgement before it answers a
   /// change. If the slave takes longer than this, the master stops waiting for it.
   duration join_timeout{std::chrono::milliseconds{500}};
-  /// After a slave has exceeded `join_timeout`, the master answers changes without waiting for it for this long.
+  /// For how long the master answers changes without waiting for a slave that has exceeded `join_timeout`.
   duration join_retry_delay{std::chrono::seconds{30}};
   /// How long the master waits for the acknowledgement of one step of a slave's catch-up.
   duration catch_up_timeout{std::chrono::seconds{30}};

@@ -171,7 +171,7 @@ TEST_F(refusals, a_slave_ignores_a_master_of_a_lower_term) {
   g_.cut("M", "B");
   begin("M", role::master);
   ASSERT_TRUE(g_.run_until([&] { return g_.is("M", phase::serving); }, seconds{10}));
-  // M learns of term 2 from B as soon as they meet; before it does, B must not follow it.
+  // M learns of term 2 from B as soon as they meet. Even before M knows that term, B must not follow M.
   self_description old;
   old.name = "M";
   old.incarnation = uuid::random(random_);

@@ -419,7 +419,7 @@ void replica::handle_tick(instant now) { state_->tick(now); }
 void replica::handle_stop(instant now) { state_->stop(now); }
 
 ready replica::poll_ready(instant now) {
-  // A batch begins only here, so that all proposals of one turn are in one commit.
+  // A batch begins only here, so that all proposals since the previous call can share one commit.
   state_->begin_batch(now);
   return state_->poll(now);
 }

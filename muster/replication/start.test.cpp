@@ -235,7 +235,7 @@ TEST_F(start, of_a_replica_with_less_acknowledged_history_is_refused) {
   begin("B", role::master, true);
   ASSERT_TRUE(serves("B"));
   EXPECT_TRUE(g_.reported("B", event_kind::start_forced));
-  // A knows that change 3 was acknowledged, so it refuses to lose it.
+  // A knows that change 3 was acknowledged, so A does not follow a master that lacks this change.
   g_.run(seconds{5});
   EXPECT_TRUE(g_.is("A", phase::refused));
   EXPECT_NE(g_.at("A").replica->status().trouble.find("--initdb-from-replica B"), std::string::npos);
