@@ -15,7 +15,7 @@ namespace muster::registry {
 
 /// How an administrator's request failed. `IceGrid::Admin` has an exception for each value.
 enum class admin_failure : std::uint8_t {
-  refused,  ///< any failure without a value of its own
+  refused,  ///< any failure that no other value describes
   locked,
   object_exists,
   object_unknown,

@@ -138,7 +138,8 @@ class administration : public std::enable_shared_from_this<administration> {
     done answer;
   };
 
-  /// Proposes a change, records it in the event log, and writes a trace line if tracing is on for that kind of change.
+  /// Proposes a change, records it in the `audit_trail`, and writes a trace line if tracing is on for that kind of
+  /// change.
   void propose(const requester& by, catalog::change change, service::change_done answer);
 
   /// `doing` is "adding", "updating" or "removing".
@@ -153,7 +154,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void begin_change(const application_request& request);
   void roll_out(const std::string& application, replication::serial change, done answer);
 
-  /// Wraps `answer`, so that the command is recorded in the event log unless it is refused.
+  /// Wraps `answer`, so that the command is recorded in the `audit_trail` unless it is refused.
   [[nodiscard]] done recording(audit_record record, done answer) const;
   void command_server(const std::string& id, node_protocol::command command, admin_failure if_refused,
                       done answer) const;

@@ -116,7 +116,7 @@ void administration::enqueue(application_request request) {
   if (const auto allowed = may_change(); !allowed) return request.answer(refuse(allowed.error()));
   const auto shared = share(std::move(request));
   auto push = [self = shared_from_this(), shared] {
-    // The queue is a member, so its tasks must not own this object.
+    // This object owns the queue, so a queued task must not own this object: that would be a reference cycle.
     const auto queued = self->queue_.push(shared->kind, [&owner = *self, shared] { owner.begin_change(*shared); });
     if (!queued) shared->answer(refuse(queued.error()));
   };
@@ -204,7 +204,8 @@ admin_result<void> administration::patch_server(const std::string& id) const {
   const auto server = server_info(id);
   if (!server) return tl::unexpected{server.error()};
   const auto application = application_info(server->application);
-  if (!application) return refuse(application.error().cause, admin_failure::server_unknown, id);  // just removed
+  // The application may have been removed since the call of `server_info`.
+  if (!application) return refuse(application.error().cause, admin_failure::server_unknown, id);
   return patch(server->application, has_distribution((*application)->descriptor), *server->descriptor);
 }
 

@@ -15,11 +15,12 @@
 
 namespace muster::registry {
 
-/// Allocates objects to the master's client sessions, and has nodes start and stop the servers that run for a session.
-/// Allocations live only in memory, like the sessions that hold them.
+/// Allocates objects to the master's client sessions, and tells nodes to start and stop the servers that run for a
+/// session. Allocations live only in memory, like the sessions that hold them.
 ///
 /// Each callback runs exactly once and must not block. It runs on `ports::strand`. If the strand is full or has shut
-/// down, it runs in the caller's thread, with that error. The errors are those of `session::allocation_table`.
+/// down, it runs in the caller's thread, with an error that says so. Other errors are those of
+/// `session::allocation_table`.
 class allocations {
  public:
   struct ports {

@@ -11,8 +11,8 @@ namespace muster::registry {
 
 class replication_driver;
 
-/// Routes an *inspection* (an administrator's call to an admin facet, or read of a file) to its target replica. Only a
-/// master reaches other replicas, and a slave answers only its master. Any thread may call it.
+/// Routes an *inspection* (an administrator's request to call an admin facet or to read a file) to its target replica.
+/// Only a master reaches other replicas, and a slave answers only its master. Any thread may call it.
 ///
 /// `outcome_unknown` means that the replica was not reached. Other errors are the replica's answer.
 class replica_inspections {
