@@ -10,8 +10,8 @@
 
 namespace muster::catalog {
 
-/// Validates `proposed` as a master does and applies it to `current` as change number `serial`. Appends the rows that
-/// the store must write to `rows`. A failure leaves `current` and `rows` unchanged. The outcome depends only on the
+/// Validates `proposed` as a master does and applies it to `current` as change number `serial`. Appends to `rows` the
+/// rows that the store must write. A failure leaves `current` and `rows` unchanged. The outcome depends only on the
 /// arguments.
 ///
 /// - `already_exists`: an object, adapter, group, server or application with this name exists. For `set_adapter` and

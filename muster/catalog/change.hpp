@@ -70,8 +70,8 @@ struct sync_application {
 };
 
 /// Applies differences to the descriptor that the application has when the change is applied
-/// (`Admin::updateApplication`). The master writes the result to the replication log as a `sync_application`. An
-/// `update_application` occurs only in a log that an earlier version of Muster wrote.
+/// (`Admin::updateApplication`). The master writes the result to the replication log as a `sync_application`. A log
+/// contains an `update_application` only if an earlier version of Muster wrote that log.
 struct update_application {
   edited by;
   std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update;

@@ -219,7 +219,7 @@ TEST(state, is_read_by_other_threads_while_it_changes) {
   }
   constexpr int rounds = 50;
   for (int round = 0; round != rounds; ++round) {
-    // As after the registry has published a new view, each reader has its own copy, and releases it at any time.
+    // As in the registry, each reader has its own copy of the state, and may release it at any time.
     std::thread reader{[copy = current]() mutable {
       std::size_t found = 0;
       for (int i = 0; i != 200; ++i) found += copy.find_adapter(std::to_string(i)) != nullptr ? 1U : 0U;

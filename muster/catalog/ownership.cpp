@@ -75,7 +75,7 @@ class name_grants {
 
   void claim_adapter(claimant& app, const descriptor::adapter_entry& adapter) {
     const auto position = app.server_positions.find(adapter.server);
-    if (position == app.server_positions.end()) return;  // another server was granted the id of its server
+    if (position == app.server_positions.end()) return;  // the adapter's server has lost its id to another server
     const site at{app, place_of(app.stored->id(), adapter), &app.granted.servers[position->second]};
     if (at.server->node != adapter.node || !claim_adapter_id(at, "adapter", adapter.id)) return;
     auto& granted = app.granted.adapters.emplace_back(adapter);

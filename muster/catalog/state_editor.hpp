@@ -30,8 +30,8 @@ class state_editor {
 
   /// Removes all applications with their entries, and returns them.
   [[nodiscard]] std::vector<ref<application>> withdraw_applications();
-  /// Inserts applications whose names may clash into a state that has no applications. `decide_ownership` decides which
-  /// entry gets each name.
+  /// Inserts applications into a state that has none. The names of their entries may clash; `decide_ownership` decides
+  /// which entry gets each name.
   void settle_applications(std::vector<ref<application>> applications);
 
  private:
