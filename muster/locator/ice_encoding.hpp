@@ -82,7 +82,7 @@ class ice_reader {
   bool failed_{false};
 };
 
-/// These functions append the types that `ice_reader` reads to `out`.
+/// These functions append values to `out`, in the form that `ice_reader` reads.
 inline void append(bytes& out, byte_view content) { out.insert(out.end(), content.begin(), content.end()); }
 
 inline void append_i32(bytes& out, std::int32_t value) {

@@ -19,9 +19,9 @@ namespace muster::locator {
 /// A random object of the type, each with the same probability; the null proxy if there is none.
 [[nodiscard]] byte_view find_object_of_type(const view& from, std::string_view type, prng& random);
 
-/// A random object of the type on the least loaded node. An object of a replica group has the load of its least loaded
-/// member, and an object that belongs to no node has `assumed_load`. An object on an unreachable node is chosen only if
-/// there is no other.
+/// A random object of the type on the least loaded node. An object of a replica group has the load of the group's least
+/// loaded member, and an object that belongs to no node has `assumed_load`. An object on an unreachable node is chosen
+/// only if there is no other.
 [[nodiscard]] byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_and_sample& wanted,
                                                                  prng& random);
 

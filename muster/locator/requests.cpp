@@ -74,8 +74,8 @@ result<request<std::string_view>> read_string(byte_view params) {
 result<request<type_and_sample>> read_type_and_sample(byte_view params) {
   return read_all<type_and_sample>(params, [](ice_reader& in, auto& out) -> result<void> {
     out.params.type = in.string();
-    // An enumerator is a size in 1.1, and a byte in 1.0 because there are fewer than 127 of them. For valid values both
-    // are the same byte.
+    // Encoding 1.1 writes an enumerator as a size. Encoding 1.0 writes it as a byte, because `LoadSample` has fewer
+    // than 127 enumerators. For a valid value, both give the same byte.
     const std::uint8_t sample = in.u8();
     if (sample > static_cast<std::uint8_t>(load_sample::fifteen_minutes)) {
       return fail(errc::corrupt, "{} is not a load sample; use 0, 1 or 2", sample);

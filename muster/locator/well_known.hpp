@@ -24,12 +24,11 @@ struct own_object {
 
 /// The well-known objects of the registry itself, the same as in Ice 3.7, for one set of active replicas. Immutable; a
 /// new one is made when the replicas change. These objects are not part of the catalog and take precedence over it.
-/// Their category is the instance name. That whole category is reserved, so the identities of an inactive replica's
-/// objects stay free.
+/// Their category is the instance name. That whole category is reserved, so no other object can take the identity of an
+/// inactive replica's object.
 ///
-///     Locator, Query, LocatorRegistry         with the endpoints of all replicas: the master first, then slaves by
-///     name Registry                                of the master. If no master is active, it is not listed and has the
-///     last
+///     Locator, Query, LocatorRegistry         with the endpoints of all replicas: master first, then slaves by name
+///     Registry                                of the master. If no master is active, it is not listed and has the last
 ///                                             master's endpoints, because icegridadmin tries a slave only after the
 ///                                             master has failed to answer
 ///     Registry-<replica>                      of a slave
