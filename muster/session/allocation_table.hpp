@@ -123,7 +123,8 @@ class allocation_table {
     allocation_ticket ticket;
     object_state* object;
   };
-  /// The queues that `serve` has yet to check, ordered by the oldest request of each that may be grantable.
+  /// The queues that `serve` has yet to check. The key is the ticket of the queue's oldest request that may be
+  /// grantable.
   using agenda = std::map<allocation_ticket, const queue*>;
 
   // Defined in allocation_offer.cpp.

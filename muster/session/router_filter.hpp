@@ -10,8 +10,8 @@
 
 namespace muster::session {
 
-/// A Glacier2 router keeps one set of each kind for a session. It passes a request that matches any entry, and passes
-/// every request while all three sets are empty.
+/// For each session, a Glacier2 router keeps three sets of filter entries, one of each kind. It passes a request that
+/// matches any entry, and passes every request while all three sets are empty.
 enum class filter_kind : std::uint8_t { identity, adapter, category };
 
 struct filter_entry {
