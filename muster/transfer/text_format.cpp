@@ -107,7 +107,7 @@ class json_reader {
   template <typename Member>
   void member(const json::object& from, std::string_view name, const Member& to, const std::string& path) {
     if (const auto* given = from.if_contains(name)) {
-      // Ice's tuples have const references, but the record is not constant.
+      // Ice's tuples hold const references. The record itself is not const, so the cast is safe.
       read(*given, const_cast<Member&>(to), below(path, name));
     } else if (std::same_as<Member, bool>) {
       refuse(below(path, name), "it is missing; allowed is true or false");
