@@ -30,7 +30,7 @@ std::vector<std::uint64_t> activation_bounds_ns() {
 
 using labels = std::vector<prometheus::ClientMetric::Label>;
 
-/// Collects the families in the order in which they are shown.
+/// Collects Prometheus' metric families in the order in which they are shown.
 class exposition {
  public:
   void begin(std::string name, std::string help, prometheus::MetricType type) {
