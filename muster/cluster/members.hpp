@@ -28,7 +28,7 @@ struct member {
   friend bool operator==(const member&, const member&) = default;
 };
 
-/// In `ended` the node is no longer a member: it has left or was forced to.
+/// In `ended` the node is no longer a member: it has left or was forced to leave.
 using phase = membership::phase;
 
 /// A snapshot of all members including this node, sorted by name. Immutable and shared.

@@ -45,8 +45,8 @@ class node {
   /// For singletons and entities: see tenant.hpp. The actor must live until the system stops.
   void add_tenant(actor_ref<tenant_news> tenant) const;
 
-  /// Leaves gracefully. The node hands over its singletons and entities, withdraws its registrations and serves
-  /// messages until peers stop sending (at most `options::drain_timeout`). It then announces the leave (at most
+  /// Leaves gracefully. The node hands over its singletons and entities, withdraws its registrations and keeps handling
+  /// messages until peers stop sending (for at most `options::drain_timeout`). It then announces the leave (for at most
   /// `membership::options::leave_timeout`) and calls `when_left` from the node's actor. If the node has already ended,
   /// `when_left` is called immediately. The actors keep running.
   void leave(std::function<void()> when_left = {}) const;

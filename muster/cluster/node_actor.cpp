@@ -389,8 +389,8 @@ void node_actor::publish(context& self, ready& effects) {
   }
   if (members_ && members_->phase == phase::ended && !has_left_) {
     has_left_ = true;
-    // This may be a transport thread, and stopping the transport waits for its threads. So stop the transport in a
-    // later turn.
+    // This code may run on a thread of the transport, and stopping the transport waits for all its threads. So stop the
+    // transport in a later turn.
     self.self().tell(node_input::core_ended{});
   }
 }
@@ -451,7 +451,7 @@ void node_actor::update_routes(const member_snapshot& now) {
 void node_actor::lose(const lost_letter& letter) const {
   if (tenancy_.handle_lost(letter)) return;
   // This internal notice tells an asking actor that no answer will come. A node of an older version of Muster rejects
-  // it, which is not a dead letter.
+  // the notice. Do not report that as a dead letter.
   if (letter.name == actor_kernel::unanswered_name) return;
   // A `path_question` is repeated while its answer is needed, so the loss of either message is not reported.
   if (letter.name == path_question::message_name || letter.name == path_answer::message_name) return;

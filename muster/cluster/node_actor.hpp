@@ -85,7 +85,7 @@ class node_actor final : public actor<node_message>, private registrations {
   void set_watched(context& self, const local_watch& request);
   void publish(context& self, ready& effects);
   void stop_transport(context& self);
-  /// Runs the callbacks that wait for the end of the drain period, in which a leaving node serves its last messages.
+  /// Runs the callbacks that wait for the end of the drain period, in which a leaving node handles its last messages.
   void finish_drain(context& self);
   void add_new_observers(context& self);
   /// Sends all visible registrations to a new observer. `has_followed` is true if the observer comes from the node that

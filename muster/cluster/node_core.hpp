@@ -74,8 +74,8 @@ class node_core {
 
   /// Starts draining before a leave. The node refuses new registrations, and the driver withdraws the existing ones.
   /// `ready::is_quiet` follows when the peers have confirmed the withdrawal, and no actor message has been sent or
-  /// received for `options::drain_quiet`. If peers cannot find the node through a registration or a path router, it
-  /// reports `is_quiet` at once, unless it has sent a message within that time.
+  /// received for `options::drain_quiet`. A node that peers cannot find through a registration or a path router reports
+  /// `is_quiet` at once, unless it has sent a message within the last `drain_quiet`.
   void handle_drain(instant now);
   /// Leaves gracefully. The node notifies its peers, and `members->phase` becomes `ended` within
   /// `membership::options::leave_timeout`.
@@ -139,8 +139,8 @@ class node_core {
   [[nodiscard]] duration majority_delay() const noexcept { return options_.membership.majority_delay; }
   /// The time at which this node stops serving if it gets no more input. Returns `now` if it is not serving.
   [[nodiscard]] instant serves_until(instant now) const { return serves_ ? participant_->serves_until(now) : now; }
-  /// The time until which this node has a quorum. It has one while it and the members that vote for it are more than
-  /// `seed_count() / 2` nodes.
+  /// The time until which this node has a quorum. A quorum is more than `seed_count() / 2` votes for this node,
+  /// including its own.
   [[nodiscard]] instant has_quorum_until() const { return participant_->supported_until(seed_count() / 2); }
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
   [[nodiscard]] node_counters counted() const;
@@ -221,7 +221,7 @@ class node_core {
   std::set<actor_node> silenced_;
   std::set<actor_node> hidden_;
   early_frames early_;
-  std::set<std::pair<const known_node*, channel>> introduced_;  ///< since the last `poll_ready`
+  std::set<std::pair<const known_node*, channel>> introduced_;  ///< the peers and channels used in this `poll_ready`
   std::uint64_t refused_above_{0};                              // the next incarnation must exceed this
   bool members_changed_{true};
   std::set<std::string, std::less<>> logged_offences_;

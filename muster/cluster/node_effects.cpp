@@ -191,7 +191,7 @@ void node_core::handle_member(const membership::event& event, instant now) {
 void node_core::set_up(const membership::member_ptr& member, instant now) {
   const known_node* present = peers_.find(member->name);
   if (present != nullptr && present->node.incarnation.value() > member->incarnation.value()) {
-    return;  // stale news: this node met a later incarnation before it rejoined
+    return;  // stale news: before this node rejoined, it met a later incarnation of the member
   }
   if (present != nullptr && present->node.incarnation.value() != member->incarnation.value()) {
     remove_peer(member->name, member_event_kind::removed, now);
@@ -292,8 +292,8 @@ void node_core::expire_old(instant now) {
       silence(peers_.find(name)->node);
       peers_.set_old(name, now + options_.membership.removal_timeout);
     } else {
-      // The cluster has not removed the member; this node just has not met it since it rejoined. The same incarnation
-      // may still return.
+      // The cluster has not removed the member. This node has rejoined, and just has not met the member since then. The
+      // same incarnation may still return.
       const known_node_ptr gone = take_out(name, member_event_kind::removed);
       gossip_->drop_member(gone->origin);
       actors_.handle_node_dropped(gone->node);

@@ -20,7 +20,7 @@
 
 /// The messages of the actor that runs a cluster node. Internal to this folder.
 ///
-/// Types marked `teller_may_handle` carry a single registration between nodes and may be handled inside `tell`, on the
+/// Types marked `teller_may_handle` carry changes of registrations and may be handled inside `tell`, on the
 /// sender's thread. The other types must not be handled there, because they may call user code, or stop the transport,
 /// which waits for its own threads.
 namespace muster::cluster {

@@ -52,12 +52,12 @@ struct options {
   duration watch_retry{std::chrono::milliseconds{500}};  ///< before an unconfirmed watch message is resent
   /// A watched actor counts as terminated if its node stays unknown for this long.
   duration unknown_node_timeout{std::chrono::seconds{10}};
-  /// Before leaving, a node withdraws its registrations and serves until no message has been sent or received for
-  /// `drain_quiet`, but at most for `drain_timeout`. With a `drain_timeout` of 0, the node leaves immediately.
+  /// Before leaving, a node withdraws its registrations and keeps running until no message has been sent or received
+  /// for `drain_quiet`, but at most for `drain_timeout`. With a `drain_timeout` of 0, the node leaves immediately.
   duration drain_quiet{std::chrono::milliseconds{200}};
   duration drain_timeout{std::chrono::seconds{2}};
-  /// After this node rejoins with a new incarnation, it keeps the members that it knew. One that it does not meet again
-  /// within this time becomes unreachable.
+  /// After this node rejoins with a new incarnation, it keeps the members that it knew. A member becomes unreachable if
+  /// this node does not meet it again within this time.
   duration reunion_timeout{std::chrono::seconds{3}};
 
   /// Shared by the nodes of a simulation, like `membership.pool`. If null, every node creates its own `known_node`

@@ -52,8 +52,9 @@ struct lost_letter {
   std::string name{};  ///< the message's name; empty if unknown
 };
 
-/// What the caller of `node_core` must do next, in the order of the fields. In this order, the actor system learns this
-/// node's new incarnation before frames use it, and a watcher gets a remote actor's messages before its `terminated`.
+/// What the caller of `node_core` must do next, in the order of the fields. This order ensures that the actor system
+/// learns this node's new incarnation before frames use it, and that a watcher gets a remote actor's messages before
+/// its `terminated`.
 struct ready {
   std::optional<actor_node> renamed;  ///< for `actor_system::set_node`
   std::vector<outgoing> frames;

@@ -21,7 +21,7 @@ namespace muster::cluster {
 class registrar {
  public:
   /// The node's actor calls this for a registration that it has refused. A thread that calls `tell` on a receptionist
-  /// may run that actor inside the call, so the callback must not take a lock that such a thread may hold.
+  /// may run the node's actor inside that call, so the callback must not take a lock that such a thread may hold.
   using refusal = std::function<void(const gossip::registration& registration, const error& why)>;
 
   explicit registrar(std::shared_ptr<node> node, refusal on_refused = {})

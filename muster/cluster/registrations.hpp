@@ -55,7 +55,8 @@ struct registration_news {
 };
 
 /// Observes the registrations of the cluster. It is called on the node's turn, which may run inside a `tell` to a
-/// receptionist. So it must not block or take a lock that such a caller may hold. It must copy any data that it keeps.
+/// receptionist. So the observer must not block, or take a lock that the caller of `tell` may hold. It must copy any
+/// data that it keeps.
 class registration_observer {
  public:
   registration_observer() = default;

@@ -41,7 +41,8 @@ class transport_receiver {
 
   /// `authenticated_name` is the name in the sender's certificate, or empty without one.
   virtual void handle_frame(bytes frame, std::string_view authenticated_name) = 0;
-  /// A connection to this address broke without a graceful close, or connecting failed other than by a refusal.
+  /// A connection to this address broke without a graceful close, or an attempt to connect failed. A refused attempt is
+  /// reported by `handle_connection_refused` instead.
   virtual void handle_connection_lost(std::string_view address) = 0;
   /// No process listens at this address. Also reported if the address leads back to this process while another node is
   /// expected there, which happens when two hosts share an address.
