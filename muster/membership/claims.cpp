@@ -70,9 +70,9 @@ void participant::protocol::refute(std::uint32_t counter) {
 
 void participant::protocol::merge_final(const claim& claim, claim_source source) {
   if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
-    // Unless the claim is recent gossip, it may come from the member table of the other side of a long network split,
-    // which has removed the members of this side. So such a claim does not remove a member that is reachable here. If
-    // the removal is to take effect, the other side notifies that member directly.
+    // After a long network split, the other side's member table lists the members of this side as removed. So a removal
+    // that comes from a table, and not from recent gossip, does not apply to a member that is reachable here. If that
+    // member has to rejoin, the other side notifies it directly.
     if (source == claim_source::news || claim.standing == standing::left ||
         table_.at(index).standing == standing::unreachable) {
       remove(index, claim.standing);
@@ -89,8 +89,8 @@ void participant::protocol::merge_final(const claim& claim, claim_source source)
                 now_ + (source == claim_source::news ? options_.removed_horizon
                                                      : std::min(options_.removed_horizon, sender_horizon)));
   if (source == claim_source::news && has_room) {
-    // This needs room in `departed_`. Without room, this process could forget the claim, treat it as new when it comes
-    // back, and gossip it again, for ever.
+    // Gossip the claim only if `departed_` had room for it. Without room, this process could forget the claim, treat it
+    // as new when it comes back, and gossip it again, for ever.
     announce_departure(member, claim.standing);
   }
 }

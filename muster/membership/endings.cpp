@@ -110,8 +110,7 @@ void participant::protocol::request_rejoin(incarnation above, std::string_view t
     add(seed.address);
   }
   if (told_by.empty()) {
-    // No member has invited this process with a `removed_notice`, so add members that it knows to be alive to the
-    // seeds.
+    // No member has invited this process with a `removed_notice`, so also use some live members as seeds.
     const std::size_t enough = out.seeds.size() + seeds_handed_on_max;
     table_.each([&](slot index) {
       if (out.seeds.size() < enough && table_.at(index).standing == standing::alive) {

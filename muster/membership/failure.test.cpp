@@ -15,7 +15,8 @@ class formed_cluster : public network {
     EXPECT_TRUE(agree());
   }
 
-  /// How long it takes until every other running process sees `name` as unreachable. Above `bound` on a timeout.
+  /// How long it takes until every other running process sees `name` as unreachable. On a timeout, the result is
+  /// greater than `bound`.
   duration time_until_unreachable(const std::string& name, duration bound) {
     const instant began = now();
     const bool found = run_until(

@@ -94,8 +94,8 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   const auto matches = [&](const absent& missing) {
     return missing.name == member->name || missing.address == member->address;
   };
-  is_settled_ = is_settled_ && !voters_.empty();  // a lone member cannot tell whether it or the other is the newcomer
-  std::erase_if(absent_, matches);                // a successor proves that the absent member has ended
+  is_settled_ = is_settled_ && !voters_.empty();  // when a lone member meets another, either may be the newcomer
+  std::erase_if(absent_, matches);                // an absent member has ended if its name or address is reused
   votes_.add(member, now);
   // The new member's vote counts only after the others have confirmed that they know this member, so ask them soon.
   for (auto& [other, asked] : voters_) asked.due_at = std::min(asked.due_at, now + retry_interval());

@@ -65,7 +65,7 @@ class majority_lease {
   struct changes {
     std::optional<bool> serves;
     std::vector<slot> silenced;
-    bool must_rejoin{false};  ///< its side has the majority, but this incarnation can never serve again
+    bool must_rejoin{false};  ///< this side of the split has the majority, but this incarnation can never serve again
   };
   /// Returns the changes since the last call.
   [[nodiscard]] changes update(instant now);

@@ -30,7 +30,7 @@ class member_table {
     member_ptr member;  ///< null if the slot is free
     std::uint32_t counter{0};
     membership::standing standing{standing::alive};
-    bool knows_us{false};  ///< the member has answered our incarnation, so it accepts a `ping` without a `hello`
+    bool knows_us{false};  ///< the member knows our incarnation, so it accepts a `ping` without a `hello`
   };
 
   [[nodiscard]] const entry& at(slot index) const { return entries_[index]; }

@@ -14,7 +14,7 @@ namespace muster::membership {
 inline constexpr version_range supported_versions{.min = 1, .max = 1};
 
 /// The version byte of `hello`, `refused` and `removed_notice`. It is the same in every build, and new fields are only
-/// added at the end of these messages. So even two builds without a common version can tell each other that.
+/// added at the end of these messages. So two builds can always tell each other that they have no common version.
 inline constexpr std::uint8_t handshake_version = 0;
 
 /// Writes version, kind, header, fields and news. The caller must keep the fields within their bounds, and uses

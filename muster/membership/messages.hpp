@@ -26,7 +26,7 @@ struct claim {
   membership::standing standing{};
   std::string_view name;
   membership::incarnation incarnation;
-  std::uint32_t counter{0};    ///< SWIM's incarnation number: raised by the member itself to refute; 0 when final
+  std::uint32_t counter{0};    ///< SWIM's incarnation number: the member raises it to refute a claim; 0 when final
   std::string_view address{};  ///< set in `alive` claims and for current members in `records`
   byte_view meta{};            ///< set whenever `address` is
   /// For `suspect`: the member whose ping got no answer. Receivers count how many members share the suspicion.

@@ -51,9 +51,9 @@ struct options {
   duration probe_timeout{std::chrono::milliseconds{300}};
   std::size_t indirect_probes{3};  ///< SWIM's k: how many members are asked to probe a silent member
   /// A suspect becomes unreachable after suspicion_time * max(1, log10(members)) if enough members confirm the
-  /// suspicion. Without any confirmation it takes suspicion_max_factor times as long. The suspect can refute until
-  /// then, so a shorter pause (garbage collection, a loaded host, VM migration) is harmless. A killed process is still
-  /// detected immediately, because its host refuses connections.
+  /// suspicion. Without any confirmation it takes suspicion_max_factor times as long. The suspect can refute the
+  /// suspicion until then, so a shorter pause (garbage collection, a loaded host, VM migration) is harmless. A killed
+  /// process is still detected immediately, because its host refuses connections.
   duration suspicion_time{std::chrono::seconds{2}};
   double suspicion_max_factor{1.5};
   std::size_t suspicion_confirmations{3};  ///< confirmations needed for the shortest timeout

@@ -11,7 +11,7 @@ void participant::protocol::probe_next() {
     return;
   }
   next_probe_ = now_ + options_.probe_interval;
-  // Random probing can leave a member unprobed for seconds. So every second probe goes to this node's successor on a
+  // Random probing can leave a member unprobed for seconds. So one probe in two goes to this node's successor on a
   // ring of all members. Each member is then probed regularly by its predecessor, which limits the time to detect a
   // failure.
   const slot neighbour = watch_turn_ ? watched() : none;

@@ -57,8 +57,8 @@ void participant::protocol::advance(instant now) {
     constexpr std::size_t pause_penalty = 2;
     awareness_.worse(pause_penalty);
     if (late >= options_.removed_horizon) {
-      // The other members may have removed this incarnation and already forgotten that. Then no removal notice would
-      // ever arrive, so this process rejoins as a new incarnation without one.
+      // The other members may have removed this incarnation and already forgotten the removal. Then no removal notice
+      // would ever arrive. So this process rejoins as a new incarnation, without waiting for a notice.
       request_rejoin(self_->incarnation, {}, "this process was stopped for longer than removed members are remembered");
     }
   }
@@ -207,7 +207,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   };
   put_first(first);
   if (const slot index = table_.find(*to); index != none) {
-    put_first(accusation_of(index));  // so that the receiver can refute it (Lifeguard, section IV-C: the buddy system)
+    put_first(accusation_of(index));  // lets a suspect refute the claim (Lifeguard, section IV-C: the buddy system)
     if (lease_) lease_->votes().note_sent(*to, driver_now_);
   }
   const bool is_vote = lease_ && std::holds_alternative<ack>(out.body);

@@ -129,7 +129,7 @@ class participant::protocol {
   /// Sends to a member, with as much news as fits. The message carries `first`, then `more`, and then the queued news.
   void send(const member_ptr& to, body content, traffic kind, const std::optional<claim>& first = {},
             std::span<const claim> more = {});
-  /// Sends a message that strangers accept; it carries no news. If `to` is null, it goes to `address`.
+  /// Sends a message that non-members also accept; it carries no news. If `to` is null, it goes to `address`.
   void send_handshake(const member_ptr& to, std::string_view address, incarnation to_incarnation, body content,
                       traffic kind);
   void queue_news(news_queue::item news);
@@ -164,7 +164,7 @@ class participant::protocol {
   /// member lists it as suspect or unreachable.
   void challenge(const member_ptr& member);
   void refute(std::uint32_t counter);
-  /// The claim that refutes a suspicion of this participant.
+  /// The claim that refutes a suspicion against this participant.
   [[nodiscard]] claim refutation() const;
   void changed() noexcept { ++version_; }
   void emit(event_kind kind, const member_ptr& member);

@@ -77,7 +77,8 @@ struct ready {
   /// With keep_majority: this side of a split must stop serving, and the string gives the reason. Nothing follows. The
   /// owner may make a new participant, as after `rejoin`.
   std::optional<std::string> must_leave;
-  /// Another running process uses this one's name. The string is a message with its address. Nothing follows.
+  /// Another running process has the same name as this process. The string is a message with the other process's
+  /// address. Nothing follows.
   std::optional<std::string> replaced;
 
   [[nodiscard]] bool ended() const noexcept { return left || rejoin || must_leave || replaced; }

@@ -159,8 +159,8 @@ void participant::protocol::handle(const member_ptr& from, const ack& answer) {
     const bool introduced = found->second.introduced;
     end_probe(answer.sequence);
     awareness_.better();
-    // This probe was a `hello`, which cannot tell the target that it is suspected. So send a ping, which can: the
-    // target then refutes the suspicion.
+    // This probe was a `hello`, which cannot tell the target that it is suspected. So send a ping that carries the
+    // suspicion, for the target to refute.
     if (const slot index = table_.find(*target);
         introduced && index != none && table_.at(index).standing != standing::alive) {
       start_probe(index, false);

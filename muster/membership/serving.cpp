@@ -86,7 +86,8 @@ std::optional<claim> participant::protocol::refusal_of_support(const member& ask
     return std::nullopt;
   }
   // Refuse the vote by calling the asker unreachable. The asker refutes such a claim by raising its own counter above
-  // the claim's. With counter 0, it has to do that at most once, however often it is refused.
+  // the claim's. This claim always has counter 0, so even repeated refusals make the asker raise its counter at most
+  // once.
   return claim{.standing = standing::unreachable, .name = asker.name, .incarnation = asker.incarnation, .counter = 0};
 }
 

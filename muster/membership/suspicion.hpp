@@ -9,7 +9,7 @@
 
 namespace muster::membership {
 
-/// The time that a member which is suspected of having failed has left to show that it is alive. This time shrinks with
+/// A member that is suspected of having failed gets a limited time to show that it is alive. This time shrinks with
 /// each further member that confirms the suspicion (the Lifeguard paper, section IV-B). Internal to this folder.
 class suspicion {
  public:

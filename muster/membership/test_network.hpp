@@ -399,8 +399,8 @@ class network {
     }
   }
 
-  /// A member *serves* while it may do work that only one side of a split may do. No serving member may have reported
-  /// that another one has stopped serving (`ready::silenced`) while that one still serves.
+  /// A member *serves* while it may do work that only one side of a split may do. Checks that if two members both
+  /// serve, neither has reported the other as stopped (`ready::silenced`).
   void check_serving() {
     const auto may_act = [](const process& process) {
       return process.participant && !process.paused && !process.just_resumed && process.serves;

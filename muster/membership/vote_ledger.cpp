@@ -79,8 +79,8 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
       }
     } else if (other.lost_at) {
       // If the receiver has only just become reachable, it may have been on the same side of a partition as `other`.
-      // Give it one lease to compare member tables with us first. Otherwise our statement would make it briefly mark a
-      // member as unreachable that it can reach.
+      // Give it one lease to compare member tables with us first. Otherwise our statement would make the receiver
+      // briefly mark `other` as unreachable, although it can reach `other`.
       if (voter.reachable_since <= *other.lost_at || voter.reachable_since + lease_ <= now) {
         out.push_back({other.member, fact::unreachable, is_new, other.revision});
       }
@@ -149,8 +149,8 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
     const bool is_in_favour = agrees(voter, voter.stopped_at.value_or(now));
     // A vote stays valid for at most one lease after the voter has stopped.
     if (voter.stopped_at && (is_in_favour || *voter.stopped_at + long_lease() < now)) continue;
-    // Count a vote in our favour only if the rival certainly counts it as a vote against. Count a vote against us if
-    // the rival might count it in its favour.
+    // Count a vote in our favour only if the rival certainly counts it as an opposing vote. Count a vote against
+    // us if the rival might count it in its favour.
     if (is_in_favour ? voter.removed_at || !rival.stance_on(voter).knows : rival.last_sent_at < voter.added_at) {
       continue;
     }
