@@ -52,7 +52,8 @@ std::vector<origin_id> members::pick(std::size_t count, prng& random, const orig
 
 void members::swap_places(place left, place right) {
   if (left == right) return;
-  // `by_node_` holds positions in `all_`, and hashes each by the member stored there. So both must be reinserted.
+  // `by_node_` holds positions in `all_`, and hashes each by the member stored there. So a swap must reinsert both
+  // positions.
   by_node_.erase(left);
   by_node_.erase(right);
   std::swap(all_[left], all_[right]);

@@ -71,7 +71,8 @@ struct digest_line {
   friend bool operator==(const digest_line&, const digest_line&) = default;
 };
 
-/// All origins known to the sender whose place is between `first` and `last`, inclusive.
+/// Lists each origin that the sender knows, if its `place` (the hash of the node's name) is between `first` and `last`,
+/// inclusive.
 struct digest {
   place first;
   place last;

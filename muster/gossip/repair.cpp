@@ -111,7 +111,7 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
       continue;
     }
     if (known != nullptr && line.origin.life < known->id.life) {
-      continue;  // treated as absent, so the peer gets the whole later incarnation
+      continue;  // the peer knows only an earlier incarnation, so the loop below offers it the later one
     }
     mentioned[line.origin.node] = line.origin.life;
     if (known != nullptr && known->id == line.origin && line.at < known->now.at) {

@@ -398,7 +398,7 @@ TEST_F(repair, a_digest_is_answered_with_missing_updates_and_a_request_for_newer
   net_.add("A", "of-a");
   net_.add("B", "of-b");
   net_.link_faults.lost_percent = 0;
-  std::vector<std::pair<bool, origin_id>> answers;  // (is an update rather than a want, origin)
+  std::vector<std::pair<bool, origin_id>> answers;  // true for an `update`, false for a `want`
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
     if (const auto* const news = std::get_if<update>(&content)) {
       answers.emplace_back(true, news->parts.at(0).origin);

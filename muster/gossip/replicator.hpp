@@ -89,10 +89,10 @@ class replicator {
   /// Starts sending changes to the member. A higher incarnation replaces the known one immediately, and a lower one is
   /// ignored. A forgotten incarnation is refused with a `forgotten` message.
   void handle_member_up(const origin_id& origin, instant now);
-  /// Sends the member a greeting, which states the version of this node's registrations. It follows all pending local
-  /// changes. The member requests the changes that it lacks, and sends a greeting back.
+  /// Sends the member a greeting, which states the version of this node's registrations. The greeting is sent after all
+  /// pending local changes. The member requests the changes that it lacks, and sends a greeting back.
   void greet(const origin_id& origin);
-  /// Until the member is up again, this node only answers its messages. Its registrations stay.
+  /// Until the member is up again, this node sends it only answers to its messages. The member's registrations stay.
   void handle_member_unreachable(const origin_id& origin);
   /// Drops a removed member's registrations, and refuses this and earlier incarnations for `forgotten_horizon`.
   void forget(const origin_id& origin, instant now);

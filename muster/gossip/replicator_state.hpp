@@ -57,7 +57,8 @@ class replicator::state {
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
   void push_own(ready& out);
   void relay(ready& out);
-  /// How many times an update must be relayed to reach all members. Incoming updates are relayed no more often.
+  /// How many times an update must be relayed to reach all members. The `hops` of an incoming update are limited to
+  /// this number.
   [[nodiscard]] std::uint8_t hops_needed() const;
 
   // repair.cpp: comparing, asking, answering

@@ -31,7 +31,7 @@ namespace muster::gossip::testing {
 using seen = std::tuple<std::string, std::string, std::uint64_t>;
 
 /// Runs replicators in virtual time on a network with injectable faults. Messages are encoded and decoded. The test
-/// plays the membership layer. The same seed and calls give the same run.
+/// acts as the membership layer. The same seed and calls give the same run.
 class network {
  public:
   struct node {
