@@ -17,7 +17,7 @@ namespace muster::config {
 /// The name of every master. As in IceGrid, a slave cannot have it.
 inline constexpr std::string_view name_of_masters = "Master";
 
-/// Endpoints in Ice's syntax, already validated. An adapter with an empty string is not opened.
+/// Endpoints in Ice's syntax, already validated. If a string is empty, its adapter is not opened.
 struct endpoint_settings {
   std::string client;                 ///< IceGrid.Registry.Client.Endpoints; never empty
   std::string server;                 ///< IceGrid.Registry.Server.Endpoints; never empty

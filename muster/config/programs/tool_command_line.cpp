@@ -52,8 +52,8 @@ EXIT STATUS
   0 success; 1 failure (one line on standard error says why); 2 wrong usage.
 )";
 
-/// The parser of one verb (subcommand), with the variables for its values. CLI11 writes the help text. This class adds
-/// the verb's name and a pointer to `--help` to CLI11's error messages.
+/// The parser of one verb (subcommand), with the variables for its values. CLI11 writes the help text. This class
+/// extends CLI11's error messages with the verb's name and the advice to use `--help`.
 class verb {
  public:
   verb(std::string name, const char* description) : app_{description, "muster " + name}, name_{std::move(name)} {

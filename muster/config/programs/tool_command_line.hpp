@@ -84,8 +84,8 @@ using command = std::variant<show_text, show_version, run_registry, run_node, ru
                              check_database, show_diverged_tail, ping_replica>;
 
 /// Parses all arguments after the program's name. If there are no arguments, or if they ask for help, the result is
-/// `show_text`. The exceptions are the `run_*` commands, which keep their arguments, including --help, for their own
-/// parsers. Wrong usage gives `invalid_argument`, whose message describes the error in one sentence and says which
+/// `show_text`. This does not apply to the `run_*` commands, which keep their arguments, including --help, for their
+/// own parsers. Wrong usage gives `invalid_argument`, whose message describes the error in one sentence and says which
 /// command shows the help.
 [[nodiscard]] result<command> parse_command_line(std::span<const std::string> arguments);
 
