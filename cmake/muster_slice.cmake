@@ -1,10 +1,10 @@
 # muster_slice_compile(<name> [ASYNCHRONOUS] file...): compiles Slice files into the static library muster_<name>. A
-# file is a path without ".ice", under slice/ or in the installed Slice.
+# file is a path without ".ice", under slice/ or in Ice's installed Slice folder.
 #
-# With ASYNCHRONOUS, *every* operation is dispatched asynchronously. The installed files mark few operations ["amd"], so
-# the build makes a copy that marks each interface (tools/add-amd.awk). That changes the skeletons, but not the wire
-# format. The stock skeleton libraries (IceGrid++11, Glacier2++11) define the same symbols with synchronous dispatch and
-# must never be linked beside this one.
+# With ASYNCHRONOUS, *every* operation is dispatched asynchronously. The installed files mark only a few operations as
+# ["amd"], so the build makes a copy that marks each interface (tools/add-amd.awk). That changes the skeletons, but not
+# the wire format. The stock skeleton libraries (IceGrid++11, Glacier2++11) define the same symbols with synchronous
+# dispatch and must never be linked beside this one.
 set(MUSTER_STOCK_SLICE
     Glacier2/PermissionsVerifier Glacier2/PermissionsVerifierF Glacier2/Router Glacier2/RouterF Glacier2/SSLInfo
     Glacier2/Session

@@ -45,8 +45,8 @@ if(MUSTER_SANITIZE)
     add_compile_options(-fno-sanitize=vptr,null,object-size,alignment)
   endif()
   if(MUSTER_SANITIZE MATCHES "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # ThreadSanitizer does not see the fences in Boost.Asio and warns of them. That is harmless, because mutexes also
-    # order the same data.
+    # GCC warns that ThreadSanitizer does not see the fences in Boost.Asio. That is harmless, because mutexes also
+    # order the accesses to the same data.
     add_compile_options(-Wno-tsan)
   endif()
 endif()
