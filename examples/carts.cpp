@@ -34,7 +34,7 @@ class database {
   // Returns the first column of each row.
   std::vector<std::string> query(const char* sql, std::initializer_list<std::string> values) {
     // Run one statement at a time. If another thread were reading on this connection, SQLite would fail a write instead
-    // of waiting for the lock of another node.
+    // of waiting for the file lock that another node holds.
     const std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> lock{sqlite3_db_mutex(connection_.get()),
                                                                         sqlite3_mutex_leave};
     sqlite3_mutex_enter(lock.get());
