@@ -6,7 +6,7 @@
 module Muster
 {
     /// A frame of the cluster's protocol. Its first byte is the version of the format. The frame names its sender, its
-    /// cluster and its channel.
+    /// cluster and the layer of its payload: membership, gossip or actors.
     sequence<byte> Frame;
 
     /// A node serves this to other nodes on its listening endpoints, under the identity `node`.
