@@ -54,7 +54,7 @@ BEGIN {
     arrow("os/http", "os/base")
     arrow("os/processes", "os/base grid_node")
     arrow("os/daemon", "os/base config/programs")
-    arrow("os", "os/base") # public headers that keep their path, see docs/reference.md
+    arrow("os", "os/base") # the public headers in muster/os/ forward to os/base, see docs/reference.md
     arrow("ice/base", "base config")
     arrow("ice/cluster", "ice/base cluster message")
     arrow("ice/locate", "ice/base registry")
