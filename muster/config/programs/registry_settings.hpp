@@ -114,7 +114,7 @@ struct request_settings {
 };
 
 struct http_settings {
-  std::string host;  ///< a literal address or "localhost"
+  std::string host;  ///< a literal address or a host name
   std::uint16_t port{};
   friend bool operator==(const http_settings&, const http_settings&) = default;
 };
