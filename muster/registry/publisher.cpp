@@ -40,7 +40,7 @@ void publisher::republish() {
   if (now->role == replication::role::master) {
     // A read-only master counts as the master. A master that has stepped down does not.
     const auto phase = replica.current_phase();
-    if (phase == replication::phase::serving || phase == replication::phase::showing) now->master_name = name_;
+    if (phase == replication::phase::serving || phase == replication::phase::read_only) now->master_name = name_;
   } else if (const auto master = replica.current_master()) {
     now->master_name = master->name;
   }

@@ -17,7 +17,8 @@ bool is_from_same_slave(const slave_session& session, const open& received) {
 
 }  // namespace
 
-std::optional<shipping::objection> shipping::object_to(const open& received, const follow_verdict& histories) const {
+std::optional<shipping::objection> shipping::reason_to_refuse(const open& received,
+                                                              const follow_verdict& histories) const {
   const self_description self = shared_.describe_self();
   if (!common_version(shared_.options.versions, received.from.versions)) {
     return objection{refusal::no_common_version, no_common_version_sentence(self, received.from)};
@@ -39,7 +40,7 @@ std::optional<shipping::objection> shipping::object_to(const open& received, con
       return objection{refusal::not_ready, fmt::format("master '{}' is starting", self.name)};
     }
     // As in the stock registry, no slave may copy the data of a read-only master while the operator still inspects it.
-    if (shared_.phase == phase::showing) {
+    if (shared_.phase == phase::read_only) {
       return objection{refusal::asked_to_leave,
                        fmt::format("master '{}' was started with --readonly: slaves can synchronize with it only after "
                                    "a restart without this option",
@@ -93,7 +94,7 @@ void shipping::handle_open(peer_id from, const open& received, instant now) {
     break;
   }
   const follow_verdict histories = judge_following(received.from, shared_.describe_self());
-  if (auto cause = object_to(received, histories)) {
+  if (auto cause = reason_to_refuse(received, histories)) {
     refuse(from, received, *std::move(cause));
     return;
   }

@@ -82,7 +82,7 @@ TEST_F(catch_up, a_slave_learns_new_endpoints_of_its_master_from_a_describe_mess
   g_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
   EXPECT_FALSE(recorded()) << "a master of another database is not recorded";
   master.history = g_.at("A").replica->history();
-  master.phase = phase::showing;
+  master.phase = phase::read_only;
   g_.inject("A", peer_id{1000}, describe{.round = 1, .from = master});
   EXPECT_FALSE(recorded()) << "a read-only master is not recorded";
   master.phase = phase::serving;

@@ -58,7 +58,7 @@ serial change_log::trim_point(const bounds& limits, const std::vector<log_entry>
   }
   const std::size_t bytes_hard_max = std::max(limits.bytes_max, limits.bytes_hard_max);
   serial keep_from = first();
-  for (std::size_t i = 0; i < entries_.size() && keep_from <= limits.never_beyond; ++i) {
+  for (std::size_t i = 0; i < entries_.size() && keep_from <= limits.always_keep_after; ++i) {
     const bool is_needed = keep_from > limits.keep_after;
     const bool too_much = count > limits.entries_max || total_bytes > limits.bytes_max;
     const bool enough_for_now = i >= added.size() + limits.trimmed_max;

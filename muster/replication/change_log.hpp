@@ -44,8 +44,8 @@ class change_log {
     std::size_t entries_max{0};
     std::size_t bytes_max{0};
     std::size_t bytes_hard_max{0};
-    serial keep_after;    ///< changes after this one are kept unless the log exceeds `bytes_hard_max`
-    serial never_beyond;  ///< changes after this one are always kept
+    serial keep_after;         ///< changes after this one are kept unless the log exceeds `bytes_hard_max`
+    serial always_keep_after;  ///< changes after this one are always kept
     /// One trim removes at most as many changes as were added, plus this number, unless the log exceeds
     /// `bytes_hard_max`. A long log that is no longer needed shrinks step by step, so that no single commit has to
     /// erase all of it.

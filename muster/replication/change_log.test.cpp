@@ -55,14 +55,14 @@ TEST(change_log, keeps_needed_changes_beyond_the_soft_bound_but_not_the_hard_one
                             .bytes_max = 1'000'000,
                             .bytes_hard_max = 1'000'000,
                             .keep_after = serial{100},
-                            .never_beyond = serial{100}};
+                            .always_keep_after = serial{100}};
   EXPECT_EQ(log.trim_point(limits, {}), serial{91});
   limits.keep_after = serial{40};
   EXPECT_EQ(log.trim_point(limits, {}), serial{41});
   limits.bytes_max = 100;
   limits.bytes_hard_max = 300;
   EXPECT_EQ(log.trim_point(limits, {}), serial{71});
-  limits.never_beyond = serial{20};
+  limits.always_keep_after = serial{20};
   EXPECT_EQ(log.trim_point(limits, {}), serial{21}) << "unacknowledged changes may have to be saved as a tail";
 }
 
@@ -72,7 +72,7 @@ TEST(change_log, erases_a_long_log_that_is_no_longer_needed_little_by_little) {
                             .bytes_max = 1'000'000,
                             .bytes_hard_max = 1'000'000,
                             .keep_after = serial{100},
-                            .never_beyond = serial{100},
+                            .always_keep_after = serial{100},
                             .trimmed_max = 20};
   EXPECT_EQ(log.trim_point(limits, {entry(101), entry(102)}), serial{23});
   limits.bytes_max = limits.bytes_hard_max = 300;
@@ -92,15 +92,15 @@ RC_GTEST_PROP(change_log, keeps_its_bounds_and_never_trims_changes_that_it_must_
                                     .bytes_max = 150,
                                     .bytes_hard_max = 400,
                                     .keep_after = serial{number(static_cast<int>(end) + 1)},
-                                    .never_beyond = serial{number(static_cast<int>(end) + 1)}};
+                                    .always_keep_after = serial{number(static_cast<int>(end) + 1)}};
     const serial cut = log.trim_point(limits, added);
-    RC_ASSERT(cut.value() <= std::max(limits.never_beyond.value() + 1, log.first().value()));
+    RC_ASSERT(cut.value() <= std::max(limits.always_keep_after.value() + 1, log.first().value()));
     for (auto& entry : added) {
       log.append(std::move(entry));
     }
     log.trim_below(cut);
     RC_ASSERT(log.last() == serial{end});
-    const bool may_be_cut = log.first() <= limits.never_beyond && log.size() > 0;
+    const bool may_be_cut = log.first() <= limits.always_keep_after && log.size() > 0;
     RC_ASSERT((!may_be_cut || log.held_bytes() <= limits.bytes_hard_max || log.first().value() > end - 5));
   }
 }

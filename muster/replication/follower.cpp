@@ -72,7 +72,7 @@ std::optional<discovery::answer> follower::choose(instant now) {
   if (masters.empty()) {
     // Ask a read-only master, if there is one. It will refuse this slave, but then both replicas log the reason.
     std::ranges::copy_if(round_.answers(), std::back_inserter(masters),
-                         [](const discovery::answer& answer) { return answer.replica.phase == phase::showing; });
+                         [](const discovery::answer& answer) { return answer.replica.phase == phase::read_only; });
   }
   if (masters.empty()) {
     list_answering_replicas();

@@ -81,7 +81,7 @@ commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_wr
                        .bytes_max = options_.log_bytes_max,
                        .bytes_hard_max = options_.log_bytes_hard_max,
                        .keep_after = may_have_tail ? std::min(log_read_after, held_by_others) : log_read_after,
-                       .never_beyond = after.history.acknowledged},
+                       .always_keep_after = after.history.acknowledged},
                       entries);
   out.log_needed_from = next(after.history.acknowledged);
   return begin(std::move(out), std::move(after), std::move(entries));

@@ -13,7 +13,7 @@ namespace {
 /// Whether the replica is a master that accepts changes, is about to, or did so until it met another master.
 bool is_live_master(const self_description& replica) {
   return replica.role == role::master && replica.phase != phase::start_refused && replica.phase != phase::failed &&
-         replica.phase != phase::copying && replica.phase != phase::showing;
+         replica.phase != phase::copying && replica.phase != phase::read_only;
 }
 
 std::string split_brain_sentence(const self_description& left, const self_description& right) {
@@ -221,7 +221,7 @@ std::optional<std::string> judge_running(const self_description& self, const sel
   const term own = self.history.terms.current();
   const term theirs = other.history.terms.current();
   const bool is_starting =
-      other.phase == phase::asking || other.phase == phase::beginning || other.phase == phase::showing;
+      other.phase == phase::asking || other.phase == phase::beginning || other.phase == phase::read_only;
   if (other.role == role::master && is_starting) return std::nullopt;
   if (theirs.number > own.number) {
     return fmt::format(

@@ -10,7 +10,7 @@
 namespace muster::replication {
 
 void leader::start(instant now) {
-  shared_.phase = shared_.options.read_only ? phase::showing : phase::serving;
+  shared_.phase = shared_.options.read_only ? phase::read_only : phase::serving;
   shared_.trouble.clear();
   batch_changes_max_ = shared_.options.batch_changes_max;
   watch_due_ = now;  // announce this master immediately, because slaves may search only at long intervals
@@ -23,7 +23,7 @@ void leader::start(instant now) {
 }
 
 void leader::handle_proposal(ticket id, bytes change) {
-  if (shared_.phase == phase::showing) {
+  if (shared_.phase == phase::read_only) {
     shared_.complete(id, fail(errc::not_master,
                               "this operation is not allowed on a slave or read-only master registry: '{}' was started "
                               "with --readonly",
@@ -53,10 +53,10 @@ void leader::handle_barrier(ticket id, instant now) {
   advance(now);
 }
 
-void leader::doubt(instant now) {
+void leader::verify_still_master(instant now) {
   if (shared_.phase != phase::serving) return;
   look_for_others(now);
-  doubts_ = true;
+  is_verifying_ = true;
 }
 
 void leader::look_for_others(instant now) {
@@ -81,7 +81,7 @@ instant leader::batch_due() const {
 }
 
 void leader::begin_batch(instant now) {
-  if (shared_.phase != phase::serving || doubts_ || now < batch_due()) return;
+  if (shared_.phase != phase::serving || is_verifying_ || now < batch_due()) return;
   while (proposals_.anything_proposed() && shared_.stepping == step_owner::none) {
     auto batch = proposals_.stage_batch(batch_changes_max_, shared_.options.message_bytes_max);
     if (batch.entries.empty()) {
@@ -138,9 +138,9 @@ void leader::advance(instant now) {
     constexpr duration between_looks = std::chrono::seconds{1};
     watch_due_ = std::min(watch_due_, std::max(now, watched_ + between_looks));
   }
-  if (doubts_) return;
+  if (is_verifying_) return;
   const serial held = slaves_.held_by_all();
-  if (shared_.phase == phase::showing) {
+  if (shared_.phase == phase::read_only) {
     // A master that was started with --readonly must not mark changes as acknowledged. It may run on the database of a
     // former slave, whose last changes may never have been acknowledged.
     answer(now);
@@ -182,7 +182,7 @@ void leader::observe(const self_description& other, instant now) {
         fmt::format("'{}' is a master with the same locator, but of database {}; this master has database {}. Correct "
                     "Ice.Default.Locator or IceGrid.InstanceName of one of them",
                     other.name, other.history.database, self.history.database));
-  } else if (shared_.phase == phase::showing) {
+  } else if (shared_.phase == phase::read_only) {
     report_other_master(other.name,
                         fmt::format("'{}' is the master of this database, in term {} with {} changes; '{}' was started "
                                     "with --readonly, so it shows its {} changes and receives no others",
@@ -215,16 +215,16 @@ void leader::stop(phase next, refusal reason, const error& uncommitted, instant 
 
 void leader::handle_tick(instant now) {
   if (!shared_.is_master_now()) return;
-  if (doubts_ && watch_.over(now)) {
-    doubts_ = false;
+  if (is_verifying_ && watch_.over(now)) {
+    is_verifying_ = false;
     advance(now);
   }
-  if (now >= watch_due_ && !doubts_) look_for_others(now);
+  if (now >= watch_due_ && !is_verifying_) look_for_others(now);
 }
 
 instant leader::next_deadline() const {
   if (!shared_.is_master_now()) return instant_never;
-  if (doubts_) return watch_.deadline();
+  if (is_verifying_) return watch_.deadline();
   const bool batch_waits = proposals_.anything_proposed() && shared_.stepping == step_owner::none;
   return batch_waits ? std::min(watch_due_, batch_due()) : watch_due_;
 }

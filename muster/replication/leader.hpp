@@ -30,7 +30,7 @@ class leader {
   /// Called after this process was paused for so long that its slaves may follow another master by now. The leader asks
   /// the other replicas whether that has happened. Until they have answered, or a time limit has passed, it commits and
   /// answers nothing.
-  void doubt(instant now);
+  void verify_still_master(instant now);
   void handle_discovery_complete(std::uint64_t round) noexcept { watch_.handle_complete(round); }
   /// Answers all callers whose changes the slaves hold. Called after an acknowledgement and after a slave comes or
   /// goes.
@@ -66,7 +66,7 @@ class leader {
   discovery watch_;
   instant watched_{};
   std::size_t active_seen_{0};
-  bool doubts_{false};  ///< `doubt` was called, and the search in `watch_` is not over yet
+  bool is_verifying_{false};  ///< `verify_still_master` was called, and the search in `watch_` is not over yet
   bool storage_failure_reported_{false};
   instant shipped_{};  ///< when the newest batch was sent to the slaves
   instant begun_{};    ///< when the newest batch began

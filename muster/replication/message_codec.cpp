@@ -74,7 +74,7 @@ self_description get_self_description(byte_reader& in) {
   out.name = std::string{in.string()};
   out.incarnation = in.id();
   out.role = get_enum(in, role::slave);
-  out.phase = get_enum(in, phase::showing);
+  out.phase = get_enum(in, phase::read_only);
   out.history = decode_history(in);
   const byte_view endpoints = in.blob();
   out.endpoints.assign(endpoints.begin(), endpoints.end());

@@ -20,7 +20,7 @@ std::string_view to_string(phase value) noexcept {
     case phase::refused: return "refused";
     case phase::start_refused: return "start_refused";
     case phase::failed: return "failed";
-    case phase::showing: return "showing";
+    case phase::read_only: return "showing";
   }
   return "unknown";
 }

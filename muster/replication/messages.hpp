@@ -40,7 +40,7 @@ enum class phase : std::uint8_t {
   refused,        ///< slave: the master refused it, or it refused the master; reports why, and tries again at intervals
   start_refused,  ///< both: may not start; the process ends and logs the reason
   failed,         ///< both: the storage failed; the process ends
-  showing,        ///< master, read-only: serves the data of its database and does not interfere with other masters
+  read_only,      ///< master: serves its database and does not interfere with other masters; printed as "showing"
 };
 
 [[nodiscard]] std::string_view to_string(role value) noexcept;

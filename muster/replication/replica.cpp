@@ -225,7 +225,7 @@ class replica::state {
   /// processor time, and another master may have taken over.
   void notice(instant now) {
     const bool was_paused = now - noticed_ > shared_.options.master_silence_timeout;
-    if (was_paused && may_be_replaced()) leader_->doubt(now);
+    if (was_paused && may_be_replaced()) leader_->verify_still_master(now);
     noticed_ = now;
   }
 

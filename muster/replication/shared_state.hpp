@@ -55,7 +55,7 @@ struct shared_state {
   [[nodiscard]] const history& position() const noexcept { return journal.position(); }
   /// True if this replica has started as master and has met no later master (one of a higher term). This includes a
   /// master that accepts no changes because of `options::read_only`.
-  [[nodiscard]] bool is_master_now() const noexcept { return phase == phase::serving || phase == phase::showing; }
+  [[nodiscard]] bool is_master_now() const noexcept { return phase == phase::serving || phase == phase::read_only; }
 
   [[nodiscard]] self_description describe_self() const {
     return {.versions = options.versions,

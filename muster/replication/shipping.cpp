@@ -299,13 +299,13 @@ void shipping::close_all(refusal reason, const std::string& sentence) {
 serial shipping::held_by_all() const {
   serial out = shared_.position().last;
   for (const auto& [id, slave] : sessions_) {
-    if (slave.holds_answers()) out = std::min(out, slave.matched);
+    if (slave.must_acknowledge()) out = std::min(out, slave.matched);
   }
   return out;
 }
 
 bool shipping::answers_wait_for_slaves() const {
-  return std::ranges::any_of(sessions_, [](const auto& entry) { return entry.second.holds_answers(); });
+  return std::ranges::any_of(sessions_, [](const auto& entry) { return entry.second.must_acknowledge(); });
 }
 
 std::size_t shipping::active_count() const {

@@ -63,7 +63,7 @@ class shipping {
   };
 
   /// Why this replica refuses the session; nothing if it accepts.
-  [[nodiscard]] std::optional<objection> object_to(const open& received, const follow_verdict& histories) const;
+  [[nodiscard]] std::optional<objection> reason_to_refuse(const open& received, const follow_verdict& histories) const;
   void refuse(peer_id from, const open& received, objection cause);
   void admit(peer_id from, const open& received, const follow_verdict& histories, instant now);
 

@@ -53,7 +53,7 @@ struct slave_session {
   std::unique_ptr<snapshot_sender> snapshot;
 
   /// Callers wait for this slave.
-  [[nodiscard]] bool holds_answers() const noexcept {
+  [[nodiscard]] bool must_acknowledge() const noexcept {
     return stage == session_stage::joining || stage == session_stage::active;
   }
   [[nodiscard]] bool reads_log() const noexcept { return stage >= session_stage::reading; }

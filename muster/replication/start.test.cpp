@@ -14,7 +14,7 @@ class start : public ::testing::Test {
     return g_.run_until([&] { return g_.is(name, phase::serving); }, seconds{10});
   }
   bool shows(const std::string& name) {
-    return g_.run_until([&] { return g_.is(name, phase::showing); }, seconds{10});
+    return g_.run_until([&] { return g_.is(name, phase::read_only); }, seconds{10});
   }
   bool refused(const std::string& name) {
     return g_.run_until([&] { return g_.is(name, phase::start_refused); }, seconds{10});
@@ -151,7 +151,7 @@ TEST_F(start, as_read_only_master_does_not_disturb_the_real_master_when_they_mee
   EXPECT_NE(g_.last_report("A", event_kind::other_master_seen).find("'M' is the master of this database"),
             std::string::npos);
   EXPECT_TRUE(g_.is("M", phase::serving));
-  EXPECT_TRUE(g_.is("A", phase::showing));
+  EXPECT_TRUE(g_.is("A", phase::read_only));
   const auto ticket = g_.propose("M", "d=1");
   ASSERT_TRUE(g_.run_until([&] { return g_.answer("M", ticket) != nullptr; }, seconds{5}));
   EXPECT_TRUE(g_.answer("M", ticket)->has_value());

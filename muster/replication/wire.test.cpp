@@ -23,7 +23,7 @@ self_description some_description() {
   out.versions = {*rc::gen::arbitrary<std::uint8_t>(), *rc::gen::arbitrary<std::uint8_t>()};
   out.incarnation = uuid::random(source);
   out.role = *rc::gen::element(role::master, role::slave);
-  out.phase = static_cast<phase>(*rc::gen::inRange(0, static_cast<int>(phase::showing) + 1));
+  out.phase = static_cast<phase>(*rc::gen::inRange(0, static_cast<int>(phase::read_only) + 1));
   if (*rc::gen::arbitrary<bool>()) {
     out.history.database = uuid::random(source);
     out.history.terms.begin({.number = 1 + source.below(9), .id = uuid::random(source)}, serial{1});
