@@ -70,7 +70,7 @@ replication_driver::replication_driver(ports used, int trace_level, std::uint64_
       peers_{used.peers},
       tails_{used.tails},
       log_{used.log},
-      figures_{used.figures},
+      metrics_{used.metrics},
       trace_level_{trace_level},
       random_{seed} {}
 
@@ -147,8 +147,8 @@ void replication_driver::perform_effects() {
     any = true;
   }
   if (!any) return;
-  figures_.measure_catalog(machine_.published());
-  figures_.measure_replica(*replica_, {.serves = serves(), .changes_waiting = waiting_.size()}, strand_.now());
+  metrics_.measure_catalog(machine_.published());
+  metrics_.measure_replica(*replica_, {.serves = serves(), .changes_waiting = waiting_.size()}, strand_.now());
 }
 
 void replication_driver::answer_only() { answer(replica_->poll_ready(strand_.now()).completions); }
@@ -159,7 +159,7 @@ void replication_driver::answer(std::vector<replication::completion> done) {
     if (found == waiting_.end()) continue;
     auto entry = std::move(found->second);
     waiting_.erase(found);
-    if (entry.is_change) figures_.count_answer(completion.outcome, strand_.now() - entry.since);
+    if (entry.is_change) metrics_.count_answer(completion.outcome, strand_.now() - entry.since);
     entry.done(std::move(completion.outcome));
   }
 }
@@ -175,7 +175,7 @@ void replication_driver::perform(replication::ready& effects) {
   if (effects.ask) peers_.discover(std::move(*effects.ask));
   if (effects.tail) {
     auto saved = tails_.save(*effects.tail);
-    if (saved) figures_.count_saved_tail();
+    if (saved) metrics_.count_saved_tail();
     replica_->handle_tail_saved(saved, strand_.now());
   }
   if (effects.persist) persist(std::move(*effects.persist));
@@ -186,7 +186,7 @@ void replication_driver::persist(replication::commit step) {
   const auto began = strand_.now();
   const auto outcome = store_.commit(std::move(step));
   const auto ended = strand_.now();
-  if (outcome && changes != 0) figures_.count_commit(changes, ended - began);
+  if (outcome && changes != 0) metrics_.count_commit(changes, ended - began);
   replica_->handle_committed(outcome, ended);
 }
 
@@ -195,7 +195,7 @@ void replication_driver::report(const replication::event& reported) {
   if (!reported.replica.empty()) line.with("replica", reported.replica);
   if (reported.serial.value() != 0) line.with("serial", reported.serial);
   log_.write(line.with("message", reported.sentence));
-  figures_.count_event(reported);
+  metrics_.count_event(reported);
   observers_.on_event(reported);
 }
 

@@ -12,7 +12,7 @@
 #include "muster/base/prng.hpp"
 #include "muster/catalog/change.hpp"
 #include "muster/registry/catalog_machine.hpp"
-#include "muster/registry/replica_figures.hpp"
+#include "muster/registry/replica_metrics.hpp"
 #include "muster/registry/replica_trace.hpp"
 #include "muster/registry/transport.hpp"
 #include "muster/replication/replica.hpp"
@@ -29,7 +29,7 @@ class replication_driver {
     transport& peers;
     tail_files& tails;
     event_log& log;
-    replica_figures& figures;
+    replica_metrics& metrics;
   };
 
   /// The observers hear of a change before the caller that proposed it gets its answer.
@@ -88,7 +88,7 @@ class replication_driver {
   transport& peers_;
   tail_files& tails_;
   event_log& log_;
-  replica_figures& figures_;
+  replica_metrics& metrics_;
   int trace_level_;
   observers observers_;
 

@@ -36,8 +36,8 @@ service::service(const service_options& options, const ports& used, std::uint64_
       observers_{
           options.observer_queue_max,
           {used.strand, used.log, used.metrics, [this](session::session_id id) { return sessions_.is_open(id); }}},
-      figures_{used.metrics},
-      driver_{{used.strand, used.store, used.peers, used.tails, used.log, figures_}, options.replica_trace, seed},
+      metrics_{used.metrics},
+      driver_{{used.strand, used.store, used.peers, used.tails, used.log, metrics_}, options.replica_trace, seed},
       publisher_{options.instance_name, with_name(options.own, name_), driver_, used.log},
       nodes_{used.strand, used.log, used.metrics, options.nodes,
              [this](const deployment::picture& present) { publisher_.set_nodes(present); }},

@@ -14,8 +14,8 @@
 #include "muster/registry/observer_registry.hpp"
 #include "muster/registry/publisher.hpp"
 #include "muster/registry/registrar.hpp"
-#include "muster/registry/replica_figures.hpp"
 #include "muster/registry/replica_inspections.hpp"
+#include "muster/registry/replica_metrics.hpp"
 #include "muster/registry/replication_driver.hpp"
 #include "muster/registry/session_registry.hpp"
 #include "muster/registry/transport.hpp"
@@ -143,7 +143,7 @@ class service {
 
   audit_trail audit_;
   observer_registry observers_;
-  replica_figures figures_;
+  replica_metrics metrics_;
   replication_driver driver_;
   replica_inspections inspections_{name_, strand_, driver_, peers_};
   publisher publisher_;

@@ -9,15 +9,15 @@
 namespace muster::registry {
 
 /// Keeps the metrics of replication and of the catalog up to date. Use it only on the replica's strand.
-class replica_figures {
+class replica_metrics {
  public:
-  /// The figures that the replication core does not know.
+  /// The values that the replication core does not know.
   struct activity {
     bool serves{false};
     std::size_t changes_waiting{0};
   };
 
-  explicit replica_figures(metrics::registry_metrics& metrics) : metrics_{metrics} {}
+  explicit replica_metrics(metrics::registry_metrics& metrics) : metrics_{metrics} {}
 
   void count_answer(const result<replication::serial>& outcome, duration latency);
   void count_commit(std::size_t changes, duration latency);

@@ -1,4 +1,4 @@
-#include "muster/registry/replica_figures.hpp"
+#include "muster/registry/replica_metrics.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -16,20 +16,20 @@ metrics::drop_reason drop_reason_of(std::optional<replication::refusal> reason) 
 
 }  // namespace
 
-void replica_figures::count_answer(const result<replication::serial>& outcome, duration latency) {
+void replica_metrics::count_answer(const result<replication::serial>& outcome, duration latency) {
   metrics_.answer_latency.observe(latency);
   if (!outcome) metrics_.changes_refused[outcome.error().code].add();
 }
 
-void replica_figures::count_commit(std::size_t changes, duration latency) {
+void replica_metrics::count_commit(std::size_t changes, duration latency) {
   metrics_.changes_committed.add(changes);
   metrics_.batch_changes.observe(changes);
   metrics_.commit_latency.observe(latency);
 }
 
-void replica_figures::count_saved_tail() { metrics_.diverged_tails_saved.add(); }
+void replica_metrics::count_saved_tail() { metrics_.diverged_tails_saved.add(); }
 
-void replica_figures::count_event(const replication::event& reported) {
+void replica_metrics::count_event(const replication::event& reported) {
   using enum replication::event_kind;
   switch (reported.kind) {
     case slave_dropped: metrics_.slaves_dropped[drop_reason_of(reported.reason)].add(); break;
@@ -41,13 +41,13 @@ void replica_figures::count_event(const replication::event& reported) {
   measured_ = {};
 }
 
-void replica_figures::measure_catalog(const catalog::state& state) {
+void replica_metrics::measure_catalog(const catalog::state& state) {
   metrics_.objects.set_count(state.objects().size());
   metrics_.adapters.set_count(state.adapters().size());
   metrics_.applications.set_count(state.applications().size());
 }
 
-void replica_figures::measure_replica(const replication::replica& replica, activity current, instant now) {
+void replica_metrics::measure_replica(const replication::replica& replica, activity current, instant now) {
   metrics_.changes_waiting.set_count(current.changes_waiting);
   const auto& history = replica.history();
   metrics_.set_role(replica.own_role() == replication::role::master ? metrics::replica_role::master
