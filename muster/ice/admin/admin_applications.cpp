@@ -108,7 +108,7 @@ void admin_servant::getDefaultApplicationDescriptorAsync(reply<IceGrid::Applicat
 }
 
 void admin_servant::getAllApplicationNamesAsync(reply<Ice::StringSeq> response, failed, const Ice::Current&) const {
-  const auto at = now();
+  const auto at = snapshot();
   Ice::StringSeq names;
   for (const auto& application : at->view.state.applications()) names.emplace_back(application.id());
   std::ranges::sort(names);

@@ -62,7 +62,7 @@ void admin_servant::removeObjectAsync(Ice::Identity id, done response, failed ex
 
 void admin_servant::getObjectInfoAsync(Ice::Identity id, reply<IceGrid::ObjectInfo> response, failed exception,
                                        const Ice::Current&) const {
-  const auto at = now();
+  const auto at = snapshot();
   const auto found = locator::find_object_entry(at->view, catalog::view_of(id));
   if (found) {
     response(to_info(host_->communicator(), *found));

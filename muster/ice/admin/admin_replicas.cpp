@@ -19,7 +19,7 @@ std::exception_ptr no_such_registry(const std::string& name) {
 
 void admin_servant::pingRegistryAsync(std::string name, std::function<void(bool)> response, failed exception,
                                       const Ice::Current&) const {
-  if (name == host_->settings().replica_name || now()->replicas->find(name) != nullptr) {
+  if (name == host_->settings().replica_name || snapshot()->replicas->find(name) != nullptr) {
     response(true);
   } else {
     exception(no_such_registry(name));
@@ -28,7 +28,7 @@ void admin_servant::pingRegistryAsync(std::string name, std::function<void(bool)
 
 void admin_servant::getRegistryInfoAsync(std::string name, reply<IceGrid::RegistryInfo> response, failed exception,
                                          const Ice::Current&) const {
-  const auto at = now();
+  const auto at = snapshot();
   if (const auto* replica = at->replicas->find(name)) {
     response(IceGrid::RegistryInfo{name, replica->host});
   } else {
@@ -62,7 +62,7 @@ void admin_servant::shutdownRegistryAsync(std::string name, done response, faile
 
 // In the order of Ice 3.7: the other replicas by name, then this one.
 void admin_servant::getAllRegistryNamesAsync(reply<Ice::StringSeq> response, failed, const Ice::Current&) const {
-  const auto at = now();
+  const auto at = snapshot();
   const auto& own_name = host_->settings().replica_name;
   Ice::StringSeq names;
   for (const auto& replica : at->replicas->replicas) {

@@ -129,7 +129,7 @@ class admin_servant final : public IceGrid::Admin, public std::enable_shared_fro
                               const Ice::Current& current) const override;
 
  private:
-  [[nodiscard]] std::shared_ptr<const registry::published> now() const { return host_->service().current(); }
+  [[nodiscard]] std::shared_ptr<const registry::published> snapshot() const { return host_->service().current(); }
   [[nodiscard]] registry::administration& administration() const noexcept { return host_->administration(); }
 
   /// Calls `response` with the proxy of the `Ice.Admin` object of `process`, or `exception` if no such process is

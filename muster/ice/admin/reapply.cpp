@@ -34,7 +34,7 @@ class change_maker {
   /// Makes the change. Returns the content that it replaced or removed, for people to read; empty if there was none.
   result<std::string> make(const catalog::change& change) const {
     try {
-      std::string before = present(change);
+      std::string before = replaced_content(change);
       std::visit(
           overloaded{
               [&](const catalog::add_object& entry) { admin_->addObjectWithType(proxy_of(entry.proxy), entry.type); },
@@ -59,22 +59,21 @@ class change_maker {
   }
 
  private:
-  [[nodiscard]] std::string present(const catalog::change& change) const {
+  [[nodiscard]] std::string replaced_content(const catalog::change& change) const {
     return std::visit(
-        overloaded{
-            [&](const catalog::update_object& entry) {
-              return different_object(proxy_of(entry.proxy)->ice_getIdentity(), proxy_of(entry.proxy));
-            },
-            [&](const catalog::remove_object& entry) { return different_object(entry.id, nullptr); },
-            [&](const catalog::set_adapter& entry) { return different_adapter(entry.id, proxy_of(entry.proxy)); },
-            [&](const catalog::unset_adapter& entry) { return different_adapter(entry.id, nullptr); },
-            [&](const catalog::remove_adapter& entry) { return different_adapter(entry.id, nullptr); },
-            [](const auto&) { return std::string{}; }},
+        overloaded{[&](const catalog::update_object& entry) {
+                     return replaced_object(proxy_of(entry.proxy)->ice_getIdentity(), proxy_of(entry.proxy));
+                   },
+                   [&](const catalog::remove_object& entry) { return replaced_object(entry.id, nullptr); },
+                   [&](const catalog::set_adapter& entry) { return replaced_adapter(entry.id, proxy_of(entry.proxy)); },
+                   [&](const catalog::unset_adapter& entry) { return replaced_adapter(entry.id, nullptr); },
+                   [&](const catalog::remove_adapter& entry) { return replaced_adapter(entry.id, nullptr); },
+                   [](const auto&) { return std::string{}; }},
         change);
   }
 
-  [[nodiscard]] std::string different_object(const Ice::Identity& id,
-                                             const std::shared_ptr<Ice::ObjectPrx>& wanted) const {
+  [[nodiscard]] std::string replaced_object(const Ice::Identity& id,
+                                            const std::shared_ptr<Ice::ObjectPrx>& wanted) const {
     try {
       const auto existing = admin_->getObjectInfo(id).proxy;
       return Ice::targetEqualTo(existing, wanted) ? std::string{} : existing->ice_toString();
@@ -83,8 +82,8 @@ class change_maker {
     }
   }
 
-  [[nodiscard]] std::string different_adapter(const std::string& id,
-                                              const std::shared_ptr<Ice::ObjectPrx>& wanted) const {
+  [[nodiscard]] std::string replaced_adapter(const std::string& id,
+                                             const std::shared_ptr<Ice::ObjectPrx>& wanted) const {
     try {
       for (const auto& info : admin_->getAdapterInfo(id)) {
         if (info.id == id && info.proxy && !Ice::targetEqualTo(info.proxy, wanted)) return info.proxy->ice_toString();

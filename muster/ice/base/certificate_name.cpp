@@ -85,7 +85,7 @@ std::string common_name_of(const std::string& distinguished_name) {
   return {};
 }
 
-result<IceSSL::CertificatePtr> shown_certificate(const Ice::ConnectionPtr& connection) {
+result<IceSSL::CertificatePtr> received_certificate(const Ice::ConnectionPtr& connection) {
   try {
     const auto secure = tls_of(connection);
     if (!secure) return fail(errc::permission_denied, "the connection does not use TLS");
@@ -102,9 +102,9 @@ result<std::string> peer_common_name(const Ice::ConnectionPtr& connection) {
                 "{}; IceGrid.Registry.RequireReplicaCertCN requires the replica's name as the CN of its certificate",
                 why);
   };
-  const auto shown = shown_certificate(connection);
-  if (!shown) return refuse(shown.error().message);
-  auto name = common_name_of(static_cast<std::string>((*shown)->getSubjectDN()));
+  const auto received = received_certificate(connection);
+  if (!received) return refuse(received.error().message);
+  auto name = common_name_of(static_cast<std::string>((*received)->getSubjectDN()));
   if (name.empty()) return refuse("the peer's certificate has no CN");
   return name;
 }
@@ -120,8 +120,8 @@ bool is_anonymous(const Ice::ConnectionPtr& connection) {
 
 std::string peer_certificate(const Ice::ConnectionPtr& connection) {
   if (!connection) return {};
-  const auto shown = shown_certificate(connection);
-  return shown ? (*shown)->encode() : std::string{};
+  const auto received = received_certificate(connection);
+  return received ? (*received)->encode() : std::string{};
 }
 
 }  // namespace muster::ice

@@ -11,7 +11,7 @@ namespace muster::ice {
 
 /// The certificate that the peer has sent. Fails with `permission_denied` if the connection does not use TLS, has no
 /// certificate, or is closed.
-[[nodiscard]] result<IceSSL::CertificatePtr> shown_certificate(const Ice::ConnectionPtr& connection);
+[[nodiscard]] result<IceSSL::CertificatePtr> received_certificate(const Ice::ConnectionPtr& connection);
 
 /// The common name (CN) in the certificate that the peer has sent. `IceGrid.Registry.RequireReplicaCertCN` compares it
 /// with the replica name that the peer claims. `permission_denied` for a connection without TLS, a peer without a

@@ -16,9 +16,9 @@ constexpr int uri_kind = 6;  // uniformResourceIdentifier of GeneralName: RFC 52
 }  // namespace
 
 result<std::string> node_name_in_certificate(const Ice::ConnectionPtr& connection) {
-  const auto shown = shown_certificate(connection);
-  if (!shown) return fail(shown.error());
-  const auto& certificate = **shown;
+  const auto received = received_certificate(connection);
+  if (!received) return fail(received.error());
+  const auto& certificate = **received;
   for (const auto& [kind, value] : certificate.getSubjectAlternativeNames()) {
     if (kind == uri_kind && value.starts_with(uri_scheme) && value.size() > uri_scheme.size()) {
       return value.substr(uri_scheme.size());

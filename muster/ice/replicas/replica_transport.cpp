@@ -87,7 +87,7 @@ class replica_transport::discovery_round {
       find(
           single, self->transport_->identity(),
           [self, origin, is_trusted](const std::shared_ptr<Ice::ObjectPrx>& internal) {
-            if (internal) ask_replica(self, is_trusted ? internal : self->as_secure_as_own(internal, origin));
+            if (internal) ask_replica(self, is_trusted ? internal : self->apply_tls_requirement(internal, origin));
           },
           [self, endpoint, single](const std::exception_ptr& why) {
             close_silent_connection(single, why);
@@ -106,7 +106,7 @@ class replica_transport::discovery_round {
   /// Asks a replica at the internal endpoints that were recorded for it.
   static void ask_recorded_replica(const std::shared_ptr<discovery_round>& self,
                                    const std::shared_ptr<Ice::ObjectPrx>& internal) {
-    ask_replica(self, self->as_secure_as_own(internal, source::recorded));
+    ask_replica(self, self->apply_tls_requirement(internal, source::recorded));
   }
 
   /// Asks a replica at its internal endpoints, at most once a round.
@@ -225,8 +225,8 @@ class replica_transport::discovery_round {
 
   /// Returns `other` without its insecure endpoints if all internal endpoints of this replica use TLS. Otherwise
   /// returns `other` unchanged.
-  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> as_secure_as_own(const std::shared_ptr<Ice::ObjectPrx>& other,
-                                                                 source origin) {
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> apply_tls_requirement(const std::shared_ptr<Ice::ObjectPrx>& other,
+                                                                      source origin) {
     const auto self = own();
     if (!self || !std::ranges::all_of(self->ice_getEndpoints(), is_secure)) return other;
     auto secure = with_secure_endpoints_only(other);
