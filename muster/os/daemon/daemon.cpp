@@ -193,7 +193,7 @@ void daemon_link::ready() {
   to_command_ = {};
 }
 
-void daemon_link::has_reported_failure(const std::string& note) {
+void daemon_link::report_failed_start(const std::string& note) {
   if (!to_command_) return;
   std::fflush(nullptr);
   send_word(to_command_, failed_word, note);

@@ -36,7 +36,7 @@ class daemon_link {
 
   /// Reports that the start has failed and that the daemon has printed the reason. The command exits with status 1, and
   /// prints only the note, if there is one.
-  void has_reported_failure(const std::string& note = {});
+  void report_failed_start(const std::string& note = {});
 
  private:
   friend result<daemon_link> daemonise(const daemon_options& options);

@@ -149,7 +149,7 @@ TEST_F(daemon_start, ends_the_command_with_failure_when_the_daemon_ends_before_i
 TEST_F(daemon_start, prints_nothing_more_when_the_daemon_has_reported_a_failure) {
   const outcome end = run({}, [](daemon_link& link) {
     std::fprintf(stderr, "no disk\n");
-    link.has_reported_failure();
+    link.report_failed_start();
   });
   EXPECT_EQ(end.status, 1);
   EXPECT_EQ(end.shown, "no disk\n");
@@ -158,7 +158,7 @@ TEST_F(daemon_start, prints_nothing_more_when_the_daemon_has_reported_a_failure)
 TEST_F(daemon_start, keeps_the_pid_file_of_another_daemon_when_it_fails) {
   write("x.pid", "4711\n");
   const outcome end = run({.pid_file = "x.pid", .keeps_descriptors = false, .keeps_directory = false},
-                          [](daemon_link& link) { link.has_reported_failure(); });
+                          [](daemon_link& link) { link.report_failed_start(); });
   EXPECT_EQ(end.status, 1);
   EXPECT_EQ(content("x.pid"), "4711");
 }

@@ -74,10 +74,10 @@ class connection : public std::enable_shared_from_this<connection> {
     // The deadline is for the whole header, so a client cannot extend it by sending a byte now and then.
     stream_.expires_after(timeout);
     http::async_read_header(stream_, buffer_, *parser_,
-                            [self = shared_from_this()](failure failed, std::size_t) { self->has_read(failed); });
+                            [self = shared_from_this()](failure failed, std::size_t) { self->on_read(failed); });
   }
 
-  void has_read(failure failed) {
+  void on_read(failure failed) {
     if (failed == http::error::header_limit || failed == http::error::buffer_overflow) {
       write(plain(http::status::request_header_fields_too_large, "the request's header is too large"), false);
     } else if (failed && failed.category() == make_error_code(http::error::bad_method).category() &&
@@ -120,7 +120,7 @@ class connection : public std::enable_shared_from_this<connection> {
     if (!is_head_) response_->body() = std::move(content.body);
     stream_.expires_after(options_.request_timeout);
     const auto done = [self = shared_from_this(), keeps_open](failure failed, std::size_t) {
-      self->has_written(failed, keeps_open);
+      self->on_written(failed, keeps_open);
     };
     if (is_head_) {
       serializer_.emplace(*response_);
@@ -130,7 +130,7 @@ class connection : public std::enable_shared_from_this<connection> {
     }
   }
 
-  void has_written(failure failed, bool keeps_open) {
+  void on_written(failure failed, bool keeps_open) {
     if (failed) return;
     if (keeps_open) return read(options_.idle_timeout);
     failure ignored;
@@ -212,10 +212,10 @@ class http_server::loop {
 
  private:
   void accept() {
-    acceptor_.async_accept([this](failure failed, tcp::socket socket) { has_accepted(failed, std::move(socket)); });
+    acceptor_.async_accept([this](failure failed, tcp::socket socket) { on_accepted(failed, std::move(socket)); });
   }
 
-  void has_accepted(failure failed, tcp::socket socket) {
+  void on_accepted(failure failed, tcp::socket socket) {
     if (failed == asio::error::operation_aborted) return;
     if (failed) {
       // Most likely the process has no free descriptors. An immediate retry would only waste processor time.

@@ -42,7 +42,7 @@ constexpr std::uint64_t file_slack_bytes = mebibyte;
 /// the file system's journal, which all replicas on a disk share. Writing zeros pays that cost once for many pages.
 /// More zeros are written when less than a quarter of this amount is left, and the next step may need more than is
 /// left.
-constexpr std::uint64_t file_written_ahead_bytes = mebibyte;
+constexpr std::uint64_t file_prefilled_bytes = mebibyte;
 /// A *replacement* writes a snapshot from another replica in place of all rows. Its transaction is committed when it
 /// reaches this size, because its pages stay in anonymous memory until then. The following transaction rewrites most of
 /// these pages, so the bound is high: a million small records stay below it.
@@ -109,15 +109,15 @@ result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& direc
   if (const int status = out->drop_other_generations(); status != 0 && lmdb::code_of(status) != errc::storage_full) {
     return lmdb::failure(status, fmt::format("cannot write the database in '{}'", directory.path().string()));
   }
-  if (auto compared = out->compare_home(); !compared) return fail(std::move(compared).error());
+  if (auto detected = out->detect_copy(); !detected) return fail(std::move(detected).error());
   if (auto recorded = out->record_instance_name(); !recorded) return fail(std::move(recorded).error());
   out->own_last_transaction_ = out->env_.last_transaction();
-  out->warn_of_surroundings();
+  out->warn_if_shared_or_on_network();
   out->refresh_usage(0);
   return out;
 }
 
-result<void> lmdb_store::compare_home() {
+result<void> lmdb_store::detect_copy() {
   auto home = read_record(env_, directory_, format::home_key);
   if (!home) return fail(std::move(home).error());
   const bytes here = file_identity(env_.file());
@@ -141,7 +141,7 @@ void lmdb_store::warn(event warning, std::string_view message) const {
   }
 }
 
-void lmdb_store::warn_of_surroundings() {
+void lmdb_store::warn_if_shared_or_on_network() {
   if (const auto names = foreign_tables(env_); !names.empty()) {
     warn(event{severity::warning, "database_shared"}.with("tables", fmt::format("{}", fmt::join(names, ","))),
          "another program, such as a stock icegridregistry, has put its tables into this database; muster ignores "
@@ -376,7 +376,7 @@ int lmdb_store::admit(const replication::commit& step, std::uint64_t pages_wante
 
 int lmdb_store::make_room_on_disk(const replication::commit& step, std::uint64_t pages_wanted) {
   const int status = reserve_file(env_.pages_reached() + pages_wanted + file_slack_bytes / page_bytes_);
-  if (status == 0) write_ahead(pages_wanted);
+  if (status == 0) prefill_with_zeros(pages_wanted);
   if (!is_disk_full(status)) return status;
   env_.forget_dead_readers();
   // The disk is full, so the step must fit into the file as it is. A step that does not enlarge the database is always
@@ -434,9 +434,9 @@ int lmdb_store::reserve_file(std::uint64_t pages_end) {
   return status;
 }
 
-void lmdb_store::write_ahead(std::uint64_t pages_wanted) {
+void lmdb_store::prefill_with_zeros(std::uint64_t pages_wanted) {
   const std::uint64_t reached = env_.pages_reached();
-  const std::uint64_t ahead = file_written_ahead_bytes / page_bytes_;
+  const std::uint64_t ahead = file_prefilled_bytes / page_bytes_;
   if (reached + std::min(pages_wanted, ahead / 4) <= pages_written_) return;
   const std::uint64_t from = std::max(pages_written_, reached);
   const std::uint64_t to = std::min(reached + ahead, file_pages_);

@@ -91,10 +91,10 @@ class lmdb_store final : public replication::store {
   /// Commits the replacement's transaction if it is open.
   [[nodiscard]] int commit_open_replacement();
   [[nodiscard]] int drop_other_generations();
-  [[nodiscard]] result<void> compare_home();
+  [[nodiscard]] result<void> detect_copy();
   [[nodiscard]] result<void> record_instance_name();
   [[nodiscard]] result<void> write_record(std::string_view name, byte_view value);
-  void warn_of_surroundings();
+  void warn_if_shared_or_on_network();
   void warn(event warning, std::string_view message) const;
 
   // These functions manage space. `pages_end` and `env_.pages_reached()` are positions, in pages from the start of the
@@ -106,7 +106,7 @@ class lmdb_store final : public replication::store {
   [[nodiscard]] bool grow_map(std::uint64_t pages_end);
   [[nodiscard]] int reserve_file(std::uint64_t pages_end);
   /// Writes zeros to the pages after `pages_reached`, which no table uses. No transaction may be open.
-  void write_ahead(std::uint64_t pages_wanted);
+  void prefill_with_zeros(std::uint64_t pages_wanted);
   /// Returns ENOSPC if a full disk caused the failure. LMDB reports the short write of a full disk as EIO.
   [[nodiscard]] int diagnose_write(int status, std::uint64_t pages_wanted);
   [[nodiscard]] std::uint64_t disk_free_bytes() const noexcept;
