@@ -59,7 +59,7 @@ class name_grants {
   void lose(const site& at, const std::string& name, const error& reason) {
     disputed_.insert(name);
     at.app.has_lost = true;
-    if (at.app.granted.problems.size() < descriptor::sentences_max) at.app.granted.problems.push_back(reason.message);
+    if (at.app.granted.problems.size() < descriptor::findings_max) at.app.granted.problems.push_back(reason.message);
     if (at.server != nullptr && at.server->problem.empty()) at.server->problem = reason.message;
   }
 

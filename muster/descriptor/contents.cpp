@@ -26,7 +26,7 @@ class contents_builder {
     scope.define_property_sets(application.propertySets);
     check_templates(scope);
     // Any server may use the property sets and templates, so a problem in them counts as a problem of every server.
-    const auto shared_problem = found_.recent_problem;
+    const auto shared_problem = found_.first_problem;
     static_cast<void>(scope.description(application.description));
     expand_distribution(scope, application.distrib);
     blame({});
@@ -35,7 +35,7 @@ class contents_builder {
       blame({application_part::kind::replica_group, nullptr, index++});
     }
     for (const auto& [name, node] : application.nodes) {
-      found_.recent_problem = shared_problem;
+      found_.first_problem = shared_problem;
       add_node(scope, name, node);
       blame({application_part::kind::node, &node});
     }
@@ -69,7 +69,7 @@ class contents_builder {
     server_entry common;
     common.node = name;
     common.application = scope.application().name;
-    common.problem = found_.recent_problem;
+    common.problem = found_.first_problem;
     static_cast<void>(scope.description(node.description));
     const auto factor = scope.text(node.loadFactor, "load-factor");
     if (const auto number = parse_load_factor(factor)) {
@@ -81,7 +81,7 @@ class contents_builder {
     const auto add_all = [&](const auto& servers, application_part::kind type) {
       for (std::size_t index = 0; const auto& server : servers) {
         if (!scope.spend(sizeof common + name.size() + common.application.size() + common.problem.size())) return;
-        found_.recent_problem = common.problem;
+        found_.first_problem = common.problem;
         add_server(scope, common, expand_server(scope, server));
         blame({type, &node, index++});
       }
@@ -109,7 +109,7 @@ class contents_builder {
       add_adapters({scope, "service", service.name}, entry, service,
                    entry.is_from_template || expanded.services_from_templates.contains(&service));
     }
-    entry.problem = found_.recent_problem;
+    entry.problem = found_.first_problem;
     out_.servers.push_back(std::move(entry));
   }
 

@@ -69,8 +69,8 @@ std::string descriptor_scope::place() const {
 void descriptor_scope::refuse(std::string_view reason) const {
   if (found_.is_abandoned) return;
   found_.budget.spend(sentence_cost_bytes);
-  if (found_.recent_problem.empty()) found_.recent_problem = place().append(reason);
-  if (found_.problems.size() < sentences_max) found_.problems.push_back(place().append(reason));
+  if (found_.first_problem.empty()) found_.first_problem = place().append(reason);
+  if (found_.problems.size() < findings_max) found_.problems.push_back(place().append(reason));
 }
 
 void descriptor_scope::refuse_value(std::string_view attribute, std::string_view reason) const {
@@ -78,9 +78,9 @@ void descriptor_scope::refuse_value(std::string_view attribute, std::string_view
 }
 
 void descriptor_scope::warn(std::string_view reason) const {
-  if (found_.warnings.size() < sentences_max) {
+  if (found_.warnings.size() < findings_max) {
     found_.warnings.push_back(place().append(reason));
-  } else if (found_.warnings.size() == sentences_max) {
+  } else if (found_.warnings.size() == findings_max) {
     found_.warnings.push_back(fmt::format("application {}: further warnings are left out", cited(application_.name)));
   }
 }

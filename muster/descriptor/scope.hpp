@@ -18,8 +18,8 @@ struct findings {
   work_budget budget{application_bytes_max};
   std::vector<std::string> problems{};
   std::vector<std::string> warnings{};
-  std::string recent_problem{};  ///< the first problem that affects the server being expanded
-  bool is_abandoned{false};      ///< the budget is spent, and `problems` says so
+  std::string first_problem{};  ///< the first problem that affects the server being expanded
+  bool is_abandoned{false};     ///< the budget is spent, and `problems` says so
 };
 
 /// A place in an application (the application itself, a node, a server, an adapter and so on), with the variables and
