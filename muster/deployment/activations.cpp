@@ -65,8 +65,8 @@ bool activations::advance(search& wanted) {
   if (std::ranges::any_of(demand.adapters, [&](const auto& id) { return active.find(id) != nullptr; })) return false;
 
   // Start more members of the replica group over time, so that a member that hangs does not block clients.
-  if (shared_.now - wanted.widened >= shared_.settings.widening_interval) {
-    wanted.widened = shared_.now;
+  if (shared_.now - wanted.doubled_at >= shared_.settings.activation_doubling_interval) {
+    wanted.doubled_at = shared_.now;
     demand.wanted = std::min(demand.wanted * 2, demand.adapters.size());
   }
   std::size_t pursued = 0;

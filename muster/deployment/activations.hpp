@@ -37,7 +37,7 @@ class activations {
   struct search {
     locator::demand demand;
     instant since{};
-    instant widened{};
+    instant doubled_at{};
     name_set tried{};
     std::vector<ticket> callers{};
   };

@@ -27,7 +27,7 @@ bool asks_for_pong(const node_protocol::to_node& message) {
 
 // --- Admission ---
 
-void node_sessions::handle_hello(applicant node) {
+void node_sessions::handle_hello(connecting_node node) {
   if (names_.contains(node.link)) {
     expel(node.link, "it has sent a second hello");
     return;
@@ -80,7 +80,7 @@ result<void> node_sessions::may_open(const node_protocol::hello& hello) const {
   return {};
 }
 
-void node_sessions::open(applicant node) {
+void node_sessions::open(connecting_node node) {
   const auto name = node.name();
   if (sessions_.empty()) next_ping_ = shared_.now + ping_interval();
   names_[node.link] = name;
@@ -93,7 +93,7 @@ void node_sessions::open(applicant node) {
   observer_.on_opened(opened->second.node);
 }
 
-void node_sessions::refuse(const applicant& node, error reason) {
+void node_sessions::refuse(const connecting_node& node, error reason) {
   if (reason.code != errc::unavailable) {
     ++shared_.out.nodes_refused;
     shared_.log(event{severity::warning, "node_refused"}

@@ -12,7 +12,7 @@
 namespace muster::deployment {
 
 /// A node's `hello`, and where it came from.
-struct applicant {
+struct connecting_node {
   node_protocol::link_id link;
   std::string address;
   node_protocol::hello hello;
@@ -33,14 +33,14 @@ class node_sessions {
    public:
     virtual ~observer() = default;
 
-    virtual void on_opened(const applicant& node) = 0;
+    virtual void on_opened(const connecting_node& node) = 0;
     virtual void on_silence_changed(const std::string& node, bool is_silent) = 0;
     virtual void on_ended(const std::string& node) = 0;
   };
 
   node_sessions(shared_state& shared, observer& notified) : shared_{shared}, observer_{notified} {}
 
-  void handle_hello(applicant node);
+  void handle_hello(connecting_node node);
   /// Notes a sign of life, and returns the name of the link's node. Closes a link that has no session.
   [[nodiscard]] std::optional<std::string> handle_traffic(node_protocol::link_id link);
   void handle_pong(const std::string& node);
@@ -62,7 +62,7 @@ class node_sessions {
 
  private:
   struct session {
-    applicant node;
+    connecting_node node;
     instant last_heard{};
     unsigned missed_pings{0};
     bool is_silent{false};
@@ -72,7 +72,7 @@ class node_sessions {
 
   /// Another process, the *rival*, claims the name of a node that has a session.
   struct challenge {
-    applicant rival;
+    connecting_node rival;
     /// The number of the first pong that proves that the node is alive. An earlier pong proves nothing, because the
     /// node may have sent it just before it died.
     std::uint64_t deciding_pong{0};
@@ -80,8 +80,8 @@ class node_sessions {
   };
 
   [[nodiscard]] result<void> may_open(const node_protocol::hello& hello) const;
-  void open(applicant node);
-  void refuse(const applicant& node, error reason);
+  void open(connecting_node node);
+  void refuse(const connecting_node& node, error reason);
   void forget(node_protocol::link_id link, std::string_view reason);
   void end(const std::string& node, std::string_view reason);
   void ping_all();

@@ -13,7 +13,7 @@ bool is_same_term(const node_protocol::position& left, const node_protocol::posi
   return left.database == right.database && left.term == right.term;
 }
 
-bool is_own_step(const replica_state& previous, const replica_state& present) {
+bool stays_master_in_term(const replica_state& previous, const replica_state& present) {
   return previous.takes_changes && present.takes_changes && is_same_term(previous.status.at, present.status.at);
 }
 
@@ -51,7 +51,7 @@ void node_tracker::handle_replica(replica_state present, instant now) {
   const auto& replica = shared_.replica;
   const bool applications_changed = !previous.contents.applications().is_same_as(replica.contents.applications());
   if (applications_changed) pictures_.handle_applications_changed();
-  if (!is_own_step(previous, replica)) assignments_.forget_removals();
+  if (!stays_master_in_term(previous, replica)) assignments_.forget_removals();
   if (!replica.serves) {
     sessions_.expel_all("this replica does not serve any more");
   } else if (!previous.serves) {
@@ -63,7 +63,7 @@ void node_tracker::handle_replica(replica_state present, instant now) {
 }
 
 void node_tracker::handle_applications_changed(const replica_state& previous) {
-  const bool is_own = is_own_step(previous, shared_.replica);
+  const bool is_own = stays_master_in_term(previous, shared_.replica);
   const auto changes = changes_between(previous.contents, shared_.replica.contents);
   if (is_own) assignments_.note_removals(changes);
   name_set concerned;
@@ -133,7 +133,7 @@ void node_tracker::handle_closed(node_protocol::link_id link, instant now) {
   sessions_.handle_closed(link);
 }
 
-void node_tracker::on_opened(const applicant& node) { pictures_.handle_opened(node); }
+void node_tracker::on_opened(const connecting_node& node) { pictures_.handle_opened(node); }
 
 void node_tracker::on_silence_changed(const std::string& node, bool is_silent) {
   pictures_.handle_silence(node, is_silent);

@@ -45,7 +45,7 @@ class node_tracker final : private node_sessions::observer {
   [[nodiscard]] std::size_t waiting_locates() const noexcept { return activations_.waiting_locates(); }
 
  private:
-  void on_opened(const applicant& node) override;
+  void on_opened(const connecting_node& node) override;
   void on_silence_changed(const std::string& node, bool is_silent) override;
   void on_ended(const std::string& node) override;
 

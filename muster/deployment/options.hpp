@@ -34,7 +34,7 @@ struct options {
   /// How long the master waits for a slave to store a change (Muster.Registry.ReplicationTimeout).
   duration replication_timeout{std::chrono::seconds{2}};
   /// While a replica group has no active member, the number of members being activated doubles at this interval.
-  duration widening_interval{std::chrono::seconds{2}};
+  duration activation_doubling_interval{std::chrono::seconds{2}};
   /// For this long after a server's activation has failed, replica groups start that server only as a last resort.
   duration failure_pause{std::chrono::seconds{5}};
 

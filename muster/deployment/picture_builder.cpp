@@ -25,7 +25,9 @@ node_protocol::load_averages comparable(node_protocol::load_averages load) {
 }
 
 // Timeouts are added to instants, which must not overflow.
-duration addable(duration timeout) { return std::clamp<duration>(timeout, duration::zero(), std::chrono::years{1}); }
+duration clamp_timeout(duration timeout) {
+  return std::clamp<duration>(timeout, duration::zero(), std::chrono::years{1});
+}
 
 float load_factor_of(std::string_view text, const descriptor::node_facts& facts) {
   const float factor = descriptor::parse_load_factor(text).value_or(-1.0F);
@@ -50,7 +52,7 @@ void picture_builder::expect(const std::string& node) {
   show_node(node);
 }
 
-void picture_builder::handle_opened(const applicant& node) {
+void picture_builder::handle_opened(const connecting_node& node) {
   nodes_.emplace(node.name(), connected_node{node.hello.facts, node.address, comparable(node.hello.load)});
   expect(node.name());
 }
@@ -64,8 +66,8 @@ result<void> picture_builder::handle_report(const std::string& node,
     if (reporter.servers.size() >= shared_.settings.servers_max) {
       return fail(errc::limit_exceeded, "it reports more than {} servers", shared_.settings.servers_max);
     }
-    status.activation_timeout = addable(status.activation_timeout);
-    status.deactivation_timeout = addable(status.deactivation_timeout);
+    status.activation_timeout = clamp_timeout(status.activation_timeout);
+    status.deactivation_timeout = clamp_timeout(status.deactivation_timeout);
     const auto server = make_record<reported_server>(node, std::move(status));
     reporter.servers.set(server);
     show_server(reporter, *server);

@@ -20,7 +20,7 @@ class picture_builder {
   /// Marks a node as *awaited* until its first report arrives, or for at most `arrival_timeout`. A node is *active*
   /// once it has a session and has reported.
   void expect(const std::string& node);
-  void handle_opened(const applicant& node);
+  void handle_opened(const connecting_node& node);
   /// `limit_exceeded` if the node reports too many servers.
   [[nodiscard]] result<void> handle_report(const std::string& node, std::vector<node_protocol::server_status> servers);
   void handle_load(const std::string& node, const node_protocol::load_averages& load);
