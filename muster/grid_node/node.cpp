@@ -63,16 +63,16 @@ void node::receive(link_id link, const node_protocol::ping& message) {
 }
 
 void node::receive(link_id link, const node_protocol::removal_notice& message) {
-  if (sessions_.may_remove(link)) noticed_ = {message.servers.begin(), message.servers.end()};
+  if (sessions_.may_remove(link)) announced_removals_ = {message.servers.begin(), message.servers.end()};
 }
 
 void node::receive(link_id link, node_protocol::assignment& message) {
-  auto noticed = std::exchange(noticed_, {});
+  auto announced = std::exchange(announced_removals_, {});
   if (!sessions_.accept(link, message)) return;
   std::set<std::string> changed;
   const auto change = [&](const std::string& id) -> server& {
     changed.insert(id);
-    return servers_.try_emplace(id, found_server{id}, shared_).first->second.life;
+    return servers_.try_emplace(id, found_server{id}, shared_).first->second.life_cycle;
   };
 
   auto dropped = std::exchange(found_, {});
@@ -80,7 +80,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   if (message.is_complete) {
     dropped.merge(undecided_);
     for (const auto& [id, known] : servers_) {
-      if (known.life.is_assigned()) dropped.insert(id);
+      if (known.life_cycle.is_assigned()) dropped.insert(id);
     }
   }
   if (!sessions_.may_remove(link)) message.removed.clear();
@@ -97,7 +97,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   }
   for (const auto& id : dropped) {
     change(id).assign(nullptr);
-    if (noticed.contains(id)) continue;
+    if (announced.contains(id)) continue;
     shared_.effects.events.push_back(
         event{severity::warning, "server_data_kept"}
             .with("server", id)
@@ -107,25 +107,25 @@ void node::receive(link_id link, node_protocol::assignment& message) {
     undecided_.erase(id);
     advance(id);
   }
-  undecided_.merge(noticed);
+  undecided_.merge(announced);
   assignments_.push_back({link, {message.number}, std::move(changed)});
 }
 
 template <typename Command>
 void node::execute(const Command& command, const caller& asking) {
   const auto found = servers_.find(command.server);
-  if (found == servers_.end() || !found->second.life.is_assigned()) {
+  if (found == servers_.end() || !found->second.life_cycle.is_assigned()) {
     return shared_.answer(
         asking, fail(errc::not_found, "node '{}' has no server '{}'", shared_.settings.facts.name, command.server));
   }
-  found->second.life.handle(command, asking);
+  found->second.life_cycle.handle(command, asking);
   advance(command.server);
 }
 
 void node::execute(const node_protocol::register_adapter& command, const caller& asking) {
   if (!command.server.empty()) return execute<node_protocol::register_adapter>(command, asking);
   for (const auto& [id, known] : servers_) {
-    if (!known.life.runs_with_adapter(command.adapter)) continue;
+    if (!known.life_cycle.runs_with_adapter(command.adapter)) continue;
     return execute<node_protocol::register_adapter>({id, command.adapter, command.proxy}, asking);
   }
   shared_.answer(asking, fail(errc::not_found, "no running server has adapter '{}'", command.adapter));
@@ -162,7 +162,7 @@ void node::pass_to_server(const Input& input, instant now) {
   shared_.now = now;
   const auto found = servers_.find(input.server);
   if (found == servers_.end()) return;
-  found->second.life.handle(input);
+  found->second.life_cycle.handle(input);
   advance(input.server);
 }
 
@@ -178,10 +178,10 @@ void node::handle_stop(instant now) {
 
 void node::advance(const std::string& id) {
   auto& known = servers_.at(id);
-  known.life.advance();
+  known.life_cycle.advance();
   advanced_.insert(id);
   deadlines_.erase({known.deadline, id});
-  known.deadline = known.life.next_deadline();
+  known.deadline = known.life_cycle.next_deadline();
   if (known.deadline != instant_never) deadlines_.emplace(known.deadline, id);
 }
 
@@ -197,7 +197,7 @@ ready node::poll_ready(instant now) {
   for (auto& answer : std::exchange(shared_.answers, {})) {
     if (sessions_.has(answer.link)) shared_.effects.messages.push_back(std::move(answer));
   }
-  const auto is_at_rest = [](const auto& known) { return known.second.life.is_at_rest(); };
+  const auto is_at_rest = [](const auto& known) { return known.second.life_cycle.is_at_rest(); };
   if (shared_.is_stopping && std::ranges::all_of(servers_, is_at_rest)) {
     has_stopped_ = true;
     sessions_.close_all();
@@ -209,9 +209,9 @@ ready node::poll_ready(instant now) {
 void node::settle_assignments() {
   for (auto& [link, answer, unsettled] : assignments_) {
     for (const auto& id : advanced_) {
-      const auto& life = servers_.at(id).life;
-      if (!life.is_settled() || unsettled.erase(id) == 0 || life.install_failure().empty()) continue;
-      answer.failures.push_back(fmt::format("server '{}': {}", id, life.install_failure()));
+      const auto& life_cycle = servers_.at(id).life_cycle;
+      if (!life_cycle.is_settled() || unsettled.erase(id) == 0 || life_cycle.install_failure().empty()) continue;
+      answer.failures.push_back(fmt::format("server '{}': {}", id, life_cycle.install_failure()));
     }
   }
   std::erase_if(assignments_, [&](const auto& assignment) { return !sessions_.has(assignment.link); });
@@ -227,15 +227,15 @@ void node::report() {
   node_protocol::report changes;
   for (const auto& id : std::exchange(advanced_, {})) {
     auto& known = servers_.at(id);
-    const auto status = known.life.status();
-    if (known.reported ? *known.reported != status : known.life.is_assigned()) {
+    const auto status = known.life_cycle.status();
+    if (known.reported ? *known.reported != status : known.life_cycle.is_assigned()) {
       changes.servers.push_back(status);
       known.reported = status;
     }
     if (status.state != node_protocol::server_state::destroyed) continue;
     known.reported.reset();
     // The entry of a disabled server is kept, so that it is still disabled if it is assigned again.
-    if (status.is_enabled && known.life.is_settled()) servers_.erase(id);
+    if (status.is_enabled && known.life_cycle.is_settled()) servers_.erase(id);
   }
   // A replica treats the node as active from its first report on. So send no report until the node knows its servers.
   if (!sessions_.has_assignment()) return;

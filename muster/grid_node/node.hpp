@@ -53,9 +53,9 @@ class node {
 
  private:
   struct entry {
-    entry(const found_server& found, context& shared) : life{found, shared} {}
+    entry(const found_server& found, context& shared) : life_cycle{found, shared} {}
 
-    server life;
+    server life_cycle;
     instant deadline{instant_never};  ///< as in `deadlines_`
     std::optional<node_protocol::server_status> reported;
   };
@@ -95,10 +95,10 @@ class node {
   std::set<std::pair<instant, std::string>> deadlines_;
   std::set<std::string> advanced_;  ///< the servers that may have changed in this turn
   std::vector<unfinished_assignment> assignments_;
-  std::set<std::string> found_;      ///< servers found on disk at the start; the first assignment clears it
-  std::set<std::string> noticed_;    ///< the servers of the last `removal_notice`, until the next assignment
-  std::set<std::string> undecided_;  ///< dropped servers whose data a later assignment may still delete
-  std::vector<link_id> informed_;    ///< the links on which the node has sent its first report
+  std::set<std::string> found_;               ///< servers found on disk at the start; the first assignment clears it
+  std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`, until the next assignment
+  std::set<std::string> undecided_;           ///< dropped servers whose data a later assignment may still delete
+  std::vector<link_id> informed_;             ///< the links on which the node has sent its first report
 
   bool has_servers_{false};
   bool has_stopped_{false};

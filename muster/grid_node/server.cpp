@@ -119,7 +119,7 @@ void server::expire() {
 
 void server::stop_if_due() {
   const bool must_stop = is_outdated_ || shared_.is_stopping || !stop_waiters_.empty();
-  if (must_stop && std::exchange(ends_unasked_, false)) ask_process_to_end();
+  if (must_stop && std::exchange(is_stopping_itself_, false)) ask_process_to_end();
   if (!must_stop || !runs() || step_ == step::spawning) return;
   // If callers wait for this process to start, start a new process for them after the stop.
   if (!start_waiters_.empty()) is_start_requested_ = true;
@@ -253,7 +253,7 @@ void server::become_inactive() {
   if (!stop_waiters_.empty() || shared_.now - started_ >= stable_run) restarts_.reset();
   if (running_ && !is_outdated_) delay_restart();
   running_.reset();
-  is_outdated_ = ends_unasked_ = false;
+  is_outdated_ = is_stopping_itself_ = false;
   pid_ = 0;
   process_ = {};
   adapters_.clear();
@@ -322,7 +322,7 @@ void server::handle(const process_ended& ended) {
   if (!is_expected) fail_start({errc::unavailable, "the server terminated unexpectedly with " + ended.cause});
   // Registrations from the ended process may still arrive, so refuse them for a while. The exception is a process that
   // exited successfully without being asked to: it may be a script that has started the real server in the background.
-  expects_late_until_ = shared_.now + (is_expected || ended.has_failed ? registration_delay_max : duration{});
+  late_registrations_until_ = shared_.now + (is_expected || ended.has_failed ? registration_delay_max : duration{});
   if (ended.has_failed) disable_after_failure();
   become_inactive();
 }

@@ -136,12 +136,12 @@ class server {
   bool is_outdated_{false};       ///< the process must stop, because of `wanted_` or `removed_data_`
   /// The process has deactivated an adapter with server lifetime, so it seems to be shutting itself down. It might keep
   /// running, so the node still asks it to end if the server must stop.
-  bool ends_unasked_{false};
+  bool is_stopping_itself_{false};
   std::int32_t pid_{0};
   catalog::encoded_proxy process_;
   std::map<std::string, catalog::encoded_proxy> adapters_;
   std::set<std::string> seen_adapters_;  ///< all adapters that the last process has registered
-  instant expects_late_until_{};         ///< until then, late registrations of an ended process may arrive
+  instant late_registrations_until_{};   ///< until then, late registrations of an ended process may arrive
   /// Until then, deregistrations are ignored. They may come from a second process whose registration was refused.
   instant has_rival_until_{};
   std::set<std::uint64_t> deliveries_;  ///< the tickets of unanswered `set_properties`

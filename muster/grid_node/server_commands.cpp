@@ -123,7 +123,7 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
     if (adapters_.erase(adapter->id) != 0 && adapter->has_server_lifetime && pid_ != 0) {
       fail_start({errc::unavailable, fmt::format("the server deactivated adapter '{}' as it started", adapter->id)});
       begin_deactivation();
-      ends_unasked_ = true;
+      is_stopping_itself_ = true;
     }
     return {};
   }
@@ -135,12 +135,12 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
                 "it or make its activation manual",
                 adapter->id, id_);
   }
-  if (state_ == state::inactive && shared_.now < expects_late_until_ && !seen_adapters_.contains(adapter->id)) {
+  if (state_ == state::inactive && shared_.now < late_registrations_until_ && !seen_adapters_.contains(adapter->id)) {
     return fail(errc::not_found,
                 "the registration of adapter '{}' may come from the process that has just ended; to run server '{}' by "
                 "hand, wait {}",
                 adapter->id, id_,
-                to_duration_text(std::chrono::ceil<std::chrono::seconds>(expects_late_until_ - shared_.now)));
+                to_duration_text(std::chrono::ceil<std::chrono::seconds>(late_registrations_until_ - shared_.now)));
   }
   auto& registered = adapters_[adapter->id];
   if (state_ == state::active && !registered.is_null() && registered != command.proxy &&
