@@ -78,8 +78,8 @@ constexpr auto forms = std::to_array<command_form>({
 
 bool is_blank(char byte) noexcept { return byte == ' ' || byte == '\t' || byte == '\r'; }
 
-void pass_blanks(config::text_cursor& at) {
-  while (is_blank(at.peek())) at.pass();
+void skip_blanks(config::text_cursor& at) {
+  while (is_blank(at.peek())) at.skip();
 }
 
 result<std::string> read_word(config::text_cursor& at) {
@@ -93,7 +93,7 @@ result<std::string> read_word(config::text_cursor& at) {
     }
     return out;
   }
-  for (; !at.at_end() && !is_blank(at.peek()); at.pass()) {
+  for (; !at.at_end() && !is_blank(at.peek()); at.skip()) {
     if (at.peek() == '"') {
       return fail(errc::invalid_argument,
                   "column {}: a quote within a word; put the whole word in quotes, and write \\\" "
@@ -109,7 +109,7 @@ result<std::string> read_word(config::text_cursor& at) {
 result<std::string> read_text(config::text_cursor& at) {
   if (at.peek() == '"') {
     auto word = read_word(at);
-    pass_blanks(at);
+    skip_blanks(at);
     if (word && !at.at_end()) {
       return fail(errc::invalid_argument, "column {}: nothing may follow the text in quotes", at.place().column);
     }
@@ -117,7 +117,7 @@ result<std::string> read_text(config::text_cursor& at) {
   }
   std::string_view rest = at.rest();
   while (!rest.empty() && is_blank(rest.back())) rest.remove_suffix(1);
-  at.pass(at.rest().size());
+  at.skip(at.rest().size());
   return std::string{rest};
 }
 
@@ -140,7 +140,7 @@ result<std::optional<console_command>> parse_console_command(std::string_view li
     return fail(errc::invalid_argument, "byte {} of the line is zero; any other character is allowed", zero + 1);
   }
   config::text_cursor at{line};
-  pass_blanks(at);
+  skip_blanks(at);
   if (at.at_end() || at.peek() == '#') return std::nullopt;
   auto name = read_word(at);
   if (!name) return fail(std::move(name).error());
@@ -150,7 +150,7 @@ result<std::optional<console_command>> parse_console_command(std::string_view li
   }
   if (form == nullptr) return fail(errc::invalid_argument, "'{}' is not a command; allowed are {}", *name, all_names());
   words given;
-  for (pass_blanks(at); !at.at_end(); pass_blanks(at)) {
+  for (skip_blanks(at); !at.at_end(); skip_blanks(at)) {
     const bool is_text = form->name == "send" && given.size() == 1;
     auto word = is_text ? read_text(at) : read_word(at);
     if (!word) return fail(std::move(word).error());

@@ -150,7 +150,7 @@ result<endpoint_text> make_endpoint(std::span<const word> words, std::span<const
 
 /// Refuses an IPv6 address without quotes. Its first colon was read as the end of the endpoint, and `rest` begins with
 /// that colon.
-result<void> check_uncut_address(std::span<const word> words, std::string_view rest) {
+result<void> check_ipv6_is_quoted(std::span<const word> words, std::string_view rest) {
   if (words.size() < 2 || words.back().quoted) return {};
   const bool has_start = !words.back().text.starts_with('-');
   const std::string& option = words[words.size() - (has_start ? 2 : 1)].text;
@@ -170,7 +170,7 @@ result<std::vector<endpoint_text>> read_endpoints(word_reader& in, std::span<con
   for (;;) {
     auto words = in.until(":");
     if (!words) return fail(words.error());
-    if (auto whole = check_uncut_address(*words, in.rest()); !whole) return fail(whole.error());
+    if (auto whole = check_ipv6_is_quoted(*words, in.rest()); !whole) return fail(whole.error());
     auto endpoint = make_endpoint(*words, transports);
     if (!endpoint) return fail(endpoint.error());
     out.push_back(std::move(*endpoint));

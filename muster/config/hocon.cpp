@@ -33,16 +33,16 @@ class hocon_reader {
   hocon_reader(std::string_view text, const hocon_bounds& bounds) : at_{text}, bounds_{bounds} {}
 
   bool read() {
-    if (at_.comes(byte_order_mark)) at_.pass(byte_order_mark.size());
-    pass_blank_lines();
+    if (at_.next_is(byte_order_mark)) at_.skip(byte_order_mark.size());
+    skip_blank_lines();
     if (at_.peek() == '[') {
       return refuse(at_.place(), "the configuration is a list; it must be an object, with or without braces");
     }
     if (at_.peek() != '{') return read_members({}, 0, std::nullopt);
     const text_place opened = at_.place();
-    at_.pass();
+    at_.skip();
     if (!read_members({}, 0, opened)) return false;
-    pass_blank_lines();
+    skip_blank_lines();
     return at_.at_end() || refuse(at_.place(), "there is text after the last '}'; remove it");
   }
 
@@ -59,19 +59,19 @@ class hocon_reader {
 
   // --- separators ---
 
-  void pass_comment() {
-    while (!at_.at_end() && at_.peek() != '\n') at_.pass();
+  void skip_comment() {
+    while (!at_.at_end() && at_.peek() != '\n') at_.skip();
   }
   /// Skips blanks and a comment, up to the end of the line.
-  void pass_blanks() {
-    while (at_.peek() == ' ' || at_.peek() == '\t' || at_.peek() == '\r') at_.pass();
-    if (at_.peek() == '#' || at_.comes("//")) pass_comment();
+  void skip_blanks() {
+    while (at_.peek() == ' ' || at_.peek() == '\t' || at_.peek() == '\r') at_.skip();
+    if (at_.peek() == '#' || at_.next_is("//")) skip_comment();
   }
   /// Skips any number of blank lines and comments. Returns true if it skipped a line feed.
-  bool pass_blank_lines() {
+  bool skip_blank_lines() {
     bool has_ended = false;
-    for (pass_blanks(); at_.peek() == '\n'; pass_blanks()) {
-      at_.pass();
+    for (skip_blanks(); at_.peek() == '\n'; skip_blanks()) {
+      at_.skip();
       has_ended = true;
     }
     return has_ended;
@@ -79,12 +79,12 @@ class hocon_reader {
 
   /// Reads the separator after a member or element: a comma, the end of the line, or the closing bracket.
   bool read_separator(char closing) {
-    if (pass_blank_lines() || at_.at_end() || at_.peek() == closing) {
-      if (at_.peek() == ',') at_.pass();
+    if (skip_blank_lines() || at_.at_end() || at_.peek() == closing) {
+      if (at_.peek() == ',') at_.skip();
       return true;
     }
     if (at_.peek() == ',') {
-      at_.pass();
+      at_.skip();
       return true;
     }
     if (at_.peek() == '$') return refuse_substitution();
@@ -100,11 +100,11 @@ class hocon_reader {
 
   bool read_members(const std::string& prefix, std::size_t depth, std::optional<text_place> opened) {
     while (true) {
-      pass_blank_lines();
+      skip_blank_lines();
       if (at_.at_end()) return !opened || refuse(*opened, "this '{' is not closed; add a '}'");
       if (at_.peek() == '}') {
         if (!opened) return refuse(at_.place(), "a '}' without a '{' before it");
-        at_.pass();
+        at_.skip();
         return true;
       }
       if (!read_member(prefix, depth) || !read_separator('}')) return false;
@@ -119,20 +119,20 @@ class hocon_reader {
     }
     std::string name = prefix;
     if (!read_name(name, depth)) return false;
-    pass_blank_lines();
-    if (at_.comes("+=")) return refuse(at_.place(), "'+=' is not supported; write the whole list after '='");
+    skip_blank_lines();
+    if (at_.next_is("+=")) return refuse(at_.place(), "'+=' is not supported; write the whole list after '='");
     if (at_.peek() == '{') return read_value(name, depth);
     if (at_.peek() != '=' && at_.peek() != ':') {
       return refuse(at_.place(),
                     fmt::format("{} follows the name '{}'; allowed are '=', ':' and '{{'", shown_next(), name));
     }
-    at_.pass();
-    pass_blank_lines();
+    at_.skip();
+    skip_blank_lines();
     return read_value(name, depth);
   }
 
   [[nodiscard]] bool is_include() const {
-    if (!at_.comes("include") || is_name_byte(at_.peek(7))) return false;
+    if (!at_.next_is("include") || is_name_byte(at_.peek(7))) return false;
     std::string_view after = at_.rest().substr(7);
     while (after.starts_with(' ') || after.starts_with('\t')) after.remove_prefix(1);
     return after.starts_with('"') || after.starts_with("url(") || after.starts_with("file(") ||
@@ -156,16 +156,16 @@ class hocon_reader {
       } else {
         while (is_name_byte(at_.peek())) {
           part.push_back(at_.peek());
-          at_.pass();
+          at_.skip();
         }
         if (part.empty()) return refuse_name();
       }
       if (!name.empty()) name.push_back('.');
       name += part;
       if (at_.peek() != '.') break;
-      at_.pass();
+      at_.skip();
     }
-    pass_blanks();
+    skip_blanks();
     if (at_.peek() == '"' || is_name_byte(at_.peek()) || at_.peek() == '.') {
       return refuse(at_.place(), "a name contains a blank; put it in quotes, or write '=' or ':' after the name");
     }
@@ -179,7 +179,7 @@ class hocon_reader {
       case '{': {
         make_room_for(name, /*is_object=*/true);
         const text_place opened = at_.place();
-        at_.pass();
+        at_.skip();
         return read_members(name, depth, opened);
       }
       case '[': {
@@ -206,12 +206,12 @@ class hocon_reader {
 
   bool read_list(std::string& list) {
     const text_place opened = at_.place();
-    at_.pass();
+    at_.skip();
     while (true) {
-      pass_blank_lines();
+      skip_blank_lines();
       if (at_.at_end()) return refuse(opened, "this '[' is not closed; add a ']'");
       if (at_.peek() == ']') {
-        at_.pass();
+        at_.skip();
         return true;
       }
       const text_place began = at_.place();
@@ -242,11 +242,11 @@ class hocon_reader {
     // A word may contain a '+' only as the sign of an exponent.
     if (at_.peek() == '+' && (into.ends_with('e') || into.ends_with('E')) &&
         is_number(std::string_view{into}.substr(0, into.size() - 1))) {
-      at_.pass();
+      at_.skip();
       into += '+' + next_word();
     }
     if (!is_number(into) || (at_.peek() != ' ' && at_.peek() != '\t')) return true;
-    pass_blanks();
+    skip_blanks();
     const text_place began = at_.place();
     const std::string unit = next_word();
     if (unit.empty()) return true;
@@ -261,9 +261,9 @@ class hocon_reader {
 
   std::string next_word() {
     std::string word;
-    while (is_word_byte(at_.peek()) && !at_.comes("//")) {
+    while (is_word_byte(at_.peek()) && !at_.next_is("//")) {
       word.push_back(at_.peek());
-      at_.pass();
+      at_.skip();
     }
     return word;
   }
@@ -344,7 +344,7 @@ result<property_map> read_hocon(std::string_view text, std::string_view source, 
   }
   if (const std::size_t good = utf8_prefix(text); good < text.size()) {
     text_cursor at{text};
-    at.pass(good);
+    at.skip(good);
     return refused(source, at.place(), "this is not UTF-8; save the configuration as UTF-8");
   }
   hocon_reader reader{text, bounds};

@@ -24,7 +24,7 @@ std::optional<std::uint32_t> read_code_unit(text_cursor& at) {
                                                            : -1;
     if (digit_value < 0) return std::nullopt;
     value = value * 16 + static_cast<std::uint32_t>(digit_value);
-    at.pass();
+    at.skip();
   }
   return value;
 }
@@ -37,8 +37,8 @@ std::optional<char32_t> read_character(text_cursor& at) {
   const auto first = read_code_unit(at);
   if (!first || *first == 0 || is_low_surrogate(*first)) return std::nullopt;
   if (!is_high_surrogate(*first)) return static_cast<char32_t>(*first);
-  if (!at.comes("\\u")) return std::nullopt;
-  at.pass(2);
+  if (!at.next_is("\\u")) return std::nullopt;
+  at.skip(2);
   const auto second = read_code_unit(at);
   if (!second || !is_low_surrogate(*second)) return std::nullopt;
   return static_cast<char32_t>(0x10000 + ((*first - 0xd800) << 10U) + (*second - 0xdc00));
@@ -65,17 +65,17 @@ tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string&
     return tl::unexpected<text_refusal>{text_refusal{where, std::move(sentence)}};
   };
   const text_place opened = at.place();
-  if (at.comes("\"\"\"")) {
+  if (at.next_is("\"\"\"")) {
     return refuse(opened, "texts in triple quotes are not supported; write one line in double quotes, with \\n in it");
   }
-  at.pass();
+  at.skip();
   while (true) {
     const char next = at.peek();
     if (at.at_end() || next == '\n' || next == '\r') {
       return refuse(opened, "this text is not closed; the second quote must be on the same line");
     }
     if (next == '"') {
-      at.pass();
+      at.skip();
       return {};
     }
     const text_place where = at.place();
@@ -86,12 +86,12 @@ tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string&
     if (next != '\\') {
       const std::size_t size = utf8_length(at.rest());
       into += at.rest().substr(0, size);
-      at.pass(size);
+      at.skip(size);
       continue;
     }
-    at.pass();
+    at.skip();
     if (at.peek() == 'u') {
-      at.pass();
+      at.skip();
       const auto character = read_character(at);
       if (!character) {
         return refuse(where,
@@ -104,7 +104,7 @@ tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string&
     const auto plain = simple_escape(at.peek());
     if (!plain) return refuse(where, fmt::format("this escape is not known; allowed are {}", escapes));
     into.push_back(*plain);
-    at.pass();
+    at.skip();
   }
 }
 

@@ -22,15 +22,15 @@ class text_cursor {
     return at_ + ahead < text_.size() ? text_[at_ + ahead] : '\0';
   }
   /// Whether the remaining text begins with `text`.
-  [[nodiscard]] bool comes(std::string_view text) const noexcept { return rest().starts_with(text); }
+  [[nodiscard]] bool next_is(std::string_view text) const noexcept { return rest().starts_with(text); }
   [[nodiscard]] std::string_view rest() const noexcept { return text_.substr(at_); }
   [[nodiscard]] text_place place() const noexcept { return place_; }
 
   /// Skips `bytes` bytes, which must exist.
-  void pass(std::size_t bytes = 1) noexcept {
+  void skip(std::size_t bytes = 1) noexcept {
     for (; bytes > 0; --bytes) {
-      const char passed = text_[at_++];
-      if (passed == '\n') {
+      const char skipped = text_[at_++];
+      if (skipped == '\n') {
         ++place_.line;
         place_.column = 1;
       } else if ((static_cast<unsigned char>(peek()) & 0xc0U) != 0x80U) {
