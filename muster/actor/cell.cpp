@@ -135,7 +135,7 @@ void cell::give_up() {
   const auto rest = mailbox_.close();
   discard_all(rest.waiting);
   // A turn that is running or scheduled notices the closed mailbox after its current message.
-  if (rest.reader_slept) executor_.execute(*this);
+  if (rest.reader_was_idle) executor_.execute(*this);
 }
 
 tell_outcome cell::refuse_full(const message_type& type, on_refusal otherwise) {
@@ -197,7 +197,7 @@ void cell::run() noexcept {
       if (inbox_ == nullptr) {
         if (end_drain()) continue;
         // Touch no member once the mailbox is idle: another turn may already have destroyed the cell.
-        if (mailbox_.rest()) return;
+        if (mailbox_.try_go_idle()) return;
         if (mailbox_.closed()) {
           // The system's shutdown has timed out (see `give_up`), so stop without waiting for the children.
           children_.clear();

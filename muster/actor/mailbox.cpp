@@ -25,7 +25,7 @@ envelope* mailbox::take() noexcept {
 
 mailbox::close_result mailbox::close() noexcept {
   envelope* top = top_.exchange(closed_mark(), std::memory_order_acq_rel);
-  if (top == idle_mark()) return {.reader_slept = true};
+  if (top == idle_mark()) return {.reader_was_idle = true};
   return {.waiting = top == closed_mark() ? nullptr : oldest_first(top)};
 }
 

@@ -58,13 +58,13 @@ class mailbox {
   [[nodiscard]] envelope* take() noexcept;
   /// Marks the reader idle. Returns false if the mailbox is not empty or is closed; the reader then continues. If it
   /// returns true, the reader must not touch the actor, because the next turn may have begun. Reader only.
-  [[nodiscard]] bool rest() noexcept {
+  [[nodiscard]] bool try_go_idle() noexcept {
     envelope* expected = nullptr;
     return top_.compare_exchange_strong(expected, idle_mark(), std::memory_order_acq_rel, std::memory_order_acquire);
   }
   struct close_result {
     envelope* waiting{nullptr};  ///< the oldest first
-    bool reader_slept{false};
+    bool reader_was_idle{false};
   };
   /// Refuses all later pushes. The first caller gets the queued envelopes. Any thread may call it.
   [[nodiscard]] close_result close() noexcept;

@@ -43,32 +43,32 @@ TEST(mailbox, returns_envelopes_in_arrival_order) {
 
 TEST(mailbox, wakes_only_an_idle_reader) {
   mailbox box;
-  ASSERT_TRUE(box.rest());
+  ASSERT_TRUE(box.try_go_idle());
   EXPECT_EQ(box.push(*new numbered{0, 1}), mailbox::pushed::wake);
   EXPECT_EQ(box.push(*new numbered{0, 2}), mailbox::pushed::queued);
-  EXPECT_FALSE(box.rest()) << "envelopes are queued";
+  EXPECT_FALSE(box.try_go_idle()) << "envelopes are queued";
   EXPECT_EQ(numbers_of(box.take()), (std::vector{1, 2}));
-  EXPECT_TRUE(box.rest());
+  EXPECT_TRUE(box.try_go_idle());
 }
 
 TEST(mailbox, close_returns_the_queued_envelopes_once_and_refuses_later_pushes) {
   mailbox box;
   ASSERT_EQ(box.push(*new numbered{0, 1}), mailbox::pushed::queued);
   const auto rest = box.close();
-  EXPECT_FALSE(rest.reader_slept);
+  EXPECT_FALSE(rest.reader_was_idle);
   EXPECT_EQ(numbers_of(rest.waiting), (std::vector{1}));
   EXPECT_EQ(box.close().waiting, nullptr);
   numbered late{0, 2};
   EXPECT_EQ(box.push(late), mailbox::pushed::closed);
   EXPECT_EQ(box.take(), nullptr);
-  EXPECT_FALSE(box.rest());
+  EXPECT_FALSE(box.try_go_idle());
   EXPECT_TRUE(box.closed());
 }
 
 TEST(mailbox, close_reports_an_idle_reader) {
   mailbox box;
-  ASSERT_TRUE(box.rest());
-  EXPECT_TRUE(box.close().reader_slept);
+  ASSERT_TRUE(box.try_go_idle());
+  EXPECT_TRUE(box.close().reader_was_idle);
 }
 
 TEST(mailbox, deletes_unread_envelopes) {
@@ -97,7 +97,7 @@ TEST(mailbox, keeps_each_writers_order_and_loses_nothing_under_contention) {
     while (taken < writers * each) {
       envelope* list = box.take();
       if (list == nullptr) {
-        if (!box.rest()) continue;
+        if (!box.try_go_idle()) continue;
         ++rests;
         // Exactly one `push` returns `wake` for an idle reader, so an actor would be scheduled only once. Wait for that
         // `push`.
@@ -128,7 +128,7 @@ RC_GTEST_PROP(mailbox, is_a_fifo_queue_for_any_sequence_of_operations, (const st
     } else if (!asleep) {
       const auto batch = numbers_of(box.take());
       received.insert(received.end(), batch.begin(), batch.end());
-      asleep = box.rest();
+      asleep = box.try_go_idle();
       RC_ASSERT(asleep);
     }
   }

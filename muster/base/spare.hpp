@@ -18,7 +18,7 @@ void reserve_one_more(std::vector<Element>& elements) {
 
 /// Empties the container and frees its memory, which `clear()` and `= {}` do not.
 template <typename Container>
-void give_back(Container& elements) {
+void clear_and_free(Container& elements) {
   Container{}.swap(elements);
 }
 

@@ -20,9 +20,9 @@ TEST(spare, spare_capacity_stays_within_a_quarter_of_the_size) {
   EXPECT_LT(moves, 60U) << "growth takes amortised constant time";
 }
 
-TEST(spare, give_back_frees_the_memory) {
+TEST(spare, clear_and_free_frees_the_memory) {
   std::vector<int> numbers(1000);
-  give_back(numbers);
+  clear_and_free(numbers);
   EXPECT_TRUE(numbers.empty());
   EXPECT_EQ(numbers.capacity(), 0U);
 }

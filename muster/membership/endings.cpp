@@ -10,7 +10,7 @@ namespace {
 
 constexpr duration notice_interval = std::chrono::milliseconds{500};
 constexpr std::size_t leave_pings_max = 8;
-constexpr std::size_t seeds_handed_on_max = 8;
+constexpr std::size_t rejoin_extra_seeds_max = 8;
 
 }  // namespace
 
@@ -111,7 +111,7 @@ void participant::protocol::request_rejoin(incarnation above, std::string_view t
   }
   if (told_by.empty()) {
     // No member has invited this process with a `removed_notice`, so also use some live members as seeds.
-    const std::size_t enough = out.seeds.size() + seeds_handed_on_max;
+    const std::size_t enough = out.seeds.size() + rejoin_extra_seeds_max;
     table_.each([&](slot index) {
       if (out.seeds.size() < enough && table_.at(index).standing == standing::alive) {
         add(table_.at(index).member->address);

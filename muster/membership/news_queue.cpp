@@ -34,11 +34,11 @@ void news_queue::put(item news) {
 }
 
 void news_queue::clear() {
-  give_back(items_);
-  give_back(free_);
+  clear_and_free(items_);
+  clear_and_free(free_);
   by_member_.clear();
-  give_back(by_transmissions_);
-  give_back(taken_);
+  clear_and_free(by_transmissions_);
+  clear_and_free(taken_);
 }
 
 void news_queue::insert(std::size_t times, std::span<const slot> group) {

@@ -91,7 +91,7 @@ void participant::protocol::repeat_probe(std::uint64_t sequence) {
 
 void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
-  if (found == probes_.end() || found->second.asked) return;
+  if (found == probes_.end() || found->second.asked_relays) return;
   probe& probe = found->second;
   const member_ptr target = probe.target;
   // An unreachable member is probed indirectly only with `keep_majority`, to confirm that it refuses connections and so
@@ -100,14 +100,14 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   const slot subject = table_.find(*target);
   const bool is_unreachable = subject != none && table_.at(subject).standing == standing::unreachable;
   if (subject == none || (is_unreachable && !(lease_ && probe.refused))) return;
-  probe.asked = true;
+  probe.asked_relays = true;
   const auto fits = [&](slot index) {
     const auto& entry = table_.at(index);
     // Do not use a member as a relay if our probe of it is failing too: it may have died of the same cause as the
     // target.
     const auto probing = probe_of_.find(entry.member.get());
     return entry.standing == standing::alive && *entry.member != *target &&
-           (probing == probe_of_.end() || !probes_.at(probing->second).asked) &&
+           (probing == probe_of_.end() || !probes_.at(probing->second).asked_relays) &&
            std::ranges::none_of(probe.relays, [&](const relay& other) { return *other.member == *entry.member; });
   };
   std::optional<claim> accusation = is_unreachable ? std::nullopt : accusation_of(subject);
@@ -163,7 +163,7 @@ void participant::protocol::probe_failed(std::uint64_t sequence) {
 
 void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
-  if (found == probes_.end() || !found->second.refused || !found->second.asked) return;
+  if (found == probes_.end() || !found->second.refused || !found->second.asked_relays) return;
   constexpr std::size_t asked_max = 16;  // in total, including replacements for dead relays
   const auto all_gone = [](const probe& probe) {
     return !probe.relays.empty() &&
@@ -171,7 +171,7 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   };
   if (probe& pending = found->second; all_gone(pending) && pending.relays.size() < asked_max) {
     const std::size_t before = pending.relays.size();
-    pending.asked = false;
+    pending.asked_relays = false;
     probe_indirectly(sequence);
     if (pending.relays.size() > before) return;
   }

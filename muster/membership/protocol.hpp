@@ -88,7 +88,7 @@ class participant::protocol {
     member_ptr target;
     bool introduced{false};    ///< the probe is a `hello`, which carries no claim
     bool challenge{false};     ///< the probe carries a suspicion for the target to refute
-    bool asked{false};         ///< indirect probes were requested
+    bool asked_relays{false};  ///< indirect probes were requested
     bool refused{false};       ///< our own connection to the target was refused
     std::uint8_t repeated{0};  ///< resends after a broken connection
     std::vector<relay> relays;

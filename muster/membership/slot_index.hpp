@@ -74,7 +74,7 @@ class slot_index {
   }
 
   void clear() noexcept {
-    give_back(cells_);
+    clear_and_free(cells_);
     used_ = 0;
   }
 
