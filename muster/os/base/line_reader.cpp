@@ -35,9 +35,9 @@ line_reader::line_reader(options settings, file_descriptor stop)
 
 line_reader::~line_reader() {
   {
-    const std::lock_guard lock{account_->mutex};
-    account_->stopping = true;
-    account_->changed.notify_all();
+    const std::lock_guard lock{flow_->mutex};
+    flow_->stopping = true;
+    flow_->changed.notify_all();
   }
   const std::uint64_t one = 1;
   MUSTER_INVARIANT(::write(stop_.get(), &one, sizeof one) == static_cast<ssize_t>(sizeof one),
@@ -47,15 +47,15 @@ line_reader::~line_reader() {
 
 bool line_reader::hand_over(std::string text, bool is_too_long) {
   {
-    std::unique_lock lock{account_->mutex};
-    account_->changed.wait(lock, [&] { return account_->stopping || account_->held < options_.lines_max; });
-    if (account_->stopping) return false;
-    ++account_->held;
+    std::unique_lock lock{flow_->mutex};
+    flow_->changed.wait(lock, [&] { return flow_->stopping || flow_->held < options_.lines_max; });
+    if (flow_->stopping) return false;
+    ++flow_->held;
   }
-  std::shared_ptr<const void> held{account_.get(), [account = account_](const void*) {
-                                     const std::lock_guard lock{account->mutex};
-                                     --account->held;
-                                     account->changed.notify_all();
+  std::shared_ptr<const void> held{flow_.get(), [flow = flow_](const void*) {
+                                     const std::lock_guard lock{flow->mutex};
+                                     --flow->held;
+                                     flow->changed.notify_all();
                                    }};
   options_.on_line({++number_, std::move(text), is_too_long, std::move(held)});
   return true;

@@ -44,7 +44,7 @@ class line_reader {
   [[nodiscard]] bool hand_over(std::string text, bool is_too_long);
 
   /// Counts the lines that the consumer still holds. It is shared, because lines may outlive the reader.
-  struct account {
+  struct flow_control {
     std::mutex mutex;
     std::condition_variable changed;
     std::size_t held{0};
@@ -55,7 +55,7 @@ class line_reader {
   const file_descriptor stop_;  // an eventfd that stops the thread
   std::size_t number_{0};       // used only by the reader's thread
 
-  const std::shared_ptr<account> account_{std::make_shared<account>()};
+  const std::shared_ptr<flow_control> flow_{std::make_shared<flow_control>()};
 
   std::thread thread_;
 };

@@ -7,7 +7,7 @@
 #include <array>
 #include <csignal>
 
-#include "muster/os/base/run_apart.hpp"
+#include "muster/os/base/run_in_child.hpp"
 
 namespace muster::os {
 namespace {
@@ -34,12 +34,12 @@ result<void> receive_three() {
 }
 
 TEST(signal_listener, passes_each_signal_to_its_callback_and_stops_when_destroyed) {
-  const auto done = run_apart("receiving signals", receive_three);
+  const auto done = run_in_child("receiving signals", receive_three);
   EXPECT_TRUE(done) << done.error().message;
 }
 
 TEST(a_write, to_a_closed_pipe_returns_epipe_after_let_writes_fail) {
-  const auto done = run_apart("writing to a closed pipe", []() -> result<void> {
+  const auto done = run_in_child("writing to a closed pipe", []() -> result<void> {
     let_writes_fail();
     std::array<int, 2> ends{};
     if (::pipe(ends.data()) != 0) return fail(errc::io_error, "no pipe");

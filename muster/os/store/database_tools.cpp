@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "muster/os/base/file.hpp"
-#include "muster/os/base/run_apart.hpp"
+#include "muster/os/base/run_in_child.hpp"
 #include "muster/os/store/data_directory.hpp"
 #include "muster/os/store/database_file.hpp"
 #include "muster/os/store/database_format.hpp"
@@ -208,7 +208,7 @@ result<void> visit_database(const std::filesystem::path& directory, replication:
 }
 
 result<database_report> check_database(const std::filesystem::path& directory, replication::load_visitor& visitor) {
-  auto checked = run_apart(fmt::format("reading the database in '{}'", directory.string()), [&]() -> result<void> {
+  auto checked = run_in_child(fmt::format("reading the database in '{}'", directory.string()), [&]() -> result<void> {
     checking_visitor all{visitor};
     return visit_database(directory, all);
   });

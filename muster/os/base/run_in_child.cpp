@@ -1,4 +1,4 @@
-#include "muster/os/base/run_apart.hpp"
+#include "muster/os/base/run_in_child.hpp"
 
 #include <fcntl.h>
 #include <sys/wait.h>
@@ -48,7 +48,7 @@ bytes read_all(int fd) {
 
 }  // namespace
 
-result<void> run_apart(std::string_view description, const std::function<result<void>()>& work) {
+result<void> run_in_child(std::string_view description, const std::function<result<void>()>& work) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
     return fail(errc::io_error, "cannot make a pipe: {}", system_message(errno));
