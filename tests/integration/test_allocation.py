@@ -6,14 +6,14 @@
 import unittest
 
 import Ice
-from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, lender
+from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, server_with
 from support.descriptors import application
 from support.grid import wait_until
 from support.ice_client import IceGrid
 from support.node_test import State
 from support.nodes import is_alive
 
-PER_SESSION = lender("a", SEAT, DESK, activation="session", properties={"Owner": "${session.id}"})
+PER_SESSION = server_with("a", SEAT, DESK, activation="session", properties={"Owner": "${session.id}"})
 
 
 def owner_at(proxy: Ice.ObjectPrx) -> str:
@@ -27,7 +27,7 @@ class LikeStockTest(AllocationTest):
         self.ann, self.bob, self.eve = self.sessions("ann", "bob", "eve")
 
     def test_invalid_requests_raise_the_right_exceptions(self) -> None:
-        self.deploy(lender("a", SEAT))
+        self.deploy(server_with("a", SEAT))
         for call in (self.ann.allocateObjectById, self.ann.releaseObject):
             with self.assertRaises(IceGrid.ObjectNotRegisteredException) as unknown:
                 call(DESK)
@@ -42,7 +42,7 @@ class LikeStockTest(AllocationTest):
                 self.bob.allocateObjectByType(TYPE)
 
     def test_an_object_goes_to_the_next_waiter_after_release_session_end_or_disconnect(self) -> None:
-        self.deploy(lender("a", SEAT))
+        self.deploy(server_with("a", SEAT))
         self.ann.allocateObjectById(SEAT)
         first, second = self.waiting(self.bob, SEAT), self.waiting(self.eve, TYPE)
         self.ann.releaseObject(SEAT)
@@ -54,10 +54,10 @@ class LikeStockTest(AllocationTest):
         self.assertEqual(granted(third), SEAT)
 
     def test_an_allocatable_server_belongs_to_one_session(self) -> None:
-        self.deploy(lender("a", SEAT, DESK, allocatable=True))
+        self.deploy(server_with("a", SEAT, DESK, allocatable=True))
         self.ann.allocateObjectById(SEAT)
         leaving, staying = self.waiting(self.eve, DESK), self.waiting(self.bob, DESK)
-        self.sync(lender("a", SEAT, DESK))  # An update does not take the server from its owner.
+        self.sync(server_with("a", SEAT, DESK))  # An update does not take the server from its owner.
         self.eve.destroy()
         self.assert_refused(leaving, "session destroyed")
         self.ann.allocateObjectById(DESK)
@@ -70,10 +70,10 @@ class ChangeTest(AllocationTest):
     def test_after_an_update_each_waiting_request_still_waits_or_is_granted_or_fails(self) -> None:
         self.start_grid()
         self.ann, self.bob = self.sessions("ann", "bob")
-        self.deploy(lender("a", SEAT))
+        self.deploy(server_with("a", SEAT))
         self.ann.allocateObjectById(SEAT)
         by_id, served, by_type = (self.waiting(self.bob, target) for target in (SEAT, TYPE, TYPE))
-        self.sync(lender("a", SEAT, deactivationTimeout="9"), lender("b", DESK))
+        self.sync(server_with("a", SEAT, deactivationTimeout="9"), server_with("b", DESK))
         self.assertEqual(granted(served), DESK)
         self.admin.removeApplication("app")
         self.assertRaises(IceGrid.ObjectNotRegisteredException, granted, by_id)
@@ -82,7 +82,8 @@ class ChangeTest(AllocationTest):
     def test_allocation_by_type_skips_disabled_and_unreachable_servers(self) -> None:
         self.start_grid()
         far = Ice.stringToIdentity("far")
-        self.admin.addApplication(application(node1=[lender("a", SEAT), lender("b", DESK)], node2=[lender("c", far)]))
+        near = [server_with("a", SEAT), server_with("b", DESK)]
+        self.admin.addApplication(application(node1=near, node2=[server_with("c", far)]))
         self.admin.enableServer("b", False)
         ann, = self.sessions("ann")
         self.assertEqual(granted(ann.allocateObjectByTypeAsync(TYPE)), SEAT)
@@ -99,7 +100,7 @@ class ChangeTest(AllocationTest):
     def test_a_silent_client_loses_its_objects(self) -> None:
         self.master = self.grid.add("Master", IceGrid__Registry__SessionTimeout=2, IceGrid__Registry__Trace__Object=2)
         self.master.start()
-        self.deploy(lender("a", SEAT))
+        self.deploy(server_with("a", SEAT))
         ann, bob = self.sessions("ann", "bob")
         ann.allocateObjectByType(TYPE)
         ann.ice_getConnection().setACM(0, Ice.ACMClose.CloseOff, Ice.ACMHeartbeat.HeartbeatOff)
@@ -143,7 +144,7 @@ class SessionActivationTest(AllocationTest):
         self.allocate()
         self.ann.allocateObjectById(DESK)
         self.ann.releaseObject(DESK)
-        self.sync(lender("a", SEAT, DESK, activation="session", properties={"Owner": "dear ${session.id}"}))
+        self.sync(server_with("a", SEAT, DESK, activation="session", properties={"Owner": "dear ${session.id}"}))
         self.assertEqual((owner_at(self.seat), self.admin.getServerPid("a")), ("dear ann", self.pid))
         self.admin.stopServer("a")
         self.assertEqual(owner_at(self.seat), "dear ann")

@@ -6,7 +6,7 @@ import sys
 import unittest
 
 import Ice
-from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, lender
+from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, server_with
 from support.grid import suspend
 from support.ice_client import IceGrid
 from support.node_test import IS_SANITIZED
@@ -36,7 +36,7 @@ class ScaleTest(AllocationTest):
             **{"Muster.Registry.SessionsMax": "10001"})
 
     def test_ten_thousand_waiters_are_served_in_order(self) -> None:
-        self.deploy(lender("a", SEAT))
+        self.deploy(server_with("a", SEAT))
         sessions = create_sessions(self.registry(), 10001)
         calls = [each.allocateObjectByIdAsync(SEAT) if number % 3 else each.allocateObjectByTypeAsync(TYPE)
                  for number, each in enumerate(sessions)]
@@ -47,7 +47,7 @@ class ScaleTest(AllocationTest):
         self.assertEqual({granted(call).name for call in calls}, {"seat"})
 
     def test_one_vanished_client_among_a_thousand_delays_no_other(self) -> None:
-        self.deploy(lender("a", SEAT, DESK, LAMP))
+        self.deploy(server_with("a", SEAT, DESK, LAMP))
         registry = self.grid.client().stringToProxy(f"{self.grid.instance}/Registry:{self.master.client_endpoint}")
         others = [IceGrid.RegistryPrx.uncheckedCast(registry.ice_connectionId(name)).createSession(name, "")
                   .ice_connectionId(name) for name in map(str, range(999))]
@@ -66,7 +66,7 @@ class ScaleTest(AllocationTest):
         self.assertEqual([granted(call) for call in waiters], [DESK, LAMP])
 
     def test_memory_stays_flat_when_allocating_sessions_come_and_go(self) -> None:
-        self.deploy(lender("a", SEAT, allocatable=True))
+        self.deploy(server_with("a", SEAT, allocatable=True))
         registry = self.registry()
 
         def cycles(count: int) -> None:

@@ -4,7 +4,7 @@ import signal
 import unittest
 
 import Ice
-from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, lender
+from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, server_with
 from support.certificates import Authority
 from support.descriptors import adapter, server, well_known
 from support.grid import INSTANCE, suspend, wait_until
@@ -33,7 +33,7 @@ class FilterTest(AllocationTest):
         self.start_grid()
         both = adapter(allocatables=[well_known("desk", "::Desk")], objects=[well_known("known")])
         self.owned = server("b", adapters=[both], allocatable=True)
-        self.deploy(lender("a", SEAT), self.owned)
+        self.deploy(server_with("a", SEAT), self.owned)
         self.router = self.enterContext(Router(self.grid, "SessionManager", **of_router))
         return self.enterContext(self.router.session(IceGrid.SessionPrx))
 
@@ -48,7 +48,7 @@ class FilterTest(AllocationTest):
 
     def test_clients_and_administrators_log_in_with_their_certificates(self) -> None:
         self.connect(FILTERS)
-        self.sync(lender("b", DESK, activation="session"))
+        self.sync(server_with("b", DESK, activation="session"))
         certificate = Authority(self.grid.directory, "ours").issue("ann")
 
         def log_in(manager: str) -> Glacier2.SessionPrx:
@@ -80,7 +80,7 @@ class FilterTest(AllocationTest):
         session = self.connect(FILTERS)
         for wanted in (SEAT, DESK):
             session.allocateObjectById(wanted)
-        self.sync(lender("a"), self.owned)
+        self.sync(server_with("a"), self.owned)
         wait_until(lambda: "seat@a.Hello" not in reached(session), "the removed object is out of reach")
         session.destroy()
         wait_until(lambda: reached(session) == {QUERY}, "the ended session reaches no server")

@@ -13,7 +13,7 @@ SEAT = Ice.stringToIdentity("seat")
 DESK = Ice.stringToIdentity("desk")
 
 
-def lender(name: str, *objects: Ice.Identity, **members: Any) -> IceGrid.ServerDescriptor:
+def server_with(name: str, *objects: Ice.Identity, **members: Any) -> IceGrid.ServerDescriptor:
     """A server with these allocatable objects."""
     allocatables = [well_known(each.name, TYPE) for each in objects]
     return server(name, adapters=[adapter(allocatables=allocatables)], **members)
