@@ -25,9 +25,9 @@ namespace membership = muster::membership;
 
 constexpr std::uint64_t sender_incarnation = 5;
 
-bytes frame_of_sender(cluster::channel about, byte_view payload) {
+bytes frame_of_sender(cluster::channel layer, byte_view payload) {
   return cluster::encode_frame(
-      {.about = about, .cluster = cluster::cluster_key("fuzz"), .name = "B", .incarnation = sender_incarnation},
+      {.layer = layer, .cluster = cluster::cluster_key("fuzz"), .name = "B", .incarnation = sender_incarnation},
       payload);
 }
 
@@ -57,9 +57,9 @@ class target {
                      "a hello makes the sender a member");
   }
 
-  void take(cluster::channel about, byte_view payload) {
+  void take(cluster::channel layer, byte_view payload) {
     now_ += std::chrono::milliseconds{50};
-    core_->handle_frame(frame_of_sender(about, payload), "B", now_);
+    core_->handle_frame(frame_of_sender(layer, payload), "B", now_);
     if (core_->next_deadline() <= now_) core_->handle_tick(now_);
     // Refuse every delivery, as if the actor had stopped.
     for (int turn = 0; turn < 3; ++turn) {
@@ -94,9 +94,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   target fuzzed;
   byte_view rest{data, size};
   while (rest.size() >= 2) {
-    const auto about = static_cast<cluster::channel>(rest[0] % 3);
+    const auto layer = static_cast<cluster::channel>(rest[0] % 3);
     const std::size_t length = std::min<std::size_t>(rest[1], rest.size() - 2);
-    fuzzed.take(about, rest.subspan(2, length));
+    fuzzed.take(layer, rest.subspan(2, length));
     rest = rest.subspan(2 + length);
   }
   fuzzed.check();

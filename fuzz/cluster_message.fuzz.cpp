@@ -57,7 +57,7 @@ void read_frame(byte_view content) {
                        twice->header.incarnation == decoded->header.incarnation &&
                        twice->payload.size() == decoded->payload.size(),
                    "a round trip gives the same value");
-  switch (decoded->header.about) {
+  switch (decoded->header.layer) {
     case cluster::channel::membership: read_membership(decoded->payload); return;
     case cluster::channel::gossip: read_gossip(decoded->payload); return;
     case cluster::channel::actors: read_actors(decoded->payload); return;

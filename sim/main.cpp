@@ -111,7 +111,7 @@ bool run_scales(const arguments& given) {
     all.push_back(muster::sim::peers::run_scale({.nodes = nodes, .seed = given.first}));
     fmt::print("{}\nSo far: {}.\n\n", table_of(all.back()), processor_time_and_memory());
     std::fflush(stdout);
-    for (const auto& phase : all.back().phases) all_converged = all_converged && phase.is_whole;
+    for (const auto& phase : all.back().phases) all_converged = all_converged && phase.has_converged;
   }
   if (given.plot.empty()) return all_converged;
   std::ofstream out{given.plot};

@@ -18,7 +18,7 @@ std::size_t size_of(const early_frames::entry& entry) noexcept { return sizeof e
 
 bool early_frames::hold(const frame_view& frame, instant now) {
   entry entry{.from = {std::string{frame.header.name}, node_incarnation{frame.header.incarnation}},
-              .about = frame.header.about,
+              .layer = frame.header.layer,
               .payload = {frame.payload.begin(), frame.payload.end()},
               .until = now + wait_max};
   if (bytes_ + size_of(entry) > bytes_max) return false;

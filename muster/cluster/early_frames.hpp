@@ -18,7 +18,7 @@ class early_frames {
  public:
   struct entry {
     actor_node from;
-    channel about{};
+    channel layer{};
     bytes payload;
     instant until{};
   };

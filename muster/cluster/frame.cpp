@@ -22,7 +22,7 @@ bytes encode_frame(const frame_header& header, byte_view payload) {
   byte_writer into;
   into.reserve(numbers_bytes_max + header.name.size() + payload.size());
   into.u8(frame_version);
-  into.u8(static_cast<std::uint8_t>(header.about));
+  into.u8(static_cast<std::uint8_t>(header.layer));
   into.u64(header.cluster);
   into.string(header.name);
   into.size(header.incarnation);
@@ -36,14 +36,14 @@ result<frame_view> decode_frame(byte_view frame) {
     return fail(errc::incompatible, "a frame has version {}; this build knows {}", version, frame_version);
   }
   frame_view out;
-  const auto about = from.u8();
-  out.header.about = static_cast<channel>(about);
+  const auto layer = from.u8();
+  out.header.layer = static_cast<channel>(layer);
   out.header.cluster = from.u64();
   out.header.name = from.string();
   out.header.incarnation = from.size();
   if (from.failed()) return fail(errc::corrupt, "a frame of {} bytes ends within its header", frame.size());
-  if (about > static_cast<std::uint8_t>(channel::actors)) {
-    return fail(errc::incompatible, "a frame is about {}, which this build does not know", about);
+  if (layer > static_cast<std::uint8_t>(channel::actors)) {
+    return fail(errc::incompatible, "a frame is about {}, which this build does not know", layer);
   }
   if (out.header.name.empty() || out.header.name.size() > membership::name_bytes_max || out.header.incarnation == 0) {
     return fail(errc::corrupt,

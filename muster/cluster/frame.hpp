@@ -18,10 +18,10 @@ inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10
 /// The hash of the cluster's name that frames carry.
 [[nodiscard]] std::uint64_t cluster_key(std::string_view name) noexcept;
 
-/// The start of every frame. `about` says how to decode the payload. It need not be the channel on which the frame
-/// travels: the sender may use any channel, and the receiver looks only at `about`.
+/// The start of every frame. `layer` says how to decode the payload. It need not be the channel on which the frame
+/// travels: the sender may use any channel, and the receiver looks only at `layer`.
 struct frame_header {
-  channel about{};
+  channel layer{};
   std::uint64_t cluster{0};
   std::string_view name;
   std::uint64_t incarnation{0};
@@ -32,7 +32,7 @@ struct frame_view {
   byte_view payload;  ///< points into the frame
 };
 
-/// A frame consists of the version, `about`, the cluster key (8 bytes), the sender's name and the sender's incarnation
+/// A frame consists of the version, `layer`, the cluster key (8 bytes), the sender's name and the sender's incarnation
 /// (LEB128). The remaining bytes are the payload.
 [[nodiscard]] bytes encode_frame(const frame_header& header, byte_view payload);
 /// Fails with `incompatible` for another version, and with `corrupt` for malformed input.

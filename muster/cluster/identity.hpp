@@ -14,7 +14,7 @@ namespace muster::cluster {
   return {member.name, node_incarnation{member.incarnation.value()}};
 }
 [[nodiscard]] inline actor_node to_node(const gossip::origin_id& origin) {
-  return {std::string{origin.node.view()}, node_incarnation{origin.life.value()}};
+  return {std::string{origin.node.view()}, node_incarnation{origin.incarnation.value()}};
 }
 [[nodiscard]] inline gossip::origin_id to_origin(const actor_node& node) {
   return gossip::make_origin(node.name, node.incarnation.value());

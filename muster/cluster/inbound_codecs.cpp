@@ -17,7 +17,7 @@ std::optional<fate> inbound_codecs::deliver(const actor_system& system, const ac
   const auto known = by_name_.find(name);
   if (known != by_name_.end()) return known->second(system, to, content);
   if (others_) {
-    if (const hand_over handler = others_(name)) return handler(system, to, content);
+    if (const decoder handler = others_(name)) return handler(system, to, content);
   }
   const auto target = system.resolve(to);
   return !target || target->is_stopped() ? fate::stopped : fate::unhandled;

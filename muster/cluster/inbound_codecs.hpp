@@ -26,7 +26,7 @@ concept message_reader = requires(const actor_system& system, byte_reader& from)
 class inbound_codecs {
  public:
   /// Decodes and delivers a message. Returns nothing on success, and otherwise why the message was not delivered.
-  using hand_over = std::function<std::optional<fate>(const actor_system&, const actor_address&, byte_view)>;
+  using decoder = std::function<std::optional<fate>(const actor_system&, const actor_address&, byte_view)>;
 
   /// Registers type A under its `message_name`.
   template <named_message A, message_reader<A> Codec>
@@ -36,13 +36,11 @@ class inbound_codecs {
     });
   }
   /// Replaces any earlier handler for this name.
-  void add(std::string_view name, hand_over handler) {
-    by_name_.insert_or_assign(std::string{name}, std::move(handler));
-  }
+  void add(std::string_view name, decoder handler) { by_name_.insert_or_assign(std::string{name}, std::move(handler)); }
 
   /// Sets a fallback for names that were not added. The callback runs in the cluster node's actor, and returns an empty
   /// function for an unknown name.
-  void look_up_others(std::function<hand_over(std::string_view name)> callback) { others_ = std::move(callback); }
+  void look_up_others(std::function<decoder(std::string_view name)> callback) { others_ = std::move(callback); }
 
   [[nodiscard]] std::optional<fate> deliver(const actor_system& system, const actor_address& to, std::string_view name,
                                             byte_view content) const;
@@ -62,8 +60,8 @@ class inbound_codecs {
     return std::nullopt;
   }
 
-  std::map<std::string, hand_over, std::less<>> by_name_;
-  std::function<hand_over(std::string_view)> others_;
+  std::map<std::string, decoder, std::less<>> by_name_;
+  std::function<decoder(std::string_view)> others_;
 };
 
 /// Encodes an actor's address as part of a message. A null ref is written as an empty address.

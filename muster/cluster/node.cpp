@@ -89,7 +89,7 @@ void node::change(std::function<void(registrations&)> callback) const {
 }
 
 std::future<void> node::inspect(std::function<void(const node_core&)> callback) const {
-  return tell_function<node_input::show>(*state(), std::move(callback));
+  return tell_function<node_input::inspect>(*state(), std::move(callback));
 }
 
 const gossip::options& node::bounds() const noexcept { return state()->bounds; }

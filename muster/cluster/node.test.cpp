@@ -433,16 +433,16 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
   bytes probe;
   c.network.on_send = [&](const std::string& from, const std::string&, channel, const bytes& frame) {
     const auto read = decode_frame(frame);
-    if (from != "at-B" || !read || read->header.about != channel::membership) return;
+    if (from != "at-B" || !read || read->header.layer != channel::membership) return;
     const auto message = membership::decode(read->payload);
     if (message && std::holds_alternative<membership::ping>(message->body)) probe = frame;
   };
   ASSERT_TRUE(c.run_until([&] { return !probe.empty(); }, seconds{5}));
   c.run(milliseconds{50});
   const auto b = c.at("B").handle->self();
-  const auto flood = [&](channel about, std::uint64_t number) {
-    bytes payload = about == channel::gossip ? gossip::encode(gossip::root{number}) : bytes{};
-    if (about == channel::actors) {
+  const auto flood = [&](channel layer, std::uint64_t number) {
+    bytes payload = layer == channel::gossip ? gossip::encode(gossip::root{number}) : bytes{};
+    if (layer == channel::actors) {
       payload = encode({.to = c.at("A").handle->self().incarnation.value(),
                         .sequence = number,
                         .message = tell{{"/user/nobody", 1}, "test.word", bytes(std::size_t{32} * 1024)}});
@@ -450,7 +450,7 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
     c.network.inject(
         "at-A",
         encode_frame(
-            {.about = about, .cluster = cluster_key("shop"), .name = b.name, .incarnation = b.incarnation.value()},
+            {.layer = layer, .cluster = cluster_key("shop"), .name = b.name, .incarnation = b.incarnation.value()},
             payload),
         "B");
   };
@@ -528,7 +528,7 @@ TEST(node, drops_frames_that_impersonate_a_member) {
   const auto key = cluster_key("shop");
   const auto b = c.at("B").handle->self();
   const frame_header as_b{
-      .about = channel::gossip, .cluster = key, .name = b.name, .incarnation = b.incarnation.value()};
+      .layer = channel::gossip, .cluster = key, .name = b.name, .incarnation = b.incarnation.value()};
   c.network.inject("at-A", encode_frame(as_b, bytes{1, 1}), "C");
   c.run(milliseconds{10});
   EXPECT_EQ(c.look("A", [](const node_core& n) { return n.counted().impersonated; }), 1U);
@@ -538,10 +538,10 @@ TEST(node, drops_frames_that_impersonate_a_member) {
 TEST(node, accepts_gossip_and_messages_only_from_members) {
   test_cluster c;
   c.start_all(2);
-  const frame_header stranger{.about = channel::actors, .cluster = cluster_key("shop"), .name = "X", .incarnation = 7};
+  const frame_header stranger{.layer = channel::actors, .cluster = cluster_key("shop"), .name = "X", .incarnation = 7};
   c.network.inject("at-A", encode_frame(stranger, bytes{1}));
   auto earlier = c.at("B").handle->self();
-  const frame_header ghost{.about = channel::gossip,
+  const frame_header ghost{.layer = channel::gossip,
                            .cluster = cluster_key("shop"),
                            .name = "B",
                            .incarnation = earlier.incarnation.value() - 1};

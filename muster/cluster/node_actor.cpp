@@ -197,7 +197,7 @@ void node_actor::handle(context&, node_input::own_changes& input) {
   input.callback(*this);
 }
 
-void node_actor::handle(context& self, node_input::show& input) {
+void node_actor::handle(context& self, node_input::inspect& input) {
   settle(self);
   (void)guard(self, "an inspecting function", [&] { input.to(*core_); });
 }
@@ -321,8 +321,9 @@ void node_actor::take(context& self, ready effects) {
 void node_actor::send(const std::vector<outgoing>& frames) {
   unsent_bytes_.clear();
   for (const outgoing& message : frames) {
-    if (state_->over->send(message.address, message.on, message.content) == send_outcome::refused && message.told) {
-      core_->handle_refused(*message.told);
+    if (state_->over->send(message.address, message.on, message.content) == send_outcome::refused &&
+        message.recipient) {
+      core_->handle_refused(*message.recipient);
     }
   }
 }

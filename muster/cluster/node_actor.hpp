@@ -56,7 +56,7 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::run_here& input);
   void handle(context& self, node_input::own_changes& input);
   void handle(context& self, node_input::withdraw_more& input);
-  void handle(context& self, node_input::show& input);
+  void handle(context& self, node_input::inspect& input);
   void handle(context& self, node_input::subscription& input);
   void handle(context& self, node_input::gossip_interval& input);
   void handle(context& self, node_input::new_tenant& input);

@@ -104,9 +104,9 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
                 fmt::format("it does not belong to the cluster '{}'; give it other seeds, or the same cluster",
                             options_.cluster));
     // Let membership answer with a refusal; its handshake works across clusters.
-    if (from.about != channel::membership) return;
+    if (from.layer != channel::membership) return;
   }
-  switch (from.about) {
+  switch (from.layer) {
     case channel::membership: participant_->handle_message(decoded->payload, authenticated_name, now); return;
     case channel::gossip: handle_gossip(*decoded, now); return;
     case channel::actors: handle_actors(*decoded, now); return;
@@ -243,8 +243,8 @@ void node_core::handle_local_ended(const actor_key& key, instant now) { actors_.
 
 void node_core::handle_undelivered(const delivery& delivery, fate why) { actors_.handle_undelivered(delivery, why); }
 
-void node_core::handle_refused(const actor_address& told) {
-  out_.lost_letters.push_back({told, dead_letter_reason::mailbox_full});
+void node_core::handle_refused(const actor_address& recipient) {
+  out_.lost_letters.push_back({recipient, dead_letter_reason::mailbox_full});
 }
 
 // --- reads ---

@@ -114,7 +114,7 @@ class node_core {
   /// A message from `ready::deliveries` could not be delivered.
   void handle_undelivered(const delivery& delivery, fate why);
   /// The transport refused an `outgoing` that carried a message for the actor at this address.
-  void handle_refused(const actor_address& told);
+  void handle_refused(const actor_address& recipient);
 
   // --- reads ---
 
@@ -169,12 +169,12 @@ class node_core {
   bool take_gossip(instant now);
   void take_actors(instant now);
   void send(const std::string& to_address, channel on, const shared_frame& frame,
-            std::optional<actor_address> told = {});
+            std::optional<actor_address> recipient = {});
   /// Sends a frame that only members may send. Until the peer has shown that it knows this node, an introduction
   /// precedes the frame on the same connection.
   void send_to_member(const known_node& to, channel on, const shared_frame& frame,
-                      std::optional<actor_address> told = {});
-  [[nodiscard]] shared_frame frame_of(channel about, byte_view payload) const;
+                      std::optional<actor_address> recipient = {});
+  [[nodiscard]] shared_frame frame_of(channel layer, byte_view payload) const;
 
   // Members.
   void handle_member(const membership::event& event, instant now);

@@ -43,28 +43,28 @@ void node_core::ask_to_confirm(instant now) {
   drain_->handle_asked(std::move(asked));
 }
 
-shared_frame node_core::frame_of(channel about, byte_view payload) const {
+shared_frame node_core::frame_of(channel layer, byte_view payload) const {
   return std::make_shared<const bytes>(encode_frame(
-      {.about = about, .cluster = cluster_key_, .name = self_.name, .incarnation = self_.incarnation.value()},
+      {.layer = layer, .cluster = cluster_key_, .name = self_.name, .incarnation = self_.incarnation.value()},
       payload));
 }
 
 void node_core::send(const std::string& to_address, channel on, const shared_frame& frame,
-                     std::optional<actor_address> told) {
+                     std::optional<actor_address> recipient) {
   ++counted_.frames_sent;
   counted_.bytes_sent += frame->size();
   if (on == channel::gossip) counted_.gossip_bytes_sent += frame->size();
-  out_.frames.push_back({to_address, on, frame, std::move(told)});
+  out_.frames.push_back({to_address, on, frame, std::move(recipient)});
 }
 
 void node_core::send_to_member(const known_node& to, channel on, const shared_frame& frame,
-                               std::optional<actor_address> told) {
+                               std::optional<actor_address> recipient) {
   if (introduced_.emplace(&to, on).second) {
     if (const bytes introduction = participant_->introduction_to(*to.member); !introduction.empty()) {
       send(to.address(), on, frame_of(channel::membership, introduction));
     }
   }
-  send(to.address(), on, frame, std::move(told));
+  send(to.address(), on, frame, std::move(recipient));
 }
 
 void node_core::take_membership(instant now) {
@@ -146,11 +146,11 @@ void node_core::take_actors(instant now) {
   remote_actors::effects effects = actors_.take_effects();
   for (auto& payload : effects.payloads) {
     if (const known_node* const to = peers_.find(payload.to)) {
-      if (payload.told) {
+      if (payload.recipient) {
         last_sent_ = now;
         if (drain_) drain_->handle_message(now);
       }
-      send_to_member(*to, channel::actors, frame_of(channel::actors, payload.payload), std::move(payload.told));
+      send_to_member(*to, channel::actors, frame_of(channel::actors, payload.payload), std::move(payload.recipient));
     }
   }
   std::ranges::move(effects.deliveries, std::back_inserter(out_.deliveries));
@@ -210,12 +210,12 @@ void node_core::set_up(const membership::member_ptr& member, instant now) {
   gossip_->handle_member_up(present->origin, now);
   actors_.handle_node_up(present->node, now);
   for (const early_frames::entry& entry : early_.take(present->node)) {
-    const frame_view frame{.header = {.about = entry.about,
+    const frame_view frame{.header = {.layer = entry.layer,
                                       .cluster = cluster_key_,
                                       .name = entry.from.name,
                                       .incarnation = entry.from.incarnation.value()},
                            .payload = entry.payload};
-    entry.about == channel::gossip ? handle_gossip(frame, now) : handle_actors(frame, now);
+    entry.layer == channel::gossip ? handle_gossip(frame, now) : handle_actors(frame, now);
   }
 }
 

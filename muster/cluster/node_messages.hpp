@@ -116,7 +116,7 @@ struct own_changes {
 struct withdraw_more {
   static constexpr bool dies_with_actor = true;
 };
-struct show {
+struct inspect {
   std::function<void(const node_core&)> to;
 };
 struct subscription {
@@ -155,7 +155,7 @@ using node_message =
     std::variant<node_input::frame_received, node_input::gossip_received, node_input::frame_lost, node_input::wake_up,
                  node_input::remote_tell, node_input::remote_watch, node_input::remote_stop, node_input::local_ended,
                  node_input::recheck_path, node_input::run_here, node_input::own_changes, node_input::withdraw_more,
-                 node_input::show, node_input::subscription, node_input::gossip_interval, node_input::drain,
+                 node_input::inspect, node_input::subscription, node_input::gossip_interval, node_input::drain,
                  node_input::leave, node_input::core_ended, node_input::tick, node_input::new_tenant,
                  node_input::handed_over>;
 

@@ -7,7 +7,7 @@ namespace muster::cluster {
 void ordered_inbox::take(std::uint64_t sequence, actor_message message, std::size_t frame_bytes, instant now,
                          std::vector<actor_message>& out) {
   if (sequence < expected_ || waiting_.contains(sequence)) {
-    ++counted_.doubled;
+    ++counted_.duplicates;
     return;
   }
   if (sequence == expected_) {

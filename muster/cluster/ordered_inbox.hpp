@@ -19,8 +19,8 @@ class ordered_inbox {
 
   /// Totals since the last `reset`.
   struct counters {
-    std::uint64_t doubled{0};   ///< duplicates, and arrivals after their gap was skipped
-    std::uint64_t given_up{0};  ///< skipped sequence numbers
+    std::uint64_t duplicates{0};  ///< duplicates, and arrivals after their gap was skipped
+    std::uint64_t given_up{0};    ///< skipped sequence numbers
   };
 
   /// Adds a message, and appends the messages that are now in order to `out`.

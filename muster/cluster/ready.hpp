@@ -23,7 +23,7 @@ struct outgoing {
   shared_frame content;
   /// The receiver's address, if the frame carries an actor's message. If the transport refuses the frame, pass this
   /// address to `node_core::handle_refused`.
-  std::optional<actor_address> told{};
+  std::optional<actor_address> recipient{};
 };
 
 /// A message for a local actor. Report a failure with `node_core::handle_undelivered`.

@@ -65,7 +65,7 @@ void remote_actors::handle_node_removed(const actor_node& node, instant now) {
   const auto with = conversations_.find(node);
   if (with == conversations_.end()) return;
   end_waiting(with, now);
-  counted_.doubled += with->second.inbox.counted().doubled;
+  counted_.duplicates += with->second.inbox.counted().duplicates;
   counted_.given_up += with->second.inbox.counted().given_up;
   end_watches(node, with->second);
   conversations_.erase(with);
@@ -112,7 +112,7 @@ void remote_actors::handle_renamed(actor_node self) {
   for (auto& [peer, with] : conversations_) {
     drop_watched_by(peer, with);
     with.sent = 0;
-    counted_.doubled += with.inbox.counted().doubled;
+    counted_.duplicates += with.inbox.counted().duplicates;
     counted_.given_up += with.inbox.counted().given_up;
     with.inbox.reset();
     std::erase_if(with.watches, [](const auto& entry) { return !entry.second.is_wanted; });
@@ -134,7 +134,7 @@ bool remote_actors::tell(const actor_address& to, std::string_view name, bytes c
     out_.lost_letters.push_back({to, dead_letter_reason::unreachable, std::string{name}});
     return false;
   }
-  ++counted_.told;
+  ++counted_.sent;
   send(with, cluster::tell{key_of(to), std::string{name}, std::move(content)}, to);
   return true;
 }
@@ -255,7 +255,7 @@ void remote_actors::handle_tick(instant now) {
 remote_actors::counters remote_actors::counted() const {
   counters out = counted_;
   for (const auto& [peer, with] : conversations_) {
-    out.doubled += with.inbox.counted().doubled;
+    out.duplicates += with.inbox.counted().duplicates;
     out.given_up += with.inbox.counted().given_up;
   }
   return out;
@@ -284,10 +284,10 @@ bool remote_actors::is_watched_below(std::string_view prefix) const {
 
 // --- messages ---
 
-void remote_actors::send(conversations::iterator to, actor_message message, std::optional<actor_address> told) {
+void remote_actors::send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient) {
   out_.payloads.push_back({to->first,
                            encode(actor_envelope{to->first.incarnation.value(), ++to->second.sent, std::move(message)}),
-                           std::move(told)});
+                           std::move(recipient)});
 }
 
 void remote_actors::take(conversations::iterator from, actor_message& message, instant now) {
@@ -373,9 +373,9 @@ void remote_actors::handle(conversations::iterator from, ended& message, instant
 
 void remote_actors::handle(conversations::iterator from, ended_heard& message, instant) {
   conversation& with = from->second;
-  const auto told = with.unconfirmed_ends.find(message.target);
-  if (told != with.unconfirmed_ends.end() && told->second == message.round) {
-    with.unconfirmed_ends.erase(told);
+  const auto unconfirmed = with.unconfirmed_ends.find(message.target);
+  if (unconfirmed != with.unconfirmed_ends.end() && unconfirmed->second == message.round) {
+    with.unconfirmed_ends.erase(unconfirmed);
     with.watched_by.erase(message.target);
   }
 }

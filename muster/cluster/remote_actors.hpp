@@ -31,14 +31,14 @@ class remote_actors {
   struct outgoing_payload {
     actor_node to;
     bytes payload;
-    std::optional<actor_address> told{};
+    std::optional<actor_address> recipient{};
   };
   struct counters {
-    std::uint64_t told{0};
+    std::uint64_t sent{0};
     std::uint64_t delivered{0};    ///< handed over to this node's actors
     std::uint64_t undelivered{0};  ///< addressed to a stopped actor or a full mailbox, unhandled, or undecodable
     std::uint64_t misdirected{0};  ///< meant for another incarnation of this node, or sent by a non-member
-    std::uint64_t doubled{0};
+    std::uint64_t duplicates{0};
     std::uint64_t given_up{0};
     std::uint64_t watches_refused{0};
   };
@@ -132,7 +132,7 @@ class remote_actors {
 
   /// Creates a member's conversation on first use, because most pairs of nodes never exchange actor messages.
   [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
-  void send(conversations::iterator to, actor_message message, std::optional<actor_address> told = {});
+  void send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient = {});
   void take(conversations::iterator from, actor_message& message, instant now);
   void end_waiting(conversations::iterator with, instant now);
   void handle(conversations::iterator from, cluster::tell& message, instant now);

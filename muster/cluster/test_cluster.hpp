@@ -257,7 +257,7 @@ class test_cluster {
   void refuse(const std::string& observer, const std::string& by) {
     const actor_node speaker = at(by).handle->self();
     network.inject(address_of(observer),
-                   encode_frame({.about = channel::gossip,
+                   encode_frame({.layer = channel::gossip,
                                  .cluster = cluster_key(settings.cluster),
                                  .name = speaker.name,
                                  .incarnation = speaker.incarnation.value()},

@@ -17,14 +17,14 @@ namespace {
 
 TEST(frame, has_the_bytes_that_are_documented) {
   const bytes frame = encode_frame(
-      {.about = channel::actors, .cluster = 0x0102030405060708U, .name = "A", .incarnation = 300}, bytes{0xAA});
+      {.layer = channel::actors, .cluster = 0x0102030405060708U, .name = "A", .incarnation = 300}, bytes{0xAA});
   EXPECT_EQ(tests::as_hex(frame), tests::as_hex(tests::golden("frame-1").at("frame")));
   EXPECT_EQ(cluster_key("shop"), cluster_key("shop"));
   EXPECT_NE(cluster_key("shop"), cluster_key("market"));
 }
 
 TEST(frame, rejects_unknown_and_malformed_headers) {
-  const bytes good = encode_frame({.about = channel::gossip, .cluster = 7, .name = "A", .incarnation = 1}, {});
+  const bytes good = encode_frame({.layer = channel::gossip, .cluster = 7, .name = "A", .incarnation = 1}, {});
   EXPECT_TRUE(decode_frame(good));
   bytes other = good;
   other[0] = 2;
@@ -39,7 +39,7 @@ TEST(frame, rejects_unknown_and_malformed_headers) {
     EXPECT_FALSE(decode_frame(byte_view{good}.first(cut))) << cut;
   }
   const bytes long_name =
-      encode_frame({.about = channel::gossip, .cluster = 7, .name = std::string(129, 'x'), .incarnation = 1}, {});
+      encode_frame({.layer = channel::gossip, .cluster = 7, .name = std::string(129, 'x'), .incarnation = 1}, {});
   EXPECT_EQ(decode_frame(long_name).error().code, errc::corrupt);
 }
 
@@ -49,7 +49,7 @@ RC_GTEST_PROP(frame, survives_a_round_trip, ()) {
   const auto payload = *rc::gen::arbitrary<bytes>();
   const auto incarnation = *rc::gen::nonZero<std::uint64_t>();
   const bytes frame =
-      encode_frame({.about = channel::gossip, .cluster = 9, .name = name, .incarnation = incarnation}, payload);
+      encode_frame({.layer = channel::gossip, .cluster = 9, .name = name, .incarnation = incarnation}, payload);
   const auto back = decode_frame(frame);
   RC_ASSERT(back.has_value());
   RC_ASSERT(back->header.name == name);
@@ -158,7 +158,7 @@ TEST_F(ordered, duplicates_are_dropped) {
   take(2);
   take(2);
   EXPECT_EQ(order(), (numbers{1, 2, 3}));
-  EXPECT_EQ(inbox_.counted().doubled, 3U);
+  EXPECT_EQ(inbox_.counted().duplicates, 3U);
 }
 
 TEST_F(ordered, a_gap_times_out_and_its_late_message_is_dropped) {

@@ -24,14 +24,14 @@ void replicator::state::check_own_identity(const origin_id& from, const origin_i
                                            bool is_forgotten) {
   std::optional<forgotten_reason> reason;
   if (is_forgotten) {
-    if (mentioned.life >= self_.life) reason = forgotten_reason::forgotten;
-  } else if (mentioned.life > self_.life) {
+    if (mentioned.incarnation >= self_.incarnation) reason = forgotten_reason::forgotten;
+  } else if (mentioned.incarnation > self_.incarnation) {
     reason = forgotten_reason::superseded;
-  } else if (mentioned.life == self_.life && at > version_of(self_)) {
+  } else if (mentioned.incarnation == self_.incarnation && at > version_of(self_)) {
     reason = forgotten_reason::impostor;
   }
-  if (!reason || mentioned.life <= refused_above_) return;
-  refused_above_ = mentioned.life;
+  if (!reason || mentioned.incarnation <= refused_above_) return;
+  refused_above_ = mentioned.incarnation;
   forgotten_self_ = gossip::forgotten_self{*reason, from, refused_above_};
   events_.push_back({event_kind::forgotten_self, self_,
                      fmt::format("{} says that {} is {}: this node needs an incarnation above {}", from, mentioned,
@@ -49,7 +49,7 @@ void replicator::state::supersede(const origin_id& older, const origin_id& by, i
 
 void replicator::state::stop_reminding(const origin_id& origin) {
   const auto found = refused_members_.find(origin.node);
-  if (found != refused_members_.end() && found->second <= origin.life) refused_members_.erase(found);
+  if (found != refused_members_.end() && found->second <= origin.incarnation) refused_members_.erase(found);
 }
 
 void replicator::state::remind_refused_members(instant now) {
@@ -74,7 +74,7 @@ void replicator::state::drop_origin(const node_id& node) {
 
 version replicator::state::version_of(const origin_id& origin) const {
   const origin_record* const known = table_.find(origin.node);
-  return known != nullptr && known->id == origin ? known->now.at : version{0};
+  return known != nullptr && known->id == origin ? known->current.at : version{0};
 }
 
 void replicator::state::report(event_kind kind, const origin_id& about, std::string sentence, instant now) {

@@ -16,8 +16,8 @@ assemblies::taken assemblies::add(const origin_id& from, chunk chunk, instant no
     const assembly& present = found->second;
     const bool is_same = present.source == from && present.origin == chunk.origin && present.at == chunk.at &&
                          present.count == chunk.count;
-    const bool is_newer = present.source == from &&
-                          std::pair{present.origin.life, present.at.at} < std::pair{chunk.origin.life, chunk.at.at};
+    const bool is_newer = present.source == from && std::pair{present.origin.incarnation, present.at.at} <
+                                                        std::pair{chunk.origin.incarnation, chunk.at.at};
     if (!is_same && !is_newer) return {};
     if (is_newer) assemblies_.erase(found);
   }

@@ -8,7 +8,7 @@
 namespace muster::gossip {
 
 std::size_t bytes_of_whole(const origin_table& table, const origin_record& origin, std::size_t enough) {
-  std::size_t out = frame_bytes + encoded_bytes_max(origin.id);
+  std::size_t out = message_overhead_bytes + encoded_bytes_max(origin.id);
   const registration_table& all = table.registrations();
   for (auto i = origin.held.first; i != registration_table::none && out <= enough; i = all.at(i).next_of_owner) {
     out += encoded_bytes_max({all.at(i).key, all.at(i).entry});
@@ -19,8 +19,8 @@ std::size_t bytes_of_whole(const origin_table& table, const origin_record& origi
 chunk frozen_origins::first_chunk(const origin_table& table, const origin_record& origin, version at_least,
                                   instant now) {
   auto found = std::ranges::find(frozen_, origin.id, &frozen::origin);
-  if (found != frozen_.end() && found->at.at >= std::min(at_least, origin.now.at) &&
-      (found->at.at == origin.now.at || table.log().since(origin.last_logged, found->at.at))) {
+  if (found != frozen_.end() && found->at.at >= std::min(at_least, origin.current.at) &&
+      (found->at.at == origin.current.at || table.log().since(origin.last_logged, found->at.at))) {
     found->used = now;
     return cut(*found, 0);
   }
@@ -29,16 +29,16 @@ chunk frozen_origins::first_chunk(const origin_table& table, const origin_record
     frozen_.emplace_back();
     found = std::prev(frozen_.end());
   }
-  *found = frozen{origin.id, origin.now, {}, {0}, now};
+  *found = frozen{origin.id, origin.current, {}, {0}, now};
   found->all.reserve(origin.held.count);
-  const std::size_t frame = frame_bytes + encoded_bytes_max(origin.id);
-  std::size_t filled = frame;
+  const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(origin.id);
+  std::size_t filled = overhead;
   table.registrations().for_each_of(origin.held, [&](const registration_table::slot& slot) {
     registration registration{slot.key, slot.entry};
     const std::size_t size = encoded_bytes_max(registration);
-    if (filled + size > options_.message_bytes_max && filled > frame) {
+    if (filled + size > options_.message_bytes_max && filled > overhead) {
       found->starts.push_back(found->all.size());
-      filled = frame;
+      filled = overhead;
     }
     filled += size;
     found->all.push_back(std::move(registration));

@@ -40,7 +40,7 @@ using version = strong<struct version_tag, std::uint64_t>;
 /// Messages are addressed to origins.
 struct origin_id {
   node_id node;
-  incarnation life;
+  gossip::incarnation incarnation;
 
   friend bool operator==(const origin_id&, const origin_id&) = default;
   friend auto operator<=>(const origin_id&, const origin_id&) = default;
@@ -84,6 +84,6 @@ template <>
 struct fmt::formatter<muster::gossip::origin_id> : fmt::formatter<std::string_view> {
   template <typename Context>
   auto format(const muster::gossip::origin_id& id, Context& context) const {
-    return fmt::format_to(context.out(), "{}#{}", id.node, id.life);
+    return fmt::format_to(context.out(), "{}#{}", id.node, id.incarnation);
   }
 };

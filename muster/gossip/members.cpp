@@ -15,17 +15,17 @@ members::place members::place_of(const node_id& node) const {
 
 bool members::contains(const origin_id& origin) const {
   const place at = place_of(origin.node);
-  return at != none && all_[at].life == origin.life;
+  return at != none && all_[at].incarnation == origin.incarnation;
 }
 
 std::optional<incarnation> members::incarnation_of(const node_id& node) const {
   const place at = place_of(node);
-  return at == none ? std::nullopt : std::optional{all_[at].life};
+  return at == none ? std::nullopt : std::optional{all_[at].incarnation};
 }
 
 bool members::is_up(const origin_id& origin) const {
   const place at = place_of(origin.node);
-  return at < up_count_ && all_[at].life == origin.life;
+  return at < up_count_ && all_[at].incarnation == origin.incarnation;
 }
 
 std::vector<origin_id> members::pick(std::size_t count, prng& random, const origin_id& not_this,
@@ -77,7 +77,7 @@ void members::set_up(const origin_id& origin) {
     all_.push_back(origin);
     by_node_.insert(at);
   }
-  all_[at].life = origin.life;
+  all_[at].incarnation = origin.incarnation;
   if (at >= up_count_) {
     swap_places(at, static_cast<place>(up_count_));
     ++up_count_;
@@ -85,7 +85,9 @@ void members::set_up(const origin_id& origin) {
 }
 
 void members::set_unreachable(const origin_id& origin) {
-  if (const place at = place_of(origin.node); at != none && all_[at].life == origin.life) take_from_up(at);
+  if (const place at = place_of(origin.node); at != none && all_[at].incarnation == origin.incarnation) {
+    take_from_up(at);
+  }
 }
 
 void members::remove(const node_id& node) {
@@ -99,7 +101,7 @@ void members::remove(const node_id& node) {
 
 void members::forget(const origin_id& origin, instant now, instant until, std::size_t most) {
   refused& refusal = forgotten_[origin.node];
-  refusal.life = std::max(refusal.life, origin.life);
+  refusal.incarnation = std::max(refusal.incarnation, origin.incarnation);
   refusal.until = std::max(refusal.until, until);
   by_age_.push_back({origin, now, until});
   while (forgotten_.size() > most || by_age_.size() > 2 * most) {
@@ -109,12 +111,12 @@ void members::forget(const origin_id& origin, instant now, instant until, std::s
 
 bool members::is_forgotten(const origin_id& origin) const {
   const auto found = forgotten_.find(origin.node);
-  return found != forgotten_.end() && origin.life <= found->second.life;
+  return found != forgotten_.end() && origin.incarnation <= found->second.incarnation;
 }
 
 origin_id members::forgotten_of(const node_id& node) const {
   const auto found = forgotten_.find(node);
-  return {node, found == forgotten_.end() ? incarnation{0} : found->second.life};
+  return {node, found == forgotten_.end() ? incarnation{0} : found->second.incarnation};
 }
 
 void members::clear_forgotten() {
@@ -140,7 +142,7 @@ void members::expire(instant now) {
 void members::for_each_forgotten(instant since, const std::function<void(const origin_id&)>& visit) const {
   for (auto item = by_age_.rbegin(); item != by_age_.rend() && item->at >= since; ++item) {
     const auto found = forgotten_.find(item->origin.node);
-    if (found != forgotten_.end() && found->second.life == item->origin.life) visit(item->origin);
+    if (found != forgotten_.end() && found->second.incarnation == item->origin.incarnation) visit(item->origin);
   }
 }
 

@@ -77,7 +77,7 @@ class members {
   };
 
   struct refused {
-    incarnation life;
+    gossip::incarnation incarnation;
     instant until;
   };
   struct forgotten_entry {

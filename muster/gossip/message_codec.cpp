@@ -35,7 +35,7 @@ shared_text get_text(byte_reader& in) {
 
 void put(byte_writer& out, const origin_id& origin) {
   out.string(origin.node.view());
-  out.size(origin.life.value());
+  out.size(origin.incarnation.value());
 }
 
 origin_id get_origin(byte_reader& in) {

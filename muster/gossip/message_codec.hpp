@@ -32,6 +32,6 @@ inline constexpr std::uint32_t wire_chunks_max = 1U << 20U;
 
 /// An upper bound on the fixed overhead of a message. It excludes the operations or other list items, and the name of
 /// the node that they are about. A message with several `origin_update`s needs this much for each.
-inline constexpr std::size_t frame_bytes = 64;
+inline constexpr std::size_t message_overhead_bytes = 64;
 
 }  // namespace muster::gossip

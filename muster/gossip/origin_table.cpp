@@ -60,15 +60,15 @@ void origin_table::drop(const node_id& node) {
 
 void origin_table::toggle_digest(const origin_record& origin) {
   // XOR is its own inverse, so the same call adds and removes the origin's hash.
-  const std::uint64_t hash = digest_of(origin.at_place, origin.id.life, origin.now.at);
+  const std::uint64_t hash = digest_of(origin.at_place, origin.id.incarnation, origin.current.at);
   root_ ^= hash;
   buckets_[bucket_of(origin.at_place)] ^= hash;
 }
 
 void origin_table::move_to(origin_record& origin, const mark& at) {
-  MUSTER_INVARIANT(at.at >= origin.now.at, "the version of an origin never falls");
+  MUSTER_INVARIANT(at.at >= origin.current.at, "the version of an origin never falls");
   toggle_digest(origin);
-  origin.now = at;
+  origin.current = at;
   toggle_digest(origin);
 }
 
@@ -145,16 +145,16 @@ const mark& origin_table::make(origin_record& own, operation operation) {
     const bool is_taken = admit(own, operation.registration, hash);
     MUSTER_INVARIANT(is_taken, "a local operation has passed the bounds check");
   }
-  move_to(own, {version{own.now.at.value() + 1}, own.held.count, own.checksum});
-  own.last_logged = log_.append(std::move(operation), own.now, own.last_logged);
-  return own.now;
+  move_to(own, {version{own.current.at.value() + 1}, own.held.count, own.checksum});
+  own.last_logged = log_.append(std::move(operation), own.current, own.last_logged);
+  return own.current;
 }
 
 origin_table::outcome origin_table::apply(origin_record& origin, std::span<const operation> operations,
                                           const mark& after) {
   const bool was_complete = origin.complete;
   const std::uint64_t left_out_before = left_out_total_;
-  mark running = origin.now;
+  mark running = origin.current;
   for (const operation& operation : operations) {
     const std::uint64_t hash = hash_of(operation.registration.key.view(), operation.registration.entry);
     const auto index =

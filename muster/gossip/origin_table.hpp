@@ -24,12 +24,12 @@ struct origin_record {
   place at_place;  ///< the hash of the node's name
   /// The version of this copy, with the count and checksum of the registrations that the origin had at that version.
   /// The stored registrations match them if `complete`.
-  mark now;
+  mark current;
   std::uint64_t checksum{0};  ///< of the stored registrations
   registration_table::chain held;
   operation_log::position last_logged{0};
   registration_table::owner number{0};
-  /// False if registrations were left out because of a bound, or if they do not match `now`. Such a copy is never
+  /// False if registrations were left out because of a bound, or if they do not match `current`. Such a copy is never
   /// sent to peers.
   bool complete{true};
   /// Whether fetching the origin again may complete the copy. False if a registration was too long.
@@ -57,7 +57,7 @@ class origin_table {
   enum class outcome : std::uint8_t {
     done,
     left_out,        ///< registrations over a local bound were skipped; the rest was applied
-    diverged,        ///< the stored registrations do not match the count or checksum in `now`
+    diverged,        ///< the stored registrations do not match the count or checksum in `current`
     complete_again,  ///< nothing is left out any more
   };
 
@@ -67,7 +67,7 @@ class origin_table {
   /// Applies the operations that follow the origin's current version. `after` has the origin's version, count and
   /// checksum after the last one.
   [[nodiscard]] outcome apply(origin_record& origin, std::span<const operation> operations, const mark& after);
-  /// Applies a local operation that has passed the bounds check. Returns the updated `own.now`.
+  /// Applies a local operation that has passed the bounds check. Returns the updated `own.current`.
   const mark& make(origin_record& own, operation operation);
   /// Replaces the origin's registrations with its full content at `at`.
   [[nodiscard]] outcome install(origin_record& origin, std::span<const registration> content, const mark& at);

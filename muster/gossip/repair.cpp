@@ -64,7 +64,7 @@ void replicator::state::handle(const origin_id& from, const buckets& message, in
 void replicator::state::send_digests(const origin_id& to, place first, place last, instant now) {
   std::vector<std::pair<place, digest_line>> lines;
   for (const origin_record* record : table_.between(first, last)) {
-    if (record->now.at > version{0}) lines.push_back({record->at_place, {record->id, record->now.at, false}});
+    if (record->current.at > version{0}) lines.push_back({record->at_place, {record->id, record->current.at, false}});
   }
   members_.for_each_forgotten(now - forgotten_listed_for, [&](const origin_id& origin) {
     const place at = place_of(origin.node);
@@ -75,7 +75,7 @@ void replicator::state::send_digests(const origin_id& to, place first, place las
   std::ranges::sort(lines, {}, [](const auto& line) { return std::tie(line.first, line.second.origin); });
 
   digest part{first, last, {}};
-  std::size_t filled = frame_bytes;
+  std::size_t filled = message_overhead_bytes;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const auto& [at, line] = lines[i];
     filled += encoded_bytes_max(line.origin) + 10;
@@ -84,7 +84,7 @@ void replicator::state::send_digests(const origin_id& to, place first, place las
     if (filled > options_.message_bytes_max && i > 0 && at != lines[i - 1].first) {
       part.last = place{at.value() - 1};
       send(to, std::exchange(part, digest{at, last, {}}));
-      filled = frame_bytes + encoded_bytes_max(line.origin) + 10;
+      filled = message_overhead_bytes + encoded_bytes_max(line.origin) + 10;
     }
     part.lines.push_back(line);
   }
@@ -107,14 +107,14 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
     const origin_record* const known = table_.find(line.origin.node);
     if (is_self(line.origin.node)) check_own_identity(from, line.origin, line.at, line.is_forgotten);
     if (line.is_forgotten) {
-      mentioned[line.origin.node] = line.origin.life;
+      mentioned[line.origin.node] = line.origin.incarnation;
       continue;
     }
-    if (known != nullptr && line.origin.life < known->id.life) {
+    if (known != nullptr && line.origin.incarnation < known->id.incarnation) {
       continue;  // the peer knows only an earlier incarnation, so the loop below offers it the later one
     }
-    mentioned[line.origin.node] = line.origin.life;
-    if (known != nullptr && known->id == line.origin && line.at < known->now.at) {
+    mentioned[line.origin.node] = line.origin.incarnation;
+    if (known != nullptr && known->id == line.origin && line.at < known->current.at) {
       offer(from, *known, line.at, budget_bytes, now);
     } else if (!is_self(line.origin.node) && line.at > version_of(line.origin) && admits(from, line.origin, line.at)) {
       request_if_newer(from, line.origin, line.at, now);
@@ -122,7 +122,7 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
   }
   for (const origin_record* const record : table_.between(digest.first, digest.last)) {
     const auto found = mentioned.find(record->id.node);
-    if (record->now.at > version{0} && (found == mentioned.end() || found->second < record->id.life)) {
+    if (record->current.at > version{0} && (found == mentioned.end() || found->second < record->id.incarnation)) {
       offer(from, *record, version{0}, budget_bytes, now);
     }
   }
@@ -133,7 +133,7 @@ void replicator::state::handle(const origin_id& from, const greeting& message, i
   if (message.own.at > have && admits(from, from, message.own.at)) ask(from, from, have, now);
   if (message.asks) {
     const origin_record* const own = table_.find(self_.node);
-    send(from, greeting{own == nullptr ? mark{} : own->now, false});
+    send(from, greeting{own == nullptr ? mark{} : own->current, false});
   }
 }
 
@@ -141,7 +141,7 @@ void replicator::state::handle(const origin_id& from, const want& message, insta
   std::size_t budget_bytes = options_.reply_bytes_max;
   for (const wanted& line : message.lines) {
     const origin_record* const known = table_.find(line.origin.node);
-    if (known != nullptr && known->id == line.origin && known->now.at > line.have) {
+    if (known != nullptr && known->id == line.origin && known->current.at > line.have) {
       send_missing(from, *known, line.have, budget_bytes, now);
     }
   }
@@ -173,10 +173,10 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
   }
   // Peers accept this origin's registrations only from the origin itself. So send an update that has only the version
   // and no operations. A peer that is behind sees a gap and asks the origin; other peers ignore the update.
-  const std::size_t size = frame_bytes + encoded_bytes_max(origin.id);
+  const std::size_t size = message_overhead_bytes + encoded_bytes_max(origin.id);
   if (size <= budget_bytes) {
     budget_bytes -= size;
-    answer(to, {.origin = origin.id, .base = origin.now.at, .operations = {}, .after = origin.now}, size);
+    answer(to, {.origin = origin.id, .base = origin.current.at, .operations = {}, .after = origin.current}, size);
   }
 }
 
@@ -185,7 +185,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
   if (!origin.complete) {
     return;  // the peer can get a complete copy elsewhere
   }
-  const std::size_t frame = frame_bytes + encoded_bytes_max(origin.id);
+  const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(origin.id);
   const auto missing = have == version{0} ? std::nullopt : table_.log().since(origin.last_logged, have);
   if (missing && missing->size() <= 2 * std::size_t{origin.held.count} + 64) {
     for (std::size_t i = 0; i < missing->size();) {
@@ -193,7 +193,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
       origin_update part;
       part.origin = origin.id;
       part.base = version{(*missing)[i]->after.at.value() - 1};
-      std::size_t filled = frame;
+      std::size_t filled = overhead;
       for (; i < missing->size(); ++i) {
         const std::size_t size = encoded_bytes_max((*missing)[i]->operation.registration);
         if (filled + size > options_.message_bytes_max && !part.operations.empty()) break;
@@ -203,7 +203,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
       }
       budget_bytes -= std::min(budget_bytes, filled);
       // The receiver requests the rest after this part arrives, which paces the transfer.
-      part.more = budget_bytes < options_.message_bytes_max ? origin.now.at.value() - part.after.at.value() : 0;
+      part.more = budget_bytes < options_.message_bytes_max ? origin.current.at.value() - part.after.at.value() : 0;
       answer(to, std::move(part), filled);
     }
     return;
@@ -218,7 +218,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
   origin_update part;
   part.origin = origin.id;
   part.is_whole = true;
-  part.after = origin.now;
+  part.after = origin.current;
   table_.registrations().for_each_of(origin.held, [&](const registration_table::slot& slot) {
     part.operations.push_back({{slot.key, slot.entry}, false});
   });
@@ -247,9 +247,10 @@ void replicator::state::heal(instant now) {
       continue;
     }
     instant& not_before = (i++)->second;
-    const std::size_t lacking = record->now.count - std::min<std::uint64_t>(record->now.count, record->held.count);
+    const std::size_t lacking =
+        record->current.count - std::min<std::uint64_t>(record->current.count, record->held.count);
     if (not_before > now || asked_.contains(record->id.node) ||
-        record->now.count > options_.registrations_per_origin_max ||
+        record->current.count > options_.registrations_per_origin_max ||
         table_.registrations().size() + lacking > options_.registrations_max ||
         table_.registrations().key_count() + lacking > options_.keys_max) {
       continue;

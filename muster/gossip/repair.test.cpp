@@ -71,7 +71,7 @@ TEST_F(repair, a_gap_is_filled_immediately_by_the_sender) {
   net_.settle();
   EXPECT_TRUE(net_.shows("B", "key-0"));
   EXPECT_TRUE(net_.shows("B", "next"));
-  EXPECT_EQ(net_.gossip("B").counters().wholes_installed, 0U);
+  EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 0U);
 }
 
 TEST_F(repair, operations_that_arrive_a_second_time_are_applied_once) {
@@ -123,7 +123,7 @@ TEST_F(repair, a_gap_longer_than_the_log_is_filled_by_sending_all_registrations_
   net_.start_all(2);
   add_silently("A", 0, 50);
   ASSERT_TRUE(net_.run_until([&] { return known("B") == 50; }, seconds{4}));
-  EXPECT_EQ(net_.gossip("B").counters().wholes_installed, 1U);
+  EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 1U);
 }
 
 TEST_F(repair, a_short_gap_is_filled_from_the_log) {
@@ -137,7 +137,7 @@ TEST_F(repair, a_short_gap_is_filled_from_the_log) {
   ASSERT_TRUE(net_.run_until([&] { return known("B") == 505; }, seconds{4}));
   bytes = net_.at("A").bytes_sent - bytes;
   EXPECT_LT(bytes, 600U);
-  EXPECT_EQ(net_.gossip("B").counters().wholes_installed, 0U);
+  EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 0U);
 }
 
 TEST_F(repair, a_whole_transfer_applies_removals_that_the_log_has_dropped) {
@@ -320,7 +320,7 @@ TEST_F(repair, a_large_answer_is_given_in_bounded_pieces) {
   net_.settle();
   EXPECT_EQ(known("B"), 3002U);
   EXPECT_LE(most, 16'384U);
-  EXPECT_EQ(net_.gossip("B").counters().wholes_installed, 0U);
+  EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 0U);
 }
 
 TEST_F(repair, peers_relay_the_changes_of_an_unreachable_origin) {

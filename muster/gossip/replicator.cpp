@@ -60,7 +60,7 @@ std::size_t replicator::state::remove_oldest(std::size_t most) {
 }
 
 result<void> replicator::state::reincarnate(incarnation next) {
-  const incarnation above = std::max(self_.life, refused_above_);
+  const incarnation above = std::max(self_.incarnation, refused_above_);
   if (next <= above) {
     return fail(errc::invalid_argument, "the next incarnation of {} is {}; it must be above {}", self_.node, next,
                 above);
@@ -70,7 +70,7 @@ result<void> replicator::state::reincarnate(incarnation next) {
     kept.push_back({slot.key, slot.entry});
   });
   drop_origin(self_.node);
-  self_.life = next;
+  self_.incarnation = next;
   own_news_.clear();
   forgotten_self_.reset();
   // Stop refusing the incarnations that this node has removed. During a long split it may have removed all other nodes,
@@ -95,7 +95,7 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
   }
   if (members_.is_forgotten(origin)) {
     send(origin, forgotten{members_.forgotten_of(origin.node)});
-    refused_members_.insert_or_assign(origin.node, origin.life);
+    refused_members_.insert_or_assign(origin.node, origin.incarnation);
     report(event_kind::forgotten_came_back, origin,
            fmt::format(
                "{} was announced as a member although it was removed earlier: it is told to take a new incarnation",
@@ -105,8 +105,8 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
   }
   refused_members_.erase(origin.node);
   const std::optional<incarnation> present = members_.incarnation_of(origin.node);
-  if (present && *present > origin.life) return;
-  if (present && *present < origin.life) {
+  if (present && *present > origin.incarnation) return;
+  if (present && *present < origin.incarnation) {
     const origin_id older{origin.node, *present};
     supersede(older, origin, now);
     assemblies_.drop_from(older);
@@ -119,7 +119,9 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
   if (members_.up_count() == 1) compare_with(origin);
 }
 
-void replicator::state::greet(const origin_id& origin) { send(origin, greeting{table_.find(self_.node)->now, true}); }
+void replicator::state::greet(const origin_id& origin) {
+  send(origin, greeting{table_.find(self_.node)->current, true});
+}
 
 void replicator::state::handle_member_unreachable(const origin_id& origin) {
   members_.set_unreachable(origin);
@@ -135,7 +137,7 @@ void replicator::state::forget(const origin_id& origin, instant now) {
   members_.forget(origin, now, now + options_.forgotten_horizon, options_.forgotten_max);
   stop_reminding(origin);
   const std::optional<incarnation> present = members_.incarnation_of(origin.node);
-  if (!present || *present > origin.life) return;
+  if (!present || *present > origin.incarnation) return;
   const origin_record* const known = table_.find(origin.node);
   report(event_kind::origin_forgotten, origin,
          fmt::format("{} was removed, and its {} registrations were dropped", origin,
@@ -248,7 +250,7 @@ result<std::unique_ptr<replicator>> replicator::make(const options& options, ori
     return fail(errc::invalid_argument, "the node's name has {} bytes; 1 to {} are allowed", self.node.value().size(),
                 options.node_bytes_max);
   }
-  if (self.life == incarnation{0}) {
+  if (self.incarnation == incarnation{0}) {
     return fail(errc::invalid_argument, "the incarnation of {} is 0; it must be at least 1", self.node);
   }
   return std::unique_ptr<replicator>{new replicator{std::make_unique<state>(options, std::move(self), random, now)}};
@@ -307,14 +309,14 @@ void replicator::for_each_registration(const node_id& node,
 
 std::optional<origin_status> replicator::status_of(const node_id& node) const {
   const origin_record* const record = state_->table().find(node);
-  return record == nullptr || record->now.at == version{0}
+  return record == nullptr || record->current.at == version{0}
              ? std::nullopt
-             : std::optional{origin_status{record->id, record->now.at, record->held.count, record->complete}};
+             : std::optional{origin_status{record->id, record->current.at, record->held.count, record->complete}};
 }
 
 void replicator::for_each_origin(const std::function<void(const origin_status&)>& visit) const {
   for (const origin_record* const record : state_->table().between(place{0}, place{~std::uint64_t{0}})) {
-    if (record->now.at > version{0}) visit({record->id, record->now.at, record->held.count, record->complete});
+    if (record->current.at > version{0}) visit({record->id, record->current.at, record->held.count, record->complete});
   }
 }
 

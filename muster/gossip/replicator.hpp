@@ -23,7 +23,7 @@ struct counters {
   std::uint64_t messages_dropped{0};        ///< from non-members, or malformed
   std::uint64_t origins_refused{0};         ///< parts of messages about an unknown or forgotten origin
   std::uint64_t operations_applied{0};      ///< single operations of other origins
-  std::uint64_t wholes_installed{0};        ///< complete copies of another origin's registrations
+  std::uint64_t full_copies_installed{0};   ///< complete copies of another origin's registrations
   std::uint64_t gaps_seen{0};               ///< operations that arrived before their predecessors
   std::uint64_t comparisons_begun{0};       ///< how often this node sent its `root_hash` to a peer
   std::uint64_t comparisons_different{0};   ///< how often a peer's root hash differed from this node's

@@ -64,12 +64,12 @@ void replicator::state::take(const origin_id& from, const origin_update& part, s
 void replicator::state::install_whole(const origin_id& from, const origin_id& origin, const mark& at,
                                       const std::vector<registration>& content, instant now) {
   origin_record* known = table_.find(origin.node);
-  const version have = known == nullptr ? version{0} : known->now.at;
+  const version have = known == nullptr ? version{0} : known->current.at;
   const bool heals = known != nullptr && !known->complete && at.at == have;
   if (at.at <= have && !heals) return;
   if (known == nullptr) known = &table_.open(origin);
   assemblies_.drop(origin.node);
-  ++counters_.wholes_installed;
+  ++counters_.full_copies_installed;
   report_outcome(from, *known, table_.install(*known, content, at), now);
 }
 
@@ -86,7 +86,7 @@ void replicator::state::report_outcome(const origin_id& from, origin_record& ori
       report(event_kind::diverged, origin.id,
              fmt::format(
                  "the registrations of {} at version {}, sent by {}, do not match its checksum: fetching them again",
-                 origin.id, origin.now.at, from),
+                 origin.id, origin.current.at, from),
              now);
       return;
     case origin_table::outcome::complete_again:
@@ -99,7 +99,7 @@ void replicator::state::report_outcome(const origin_id& from, origin_record& ori
 void replicator::state::handle(const origin_id& from, const chunk& chunk, instant now) {
   if (!admits(from, chunk.origin, chunk.at.at)) return;
   const origin_record* const known = table_.find(chunk.origin.node);
-  const version have = known == nullptr ? version{0} : known->now.at;
+  const version have = known == nullptr ? version{0} : known->current.at;
   if (!is_trusted_source(from, chunk.origin)) {
     request_if_newer(from, chunk.origin, chunk.at.at, now);
     return;
@@ -158,12 +158,12 @@ void replicator::state::push_own(ready& out) {
   const std::uint8_t hops = sends_to_all ? 0 : hops_needed();
   const std::vector<origin_id> to = sends_to_all ? std::vector(members_.up().begin(), members_.up().end())
                                                  : members_.pick(options_.push_fan_out, random_, self_, self_);
-  const std::size_t frame = frame_bytes + encoded_bytes_max(self_);
+  const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(self_);
   for (std::size_t i = 0; i < news.size();) {
     origin_update part;
     part.origin = self_;
     part.base = version{news[i].after.at.value() - 1};
-    for (std::size_t filled = frame; i < news.size(); ++i) {
+    for (std::size_t filled = overhead; i < news.size(); ++i) {
       filled += encoded_bytes_max(news[i].operation.registration);
       if (filled > options_.message_bytes_max && !part.operations.empty()) break;
       part.operations.push_back(news[i].operation);

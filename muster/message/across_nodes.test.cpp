@@ -75,12 +75,12 @@ class counting_streams final : public ice_streams {
   mutable int asked{0};
 };
 
-/// Registers the types, as a service key would. This function need not be called: instantiating `learn` is enough.
+/// Registers the types, as a service key would. It need not be called: instantiating `make_decodable` is enough.
 [[maybe_unused]] void never_called() {
-  learn<account_message>();
-  learn<parcel>();
-  learn<choice>();
-  learn<with_instance>();
+  make_decodable<account_message>();
+  make_decodable<parcel>();
+  make_decodable<choice>();
+  make_decodable<with_instance>();
 }
 
 class two_nodes : public ::testing::Test {
@@ -249,7 +249,7 @@ TEST(inbound_messages_of_a_process, are_registered_during_static_initialisation)
 }
 
 TEST(inbound_messages_of_a_process, abort_when_two_types_share_a_name) {
-  EXPECT_DEATH(add_inbound({message_name<forged>, actor_kernel::compiler_name<forged>(), &hand_over<forged>}),
+  EXPECT_DEATH(add_inbound({message_name<forged>, actor_kernel::compiler_name<forged>(), &decode_and_deliver<forged>}),
                "two message types have the name 'across.credit'.*credit.*forged");
 }
 

@@ -29,8 +29,8 @@ void add_inbound(const inbound_type& entry) {
   const auto known = all_inbound().with([&](auto& types) { return types.emplace(entry.name, entry).first->second; });
   // A shared library and its program may both register one type, so compare the C++ names. Different types in the
   // unnamed namespaces of two source files can have the same C++ name, so for those compare the function pointers too.
-  const bool is_same =
-      known.type == entry.type && (known.hand_over == entry.hand_over || !is_in_unnamed_namespace(entry.type));
+  const bool is_same = known.type == entry.type &&
+                       (known.decode_and_deliver == entry.decode_and_deliver || !is_in_unnamed_namespace(entry.type));
   if (is_same) return;
   const auto explanation =
       fmt::format("two message types have the name '{}': {} and {}; give one of them another message_name", entry.name,
@@ -48,12 +48,12 @@ const inbound_type* find_inbound(std::string_view name) {
 
 std::shared_ptr<const cluster::inbound_codecs> inbound_messages(std::shared_ptr<const ice_streams> streams) {
   auto out = std::make_shared<cluster::inbound_codecs>();
-  out->look_up_others([streams = std::move(streams)](std::string_view name) -> cluster::inbound_codecs::hand_over {
+  out->look_up_others([streams = std::move(streams)](std::string_view name) -> cluster::inbound_codecs::decoder {
     const inbound_type* const known = find_inbound(name);
     if (known == nullptr) return {};
     // Capturing only two pointers avoids an allocation per message. The codecs keep the streams alive.
-    return [decode = known->hand_over, stream_source = streams.get()](const actor_system& system,
-                                                                      const actor_address& to, byte_view content) {
+    return [decode = known->decode_and_deliver, stream_source = streams.get()](
+               const actor_system& system, const actor_address& to, byte_view content) {
       return decode(system, to, content, stream_source);
     };
   });

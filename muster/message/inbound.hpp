@@ -22,12 +22,12 @@ class inbound_codecs;
 /// contain.
 namespace muster::message {
 
-/// Decodes and delivers one message type. `hand_over` returns nullopt on success, or else the reason for the failure.
+/// Decodes and delivers one message type. `decode_and_deliver` returns nullopt on success, or else why it failed.
 struct inbound_type {
   std::string_view name;
   std::string_view type;  ///< the C++ name
-  std::optional<cluster::fate> (*hand_over)(const actor_system&, const actor_address&, byte_view content,
-                                            const ice_streams* streams);
+  std::optional<cluster::fate> (*decode_and_deliver)(const actor_system&, const actor_address&, byte_view content,
+                                                     const ice_streams* streams);
 };
 
 /// Adds a type to the table. Any thread may call it, and adding a type twice is harmless. Aborts if two different types
@@ -42,8 +42,8 @@ void add_inbound(const inbound_type& entry);
     std::shared_ptr<const ice_streams> streams = {});
 
 template <sendable A>
-[[nodiscard]] std::optional<cluster::fate> hand_over(const actor_system& system, const actor_address& to,
-                                                     byte_view content, const ice_streams* streams) {
+[[nodiscard]] std::optional<cluster::fate> decode_and_deliver(const actor_system& system, const actor_address& to,
+                                                              byte_view content, const ice_streams* streams) {
   const auto target = system.resolve<A>(to);
   if (!target) return target.error().code == errc::incompatible ? cluster::fate::unhandled : cluster::fate::stopped;
   reader from{content, &system, streams};
@@ -58,22 +58,22 @@ template <sendable A>
   return std::nullopt;
 }
 
-/// `hand_over` without streams, for `cluster::inbound_codecs::add`.
+/// `decode_and_deliver` without streams, for `cluster::inbound_codecs::add`.
 template <sendable A>
 [[nodiscard]] std::optional<cluster::fate> deliver(const actor_system& system, const actor_address& to,
                                                    byte_view content) {
-  return hand_over<A>(system, to, content, nullptr);
+  return decode_and_deliver<A>(system, to, content, nullptr);
 }
 
 /// Any use of `is_known` adds the type to the table during static initialisation.
 template <sendable A>
 struct known {
   static inline const bool is_known =
-      (add_inbound({message_name<A>, actor_kernel::compiler_name<A>(), &hand_over<A>}), true);
+      (add_inbound({message_name<A>, actor_kernel::compiler_name<A>(), &decode_and_deliver<A>}), true);
 };
 
 template <typename M>
-void learn() noexcept {
+void make_decodable() noexcept {
   const auto add_type = []<typename A>(std::type_identity<A>) {
     if constexpr (sendable<A>) {
       // Taking the address instantiates the variable, and with it its initialiser.

@@ -28,7 +28,7 @@ template <typename M>
 [[nodiscard]] actor_ref<M> read_ref(reader& from);
 /// Adds M to the table of message types that this process can decode.
 template <typename M>
-void learn() noexcept;
+void make_decodable() noexcept;
 
 template <place In, typename T>
 void put(writer& into, const T& value);
@@ -338,7 +338,7 @@ void put(writer& into, const T& value) {
   } else if constexpr (value_kind == kind::strong) {
     put<In>(into, value.value());
   } else if constexpr (value_kind == kind::actor_ref) {
-    learn<typename T::message_type>();
+    make_decodable<typename T::message_type>();
     write_ref(into, value);
   } else if constexpr (value_kind == kind::any_ref) {
     write_ref(into, value);
@@ -397,7 +397,7 @@ void get(reader& from, T& value) {
   } else if constexpr (value_kind == kind::strong) {
     value = T{take<In, typename T::value_type>(from)};
   } else if constexpr (value_kind == kind::actor_ref) {
-    learn<typename T::message_type>();
+    make_decodable<typename T::message_type>();
     value = read_ref<typename T::message_type>(from);
   } else if constexpr (value_kind == kind::any_ref) {
     value = read_any_ref(from);

@@ -80,7 +80,8 @@ bool ownership::reaches_all() const {
 
 bool ownership::has_enough_members() const noexcept {
   const std::size_t count = peers_.size() + 1;
-  return (was_admitted_ || count >= members_min_) && (trusts_cluster_ || count >= founders_min_ || has_other_hosts());
+  return (was_admitted_ || count >= members_min_) &&
+         (trusts_cluster_ || count >= first_host_members_min_ || has_other_hosts());
 }
 
 void ownership::try_admit() {
@@ -128,7 +129,7 @@ void ownership::advance_slots() {
 }
 
 void ownership::announce() {
-  const stance present{is_host(), members_hash_, claiming_ | open_ | closing_ | stopping_, open_};
+  const announcement present{is_host(), members_hash_, claiming_ | open_ | closing_ | stopping_, open_};
   if (present == announced_ && std::max(claimed_in_, closed_in_) <= version_) return;
   announced_ = present;
   ++version_;

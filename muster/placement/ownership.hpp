@@ -32,10 +32,10 @@ class ownership {
   /// This node does not become a host until it sees this many members, including itself.
   void set_members_min(std::size_t count) noexcept { members_min_ = count; }
   /// Like `set_members_min`, but this minimum applies only while no peer is a host.
-  void set_founders_min(std::size_t count) noexcept { founders_min_ = count; }
-  /// Makes `founders_min` apply again. Call it when other nodes may have formed a second cluster without this node
-  /// noticing.
-  void doubt_cluster() noexcept { trusts_cluster_ = is_admitted_ = false; }
+  void set_first_host_members_min(std::size_t count) noexcept { first_host_members_min_ = count; }
+  /// Makes `first_host_members_min` apply again. Call it when other nodes may have formed a second cluster without this
+  /// node noticing.
+  void suspect_second_cluster() noexcept { trusts_cluster_ = is_admitted_ = false; }
   void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced);
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
@@ -74,7 +74,7 @@ class ownership {
     bool needs_status{true};     ///< the next `poll_effects` sends it a status
     std::uint64_t version{0};    ///< the version of `announced`; 0 before the peer's first status
     std::uint64_t confirmed{0};  ///< the latest of our versions that it has seen
-    stance announced{};
+    announcement announced{};
 
     [[nodiscard]] bool has_seen(std::uint64_t ours) const noexcept { return is_absent || confirmed >= ours; }
   };
@@ -91,9 +91,9 @@ class ownership {
 
   const layout kind_;
   std::size_t members_min_{0};
-  std::size_t founders_min_{0};
+  std::size_t first_host_members_min_{0};
   bool was_admitted_{false};    // `is_admitted_` was true once, so `members_min_` does not apply
-  bool trusts_cluster_{false};  // `founders_min_` does not apply; `doubt_cluster` resets this
+  bool trusts_cluster_{false};  // `first_host_members_min_` does not apply; `suspect_second_cluster` resets this
   actor_node self_;
   std::map<actor_node, peer> peers_;  // the other members, except silenced ones
   std::uint64_t members_hash_{0};
@@ -111,7 +111,7 @@ class ownership {
   std::uint64_t claimed_in_{0};  // the version that announces the latest addition to `claiming_`
   std::uint64_t closed_in_{0};   // the same for `closing_`
 
-  stance announced_;
+  announcement announced_;
   std::uint64_t version_{1};
 };
 

@@ -34,7 +34,7 @@ class region {
   template <typename T>
   [[nodiscard]] static key_endpoint::acceptor_finder acceptors_for() noexcept {
     message::require_sendable<T>();
-    message::learn<T>();
+    message::make_decodable<T>();
     return &actor_kernel::acceptor_among<T, key_endpoint>;
   }
 

@@ -22,7 +22,7 @@ constexpr duration sweep_interval_min = std::chrono::milliseconds{1};
 
 region_actor::region_actor(std::shared_ptr<dispatcher> shared)
     : dispatcher_{std::move(shared)}, setup_{dispatcher_->setup()}, core_{setup_.kind} {
-  message::learn<status>();
+  message::make_decodable<status>();
 }
 
 void region_actor::on_start(context& self) { self.every(retry_interval, region_timer::retry); }
@@ -69,9 +69,9 @@ void region_actor::wait_for_members(context& self, const cluster::tenant_news& n
   // as there are seeds. A node that has lost its lease waits in the same way, because other nodes may have started the
   // actors meanwhile.
   const bool keeps_lease = news.lease != nullptr && news.lease == lease_;
-  if (quorum > 1 && !keeps_lease) core_.doubt_cluster();
+  if (quorum > 1 && !keeps_lease) core_.suspect_second_cluster();
   if (has_enough && keeps_lease && founding_timer_) return;
-  core_.set_founders_min(news.seed_count);
+  core_.set_first_host_members_min(news.seed_count);
   if (founding_timer_) self.cancel(*founding_timer_);
   founding_timer_.reset();
   if (has_enough && news.lease) founding_timer_ = self.after(news.majority_delay, region_timer::founding);
@@ -100,7 +100,7 @@ void region_actor::handle(context& self, region_timer timer) {
     case region_timer::retry: core_.handle_retry(); return warn_if_stalled(self);
     case region_timer::sweep: dispatcher_->stop_idle(); return;
     case region_timer::restart: has_just_started_singleton_ = false; return;
-    case region_timer::founding: core_.set_founders_min(0); return;
+    case region_timer::founding: core_.set_first_host_members_min(0); return;
     case region_timer::handover:
       if (std::exchange(leave_guard_, nullptr) == nullptr) return;
       self.write(event{severity::warning, "handover_timed_out"}

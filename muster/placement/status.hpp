@@ -9,13 +9,13 @@
 namespace muster::placement {
 
 /// What a node announces about itself. A *slot* is a group of keys whose actors run on the same node (slots.hpp).
-struct stance {
+struct announcement {
   bool is_host{false};
   std::uint64_t members_hash{0};  ///< a hash of the node itself and of its peers
   slot_set claimed{};             ///< the node runs actors for these slots, or wants to
   slot_set open{};                ///< the node accepts messages for these slots
 
-  friend bool operator==(const stance&, const stance&) = default;
+  friend bool operator==(const announcement&, const announcement&) = default;
 };
 
 /// The only message of the protocol (docs/protocols/placement.md). It holds the sender's whole state, so a later status
@@ -28,7 +28,7 @@ struct status {
   std::uint64_t version{0};    ///< rises with each change of `announced`
   std::uint64_t confirmed{0};  ///< the receiver's latest version that the sender has acted on
   bool wants_answer{false};
-  stance announced{};
+  announcement announced{};
 
   friend bool operator==(const status&, const status&) = default;
 };

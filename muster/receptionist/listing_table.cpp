@@ -90,7 +90,7 @@ std::vector<gossip::entry> listing_table::own_entries(const any_key& key, const 
 }
 
 std::vector<gossip::registration> listing_table::own_registrations() const {
-  while (!published_->is_settled_after(std::numeric_limits<std::size_t>::max() / 2)) {
+  while (!published_->try_finish_resize(std::numeric_limits<std::size_t>::max() / 2)) {
   }
   std::set<std::pair<any_key, row>> all;
   published_->for_each([&](const roster& rows) {
@@ -265,13 +265,13 @@ void listing_table::publish_reach() {
 
 void listing_table::renew_some() {
   constexpr std::size_t buckets_at_once = 2048;
-  if (!renewal_ || !published_->is_settled_after(buckets_at_once)) return;
+  if (!renewal_ || !published_->try_finish_resize(buckets_at_once)) return;
   // A resize of the hash table moves keys between buckets, so the scan starts again.
   if (renewal_->of_buckets != published_->bucket_count()) renewal_ = renewal{0, published_->bucket_count()};
   const auto outdated = published_->find_outdated(renewal_->next_bucket, buckets_at_once);
   for (const any_key& key : outdated.keys) {
     const roster_ptr before{published_->peek(key)};
-    const roster_ptr now = seen_with(before, unreachable_);
+    const roster_ptr now = with_unreachable(before, unreachable_);
     rows_ -= before->size() - (now ? now->size() : 0);
     published_->put(key, now);
   }

@@ -56,7 +56,7 @@ roster_ptr published::find(const any_key& key) const {
   // it, so the loaded set is at least as new as the rows.
   const unreachable_origins* const now = unreachable_.load(std::memory_order_seq_cst);
   if (!rows || !reach_differs(*rows, now)) return rows;
-  return seen_with(rows, unreachable_ptr{now});
+  return with_unreachable(rows, unreachable_ptr{now});
 }
 
 void published::set_unreachable(unreachable_ptr now) {
@@ -124,7 +124,7 @@ void published::resize(std::size_t buckets) {
   present.next.store(new table{buckets}, std::memory_order_seq_cst);
 }
 
-bool published::is_settled_after(std::size_t buckets_max) {
+bool published::try_finish_resize(std::size_t buckets_max) {
   move_buckets(buckets_max);
   return table_.load(std::memory_order_relaxed)->next.load(std::memory_order_relaxed) == nullptr;
 }

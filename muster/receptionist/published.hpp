@@ -59,7 +59,7 @@ class published {
   }
   /// Advances a resize by up to `buckets_max` buckets. Returns true if no resize is in progress afterwards, which
   /// `find_outdated` and `for_each` require.
-  bool is_settled_after(std::size_t buckets_max);
+  bool try_finish_resize(std::size_t buckets_max);
   [[nodiscard]] std::size_t bucket_count() const noexcept {
     return table_.load(std::memory_order_relaxed)->buckets.size();
   }

@@ -62,7 +62,7 @@ TEST_F(published_rosters, are_found_while_the_table_changes_its_size) {
     ASSERT_EQ(all.find(any_key{std::to_string(i)}), nullptr);
     all.sweep();
   }
-  while (!all.is_settled_after(16)) continue;
+  while (!all.try_finish_resize(16)) continue;
   EXPECT_LT(all.bucket_count(), largest / 4);
 }
 
@@ -104,7 +104,7 @@ TEST_F(published_rosters, show_the_current_reachability_to_any_thread) {
     const boost::intrusive_ptr<unreachable_origins> now{new unreachable_origins};
     now->origins.push_back(i % 2 == 0 ? origin_ptr{origin_} : other);
     all.set_unreachable(now);
-    if (i % 3 == 0) all.put(key, seen_with(roster_ptr{all.peek(key)}, now));
+    if (i % 3 == 0) all.put(key, with_unreachable(roster_ptr{all.peek(key)}, now));
     all.sweep();
   }
   done = true;

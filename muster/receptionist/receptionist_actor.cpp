@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t turn_changes_max = 1024;
 /// Publishing the listings at the end of a turn costs more when there are many registrations. So the limit above grows
 /// with their number, up to this value.
-constexpr std::size_t turn_changes_most = 8192;
+constexpr std::size_t scaled_turn_changes_max = 8192;
 
 void add_one(std::atomic<std::uint64_t>& to) noexcept { to.fetch_add(1, std::memory_order_relaxed); }
 
@@ -67,11 +67,11 @@ void receptionist_actor::schedule(context& self) {
   const std::size_t happened = std::max(table_.pending(), answers_.size());
   const bool has_more = !news_.empty() || !to_withdraw_.empty();
   if (!table_.has_changes() && happened == 0 && !has_more) return;
-  if (happened >= std::clamp(table_.row_count() / 16, turn_changes_max, turn_changes_most)) {
+  if (happened >= std::clamp(table_.row_count() / 16, turn_changes_max, scaled_turn_changes_max)) {
     end_turn(self);
     if (!has_more && !table_.has_changes()) return;
   }
-  if (!goes_on_) self.call_when_drained();
+  if (!is_continue_queued_) self.call_when_drained();
 }
 
 void receptionist_actor::on_drained(context& self) {
@@ -82,9 +82,9 @@ void receptionist_actor::take_next_turn(context& self) {
   end_turn(self);
   process_backlog(self, turn_changes_max);
   const bool has_more = table_.has_changes() || !news_.empty() || !to_withdraw_.empty();
-  if (!has_more || goes_on_) return;
-  goes_on_ = true;
-  self.self().tell(go_on{});
+  if (!has_more || is_continue_queued_) return;
+  is_continue_queued_ = true;
+  self.self().tell(continue_job{});
 }
 
 void receptionist_actor::end_turn(context& self) {
@@ -108,8 +108,8 @@ void receptionist_actor::end_turn(context& self) {
   }
 }
 
-void receptionist_actor::handle(context& self, go_on&) {
-  goes_on_ = false;
+void receptionist_actor::handle(context& self, continue_job&) {
+  is_continue_queued_ = false;
   take_next_turn(self);
 }
 

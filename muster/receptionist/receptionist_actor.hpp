@@ -23,12 +23,12 @@ namespace muster::receptionist {
 
 /// The receptionist sends this message to itself to continue a large job. Messages that are already queued are handled
 /// first.
-struct go_on {
+struct continue_job {
   static constexpr bool dies_with_actor = true;
   static constexpr bool teller_may_handle = true;
 };
 
-using message = std::variant<register_, deregister, find, subscribe, unsubscribe, directory_news, go_on>;
+using message = std::variant<register_, deregister, find, subscribe, unsubscribe, directory_news, continue_job>;
 
 /// The actor at /system/cluster/receptionist. It updates `listing_table` from the requests of actors, and from the
 /// `directory_news` that report changes in the cluster.
@@ -71,7 +71,7 @@ class receptionist_actor final : public actor<message> {
   void handle(context& self, subscribe& command);
   void handle(context& self, unsubscribe& command);
   void handle(context& self, directory_news& news);
-  void handle(context& self, go_on& signal);
+  void handle(context& self, continue_job& signal);
 
   void refuse(context& self, const register_& command, refusal why, std::string sentence);
   void reject(context& self, const subscribe& command, listing_table::outcome why);
@@ -111,7 +111,7 @@ class receptionist_actor final : public actor<message> {
   /// The backlog, oldest first.
   std::deque<listing_table::pending_news> news_;
   std::deque<std::pair<any_ref, std::set<any_key>>> to_withdraw_;
-  bool goes_on_{false};                                    // a `go_on` is queued
+  bool is_continue_queued_{false};                         // a `continue_job` is queued
   std::map<std::string_view, gossip::shared_text> types_;  // the keys point to static strings
   std::array<gossip::shared_text, 16> recent_paths_;
   std::set<any_key> warned_of_;

@@ -289,7 +289,7 @@ bool reach_differs(const roster& of, const unreachable_origins* now) noexcept {
   return any_of_difference(then, now, has_rows) || (now != nullptr && std::ranges::any_of(now->gone, has_rows));
 }
 
-roster_ptr seen_with(const roster_ptr& rows, const unreachable_ptr& now) {
+roster_ptr with_unreachable(const roster_ptr& rows, const unreachable_ptr& now) {
   if (!rows || !reach_differs(*rows, now.get())) return rows;
   return roster::merged(rows->key(), rows, {}, now);
 }

@@ -191,7 +191,7 @@ using roster_ptr = roster::pointer;
 /// a row.
 [[nodiscard]] bool reach_differs(const roster& of, const unreachable_origins* now) noexcept;
 /// Returns a roster whose set of unreachable origins is `now`, or the same roster if that changes nothing.
-[[nodiscard]] roster_ptr seen_with(const roster_ptr& rows, const unreachable_ptr& now);
+[[nodiscard]] roster_ptr with_unreachable(const roster_ptr& rows, const unreachable_ptr& now);
 
 /// True if both have the same registrations and reachability. Shared chunks are skipped.
 [[nodiscard]] bool same_content(const roster_ptr& a, const roster_ptr& b) noexcept;

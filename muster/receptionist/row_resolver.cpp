@@ -16,7 +16,7 @@ actor_address row_resolver::address_of(const row& which) const {
   // This node may have received its name, or a new incarnation, after the actor was registered.
   actor_node node = which.origin->is_own ? system_->node()
                                          : actor_node{std::string{which.origin->id.node.view()},
-                                                      node_incarnation{which.origin->id.life.value()}};
+                                                      node_incarnation{which.origin->id.incarnation.value()}};
   return {std::move(node), std::string{which.path.view()}, actor_incarnation{which.incarnation}};
 }
 

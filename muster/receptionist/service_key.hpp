@@ -48,10 +48,10 @@ class service_key : public any_key {
  public:
   using message_type = T;
 
-  service_key() noexcept { muster::message::learn<T>(); }
-  explicit service_key(std::string_view id) : any_key{id} { muster::message::learn<T>(); }
+  service_key() noexcept { muster::message::make_decodable<T>(); }
+  explicit service_key(std::string_view id) : any_key{id} { muster::message::make_decodable<T>(); }
   /// Adds a message type to an untyped key.
-  explicit service_key(any_key id) noexcept : any_key{std::move(id)} { muster::message::learn<T>(); }
+  explicit service_key(any_key id) noexcept : any_key{std::move(id)} { muster::message::make_decodable<T>(); }
 };
 
 /// Keys are values: a message may hold them.

@@ -26,7 +26,7 @@ class well_known_path {
  public:
   explicit well_known_path(std::string text) : text_{std::move(text)} {
     message::require_sendable<T>();
-    message::learn<T>();
+    message::make_decodable<T>();
   }
   [[nodiscard]] const std::string& text() const noexcept { return text_; }
 

@@ -68,7 +68,7 @@ TEST_F(path_routing, a_member_without_the_actor_answers_once_and_gets_no_more_fr
   c.run(minutes{1});
   EXPECT_EQ(worker.messages().size(), 10U);
   EXPECT_EQ(frames_to("B"), before);
-  EXPECT_EQ(c.look("B", [](const cluster::node_core& core) { return core.counted().actors.told; }), 1U);
+  EXPECT_EQ(c.look("B", [](const cluster::node_core& core) { return core.counted().actors.sent; }), 1U);
   EXPECT_EQ(dead_letters_of("A"), 0U);
 }
 

@@ -32,13 +32,13 @@ std::string brief(const bytes& frame) {
   const auto read = cluster::decode_frame(frame);
   if (!read) return fmt::format("{} bytes that are not a valid frame", frame.size());
   std::string_view text = "?";
-  if (read->header.about == cluster::channel::actors) {
+  if (read->header.layer == cluster::channel::actors) {
     const auto envelope = cluster::decode_actor_envelope(read->payload);
     if (envelope) text = actor_kinds.at(envelope->message.index());
   }
-  if (read->header.about == cluster::channel::membership) text = kind(membership_kinds, read->payload);
-  if (read->header.about == cluster::channel::gossip) text = kind(gossip_kinds, read->payload);
-  return fmt::format("{} {} of {}#{}, {} B", to_string(read->header.about), text, read->header.name,
+  if (read->header.layer == cluster::channel::membership) text = kind(membership_kinds, read->payload);
+  if (read->header.layer == cluster::channel::gossip) text = kind(gossip_kinds, read->payload);
+  return fmt::format("{} {} of {}#{}, {} B", to_string(read->header.layer), text, read->header.name,
                      read->header.incarnation, frame.size());
 }
 

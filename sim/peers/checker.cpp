@@ -81,7 +81,7 @@ void checker::on_turn(node_index at, const cluster::node_core& core, const ready
   if (!effects.news.empty()) state.listings->expect(state.others_sum);
 }
 
-bool checker::has_later_neighbour(const actor_node& node) const {
+bool checker::has_successor_at_address(const actor_node& node) const {
   const auto address = addresses_.find(node);
   return address != addresses_.end() && std::ranges::any_of(addresses_, [&](const auto& entry) {
            return entry.second == address->second && entry.first.incarnation > node.incarnation;
@@ -101,8 +101,8 @@ void checker::on_terminated(node_index at, const cluster::node_core& core, watch
   // have ever met, or after the watching node has rejoined.
   if (state.just_met.contains(node)) now = standing::unknown;
   if (state.just_gone.contains(node) || core.phase() == phase::ended ||
-      ((!is_member || is_old) &&
-       (watches_.has_later_incarnation(node) || ledger_.gone_since(to_origin(node)) || has_later_neighbour(node)))) {
+      ((!is_member || is_old) && (watches_.has_later_incarnation(node) || ledger_.gone_since(to_origin(node)) ||
+                                  has_successor_at_address(node)))) {
     now = standing::gone;
   }
   using cause = watch_checker::cause;
@@ -120,13 +120,13 @@ void checker::on_told_by_listing(node_index at, std::uint64_t number, const acto
   // The receptionist may lag behind its node.
   if (known == state.members.end() || known->second.life != to.node.incarnation.value()) return;
   if (!known->second.is_reachable) return;
-  if (messages_.on_told(at, state.self, number, to, known->second.since)) note(situation::told_by_listing);
+  if (messages_.on_sent(at, state.self, number, to, known->second.since)) note(situation::told_by_listing);
 }
 
 void checker::on_ended(node_index at) {
   messages_.on_ended(at);
   watches_.on_ended(at);
-  if (views_[at].listings) listings_told_ += views_[at].listings->told();
+  if (views_[at].listings) listings_told_ += views_[at].listings->listings_told();
   views_[at].listings.reset();
 }
 
@@ -136,7 +136,7 @@ void checker::on_violation(node_index at, std::string text) {
 
 std::uint64_t checker::listings_told() const noexcept {
   std::uint64_t out = listings_told_;
-  for (const view& state : views_) out += state.listings ? state.listings->told() : 0;
+  for (const view& state : views_) out += state.listings ? state.listings->listings_told() : 0;
   return out;
 }
 
@@ -308,22 +308,22 @@ void checker::show(view& state, const gossip::change& change) {
           change.vanished ? "vanishes but was not visible" : "appears but was already visible");
   if (is_shown != change.vanished) return;
   const bool is_own = change.origin.node.view() == state.name;
-  const std::uint64_t share = share_of(registration);
-  const std::uint64_t row_share = is_own ? 0 : share_of_row(change.key.view(), {change.origin, change.entry});
+  const std::uint64_t hash = hash_of_registration(registration);
+  const std::uint64_t row_hash = is_own ? 0 : hash_of_row(change.key.view(), {change.origin, change.entry});
   if (change.vanished) {
     origin.shown.erase(registration);
-    origin.sum -= share;
-    state.others_sum -= row_share;
+    origin.sum -= hash;
+    state.others_sum -= row_hash;
     origin.vanished[registration] = origin.at;
     return;
   }
   origin.shown.insert(registration);
-  origin.sum += share;
-  state.others_sum += row_share;
+  origin.sum += hash;
+  state.others_sum += row_hash;
   require(ledger_.ever_registered(change.origin, registration), state,
           "{} under '{}' is visible, but {} never registered it", change.entry.path, change.key, change.origin);
   const auto gone = state.gone.find(std::string{change.origin.node.view()});
-  require(gone == state.gone.end() || change.origin.life.value() > *gone->second.rbegin() ||
+  require(gone == state.gone.end() || change.origin.incarnation.value() > *gone->second.rbegin() ||
               is_past_horizon(gone->first, *gone->second.rbegin()),
           state, "{} of {} under '{}' is visible again after that incarnation was gone", change.entry.path,
           change.origin, change.key);
@@ -432,9 +432,9 @@ void checker::check_deliveries(view& state, const ready& effects) {
             delivery.from.incarnation, last);
     last = number;
     messages_.on_delivered(delivery.from, number);
-    const auto told = told_.find(delivery.from);
-    require(told != told_.end() && number <= told->second, state, "a message of {}#{} is delivered but was never sent",
-            delivery.from.name, delivery.from.incarnation);
+    const auto last_sent = last_sent_.find(delivery.from);
+    require(last_sent != last_sent_.end() && number <= last_sent->second, state,
+            "a message of {}#{} is delivered but was never sent", delivery.from.name, delivery.from.incarnation);
     note(situation::message_delivered);
   }
 }
@@ -455,14 +455,14 @@ void checker::check_bounds(view& state, const cluster::node_core& core) {
 
 void checker::count(view& state, const cluster::node_core& core, const ready& effects) {
   const auto counted = core.registrations().counters();
-  if (counted.wholes_installed > state.counted.wholes_installed) note(situation::whole_installed);
+  if (counted.full_copies_installed > state.counted.full_copies_installed) note(situation::whole_installed);
   if (counted.gaps_seen > state.counted.gaps_seen) note(situation::gap);
   state.counted = counted;
   constexpr std::uint8_t kind_chunk = 6;  // docs/protocols/gossip.md
   for (const auto& outgoing : effects.frames) {
     if (outgoing.on != cluster::channel::gossip) continue;
     const auto frame = cluster::decode_frame(*outgoing.content);
-    if (frame && frame->header.about == cluster::channel::gossip && frame->payload.size() > 1 &&
+    if (frame && frame->header.layer == cluster::channel::gossip && frame->payload.size() > 1 &&
         frame->payload[1] == kind_chunk) {
       note(situation::in_chunks);
     }

@@ -58,7 +58,7 @@ class checker {
   void on_terminated(node_index at, const cluster::node_core& core, watch_number number);
   void on_ended(node_index at);
   /// Returns the number for the next message that this incarnation sends.
-  [[nodiscard]] std::uint64_t on_tell(const cluster::node_core& from) { return ++told_[from.self()]; }
+  [[nodiscard]] std::uint64_t on_tell(const cluster::node_core& from) { return ++last_sent_[from.self()]; }
   /// Tracks a message that travels over lossless links to an actor which the sender's receptionist lists as reachable.
   void on_told_by_listing(node_index at, std::uint64_t number, const actor_address& to);
   void on_violation(node_index at, std::string text);
@@ -156,7 +156,7 @@ class checker {
   void check_bounds(view& state, const cluster::node_core& core);
   void count(view& state, const cluster::node_core& core, const cluster::ready& effects);
   /// Whether a higher incarnation has used the address of this node, and therefore counts as its successor.
-  [[nodiscard]] bool has_later_neighbour(const actor_node& node) const;
+  [[nodiscard]] bool has_successor_at_address(const actor_node& node) const;
   /// Whether this incarnation departed so long ago that it may return.
   [[nodiscard]] bool is_past_horizon(const std::string& name, std::uint64_t life) const;
 
@@ -167,7 +167,7 @@ class checker {
   ledger ledger_;
   std::map<actor_node, std::string> addresses_;  ///< of all incarnations so far
   std::vector<view> views_;
-  std::map<actor_node, std::uint64_t> told_;  ///< the number of each sender's last message
+  std::map<actor_node, std::uint64_t> last_sent_;  ///< the number of each sender's last message
   std::uint64_t listings_told_{0};
   std::vector<std::uint64_t> coverage_ = std::vector<std::uint64_t>(situations);
   std::string violation_;

@@ -52,8 +52,8 @@ void fault_injector::inject() {
 }
 
 void fault_injector::touch(node_index first, node_index other) {
-  site_.watch().messages().on_fault(first);
-  site_.watch().messages().on_fault(other);
+  site_.checks().messages().on_fault(first);
+  site_.checks().messages().on_fault(other);
 }
 
 void fault_injector::kill_some() { site_.at(any()).kill(); }
@@ -87,7 +87,7 @@ void fault_injector::partition_network() {
   std::string shown;
   for (const bool side : sides) shown += side ? '1' : '0';
   note("net", fmt::format("is cut: sides {}{}", shown, one_way ? ", one way" : ""));
-  site_.watch().messages().on_fault_everywhere();
+  site_.checks().messages().on_fault_everywhere();
   for (node_index from = 0; from < site_.hosts(); ++from) {
     for (node_index to = 0; to < site_.hosts(); ++to) {
       if (sides[from] != sides[to] && (sides[from] || !one_way)) site_.net().between().set_cut(from, to, true);
@@ -95,7 +95,7 @@ void fault_injector::partition_network() {
   }
   site_.clock().after(random_length(), [this] {
     note("net", "is healed");
-    if (active_) site_.watch().messages().on_fault_everywhere();
+    if (active_) site_.checks().messages().on_fault_everywhere();
     site_.net().between().heal_all();
   });
 }
@@ -138,12 +138,12 @@ void fault_injector::degrade_network() {
   note("net", fmt::format("loses {}/1000, takes up to {} us", quality.lost_per_thousand,
                           std::chrono::duration_cast<microseconds>(quality.delay_max).count()));
   site_.net().between().set_quality(quality);
-  site_.watch().messages().on_fault_everywhere();
+  site_.checks().messages().on_fault_everywhere();
   site_.clock().after(random_length(), [this] {
     note("net", "is back to normal");
     if (!active_) return;
     site_.net().between().set_quality(site_.settings().quality);
-    site_.watch().messages().on_fault_everywhere();
+    site_.checks().messages().on_fault_everywhere();
   });
 }
 

@@ -51,7 +51,7 @@ class frames {
   /// Simulates a connection reset, which both ends may notice.
   void break_connection(node_index from, node_index to);
   /// From now on, broken and refused connections are always reported.
-  void set_faithful() noexcept { options_.ends_noticed_percent = 100; }
+  void always_report_disconnects() noexcept { options_.ends_noticed_percent = 100; }
 
  private:
   struct machine {

@@ -8,7 +8,7 @@
 
 namespace muster::sim::peers {
 
-std::uint64_t share_of(const gossip::registration& registration) {
+std::uint64_t hash_of_registration(const gossip::registration& registration) {
   digest sum;
   for (const auto text : {registration.key.view(), registration.entry.path.view(), registration.entry.type.view()}) {
     sum.add(std::uint64_t{text.size()});
@@ -25,7 +25,7 @@ std::string ledger::enter(const gossip::origin_id& by, gossip::version number, c
     return fmt::format("{} jumps to version {} from version {}", by, number, history.versions.size() - 1);
   }
   at_version next = history.versions.back();
-  next.sum += removes ? 0 - share_of(registration) : share_of(registration);
+  next.sum += removes ? 0 - hash_of_registration(registration) : hash_of_registration(registration);
   next.count += removes ? 0 - std::uint64_t{1} : 1;
   history.versions.push_back(next);
   if (!removes) history.added[registration].push_back(number);

@@ -12,7 +12,7 @@
 namespace muster::sim::peers {
 
 /// The hash of one registration. A set's digest is the sum of these, so it is independent of order.
-[[nodiscard]] std::uint64_t share_of(const gossip::registration& registration);
+[[nodiscard]] std::uint64_t hash_of_registration(const gossip::registration& registration);
 
 /// The true registrations of every *origin* (one incarnation of a node) at every version, that is, after each of its
 /// operations. An operation is recorded when the origin performs it, never from another node's copy. The checker

@@ -10,12 +10,12 @@ using receptionist::reachability;
 using receptionist::roster_ptr;
 using receptionist::row;
 
-std::uint64_t share_of_row(std::string_view key, const listing_checker::row_id& id) {
+std::uint64_t hash_of_row(std::string_view key, const listing_checker::row_id& id) {
   const auto& [origin, entry] = id;
   digest sum;
   sum.add(origin.node.view());
-  sum.add(origin.life.value());
-  sum.add(share_of({gossip::shared_text{key}, entry}));
+  sum.add(origin.incarnation.value());
+  sum.add(hash_of_registration({gossip::shared_text{key}, entry}));
   return sum.value();
 }
 
@@ -23,7 +23,7 @@ namespace {
 
 /// Returns what a row adds to the checksum of a listing. `share` is the row's hash, which is altered if the row's node
 /// is unreachable.
-std::uint64_t listed(std::uint64_t share, bool is_reachable) { return is_reachable ? share : share * 3; }
+std::uint64_t listed(std::uint64_t hash, bool is_reachable) { return is_reachable ? hash : hash * 3; }
 
 }  // namespace
 
@@ -35,17 +35,17 @@ void listing_checker::change(const any_key& key, const row_id& id, bool vanished
   require(is_there == vanished, "{} of {} under '{}' {}", id.second.path, id.first, key,
           vanished ? "vanishes but was not listed" : "appears but was already listed");
   if (is_there != vanished) return;
-  const std::uint64_t share = share_of_row(key.id(), id);
+  const std::uint64_t hash = hash_of_row(key.id(), id);
   listing.sum.reset();
   if (vanished) {
     listing.rows.erase(id);
   } else {
-    listing.rows.emplace(id, share);
+    listing.rows.emplace(id, hash);
   }
   auto& count = rows_of_[id.first];
   count += vanished ? 0 - std::size_t{1} : 1;
   if (count == 0) rows_of_.erase(id.first);
-  if (id.first != own_) others_sum_ += vanished ? 0 - share : share;
+  if (id.first != own_) others_sum_ += vanished ? 0 - hash : hash;
   touched_.insert(key);
 }
 
@@ -88,7 +88,7 @@ std::uint64_t listing_checker::sum_of(const roster_ptr& rows) {
   const row* before = nullptr;
   rows->for_each([&](const row& row) {
     const row_id id{row.origin->is_own ? own_ : row.origin->id, {row.path, row.incarnation, row.type}};
-    sum += listed(share_of_row(rows->key().view(), id), rows->is_reachable(row));
+    sum += listed(hash_of_row(rows->key().view(), id), rows->is_reachable(row));
     require(before == nullptr || *before < row, "the listing of '{}' is not in order", rows->key());
     before = &row;
     ++count;
@@ -106,7 +106,7 @@ std::uint64_t listing_checker::expected_sum_of(const any_key& key) {
   auto& [rows, sum] = found->second;
   if (!sum) {
     sum = 0;
-    for (const auto& [id, share] : rows) *sum += listed(share, !unreachable_.contains(id.first));
+    for (const auto& [id, hash] : rows) *sum += listed(hash, !unreachable_.contains(id.first));
   }
   return *sum;
 }
@@ -117,7 +117,7 @@ void listing_checker::on_found(const any_key& key, const roster_ptr& rows) {
 
 void listing_checker::on_subscribed(const any_key& key, subscriber_id subscriber,
                                     const listing_table::subscribed& outcome) {
-  auto& of_key = told_[key];
+  auto& of_key = last_listings_[key];
   const auto& bounds = settings_.subscribers;
   const bool over_key = of_key.size() >= bounds.subscribers_per_key_max;
   const bool over_total = subscriptions_ >= bounds.subscribers_total_max;
@@ -137,16 +137,16 @@ void listing_checker::on_subscribed(const any_key& key, subscriber_id subscriber
   subscriptions_ += outcome.status == listing_table::outcome::subscribed ? 1 : 0;
   on_found(key, outcome.rows);
   of_key[subscriber] = sum_of(outcome.rows);
-  ++told_count_;
+  ++listings_told_;
 }
 
 void listing_checker::on_unsubscribed(const any_key& key, subscriber_id subscriber) {
-  subscriptions_ -= told_[key].erase(subscriber);
+  subscriptions_ -= last_listings_[key].erase(subscriber);
 }
 
-void listing_checker::on_told(const any_key& key, subscriber_id subscriber, const roster_ptr& rows) {
-  const auto subscription = told_[key].find(subscriber);
-  if (subscription == told_[key].end()) {
+void listing_checker::on_listing_told(const any_key& key, subscriber_id subscriber, const roster_ptr& rows) {
+  const auto subscription = last_listings_[key].find(subscriber);
+  if (subscription == last_listings_[key].end()) {
     on_violation_(fmt::format("{} got a listing of '{}' without subscribing to it", subscriber, key));
     return;
   }
@@ -155,15 +155,16 @@ void listing_checker::on_told(const any_key& key, subscriber_id subscriber, cons
           subscriber, key);
   require(sum != subscription->second, "subscriber {} of '{}' got the same listing twice", subscriber, key);
   subscription->second = sum;
-  ++told_count_;
+  ++listings_told_;
 }
 
 void listing_checker::on_turn(const receptionist::published& shown) {
   for (const any_key& key : std::exchange(touched_, {})) {
     const std::uint64_t sum = sum_of(shown.find(key));
     require(sum == expected_sum_of(key), "the published listing of '{}' differs from the registrations", key);
-    for (const auto& [subscriber, told] : told_[key]) {
-      require(told == sum, "subscriber {} of '{}' has a listing that differs from the published one", subscriber, key);
+    for (const auto& [subscriber, last_hash] : last_listings_[key]) {
+      require(last_hash == sum, "subscriber {} of '{}' has a listing that differs from the published one", subscriber,
+              key);
     }
   }
 }

@@ -42,13 +42,13 @@ class listing_checker {
                      const receptionist::listing_table::subscribed& outcome);
   void on_unsubscribed(const any_key& key, subscriber_id subscriber);
   void on_found(const any_key& key, const receptionist::roster_ptr& rows);
-  void on_told(const any_key& key, subscriber_id subscriber, const receptionist::roster_ptr& rows);
+  void on_listing_told(const any_key& key, subscriber_id subscriber, const receptionist::roster_ptr& rows);
   /// Called after all notifications of a turn.
   void on_turn(const receptionist::published& shown);
 
   /// Compares all published listings with the model. Takes O(rows).
   void check_all(const receptionist::published& shown);
-  [[nodiscard]] std::uint64_t told() const noexcept { return told_count_; }
+  [[nodiscard]] std::uint64_t listings_told() const noexcept { return listings_told_; }
 
  private:
   template <typename... Args>
@@ -78,12 +78,13 @@ class listing_checker {
   std::uint64_t others_sum_{0};
   std::deque<std::uint64_t> expected_;
   std::set<any_key> touched_;
-  std::map<any_key, std::map<subscriber_id, std::uint64_t>> told_;  ///< the hash of each subscriber's last listing
+  /// The hash of each subscriber's last listing.
+  std::map<any_key, std::map<subscriber_id, std::uint64_t>> last_listings_;
   std::size_t subscriptions_{0};
-  std::uint64_t told_count_{0};
+  std::uint64_t listings_told_{0};
 };
 
 /// A row's hash. The checker compares the sums of these over all remote rows.
-[[nodiscard]] std::uint64_t share_of_row(std::string_view key, const listing_checker::row_id& id);
+[[nodiscard]] std::uint64_t hash_of_row(std::string_view key, const listing_checker::row_id& id);
 
 }  // namespace muster::sim::peers

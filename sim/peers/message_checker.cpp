@@ -54,7 +54,7 @@ void message_checker::on_settled() {
 
 // --- messages ---
 
-bool message_checker::on_told(node_index from, const actor_node& as, std::uint64_t number, const actor_address& to,
+bool message_checker::on_sent(node_index from, const actor_node& as, std::uint64_t number, const actor_address& to,
                               instant found_since) {
   const auto there = index_of_name(to.node.name);
   if (!there || nodes_[from].is_paused || nodes_[*there].is_paused) return false;
@@ -77,7 +77,7 @@ void message_checker::check() {
     const tracked_message& lost = late.mapped();
     const auto ms = [](duration value) { return std::chrono::duration_cast<std::chrono::milliseconds>(value).count(); };
     on_violation_(lost.from, fmt::format("message {} to {}, which it listed as reachable, has not arrived after {} ms",
-                                         late.key().second, lost.target, ms(clock_.now() - lost.told)));
+                                         late.key().second, lost.target, ms(clock_.now() - lost.sent_at)));
   }
 }
 

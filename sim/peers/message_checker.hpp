@@ -49,7 +49,7 @@ class message_checker {
 
   /// Tracks a message to a listed actor. `found_since` is when the sending node last marked the receiving node as
   /// reachable. Returns false if a fault already excuses its loss.
-  bool on_told(node_index from, const actor_node& as, std::uint64_t number, const actor_address& to,
+  bool on_sent(node_index from, const actor_node& as, std::uint64_t number, const actor_address& to,
                instant found_since);
   void on_delivered(const actor_node& from, std::uint64_t number) { open_.erase({from, number}); }
   /// Reports the messages that are overdue.
@@ -65,7 +65,7 @@ class message_checker {
     node_index to{};
     actor_address target;
     instant since{};
-    instant told{};
+    instant sent_at{};
   };
   struct machine {
     instant last_fault{};

@@ -116,15 +116,15 @@ void node::start() {
   auto made =
       cluster::node_core::make(std::move(settings), address_of(host_), first_wall_clock_ms_, p.random, local_now());
   if (!made) {
-    env_.watch.on_violation(index_, fmt::format("it cannot start: {}", made.error().message));
+    env_.checks.on_violation(index_, fmt::format("it cannot start: {}", made.error().message));
     return;
   }
   p.core = *std::move(made);
   env_.log.line(env_.clock.now(), name_, "starts as {} at {}", p.core->self().incarnation, host_name_of(host_));
   env_.net.process_started(host_);
-  env_.watch.on_started(index_, *p.core);
+  env_.checks.on_started(index_, *p.core);
   p.driver = std::make_unique<receptionist_driver>(env_.settings, gossip::node_id{name_}, env_.defect, p.random,
-                                                   env_.watch.listings(index_));
+                                                   env_.checks.listings(index_));
   run_node([](process&) {});
 }
 
@@ -135,7 +135,7 @@ void node::kill(bool host_goes_down) {
 }
 
 void node::end_process(bool host_answers) {
-  env_.watch.on_ended(index_);
+  env_.checks.on_ended(index_);
   process_.reset();
   env_.net.process_ended(host_, host_answers);
   env_.on_ended(index_);
@@ -160,7 +160,7 @@ void node::withdraw_all(process& p) {
                                                 });
   for (const auto& registration : own) {
     if (p.core->remove(registration.key, registration.entry)) {
-      env_.watch.on_operation(index_, *p.core, registration, true);
+      env_.checks.on_operation(index_, *p.core, registration, true);
     }
   }
 }
@@ -168,7 +168,7 @@ void node::withdraw_all(process& p) {
 void node::pause(bool clock_stands) {
   if (!process_ || paused_) return;
   env_.log.line(env_.clock.now(), name_, "{}", clock_stands ? "is suspended" : "is stopped by a signal");
-  env_.watch.messages().on_paused(index_);
+  env_.checks.messages().on_paused(index_);
   paused_since_ = env_.clock.now();
   paused_ = true;
   clock_stands_ = clock_stands;
@@ -177,7 +177,7 @@ void node::pause(bool clock_stands) {
 void node::resume() {
   if (!process_ || !paused_) return;
   env_.log.line(env_.clock.now(), name_, "resumes");
-  env_.watch.messages().on_resumed(index_);
+  env_.checks.messages().on_resumed(index_);
   if (clock_stands_) process_->stood_still += env_.clock.now() - paused_since_;
   paused_ = false;
   clock_stands_ = false;
@@ -200,7 +200,7 @@ void node::deliver(const cluster::shared_frame& frame) {
 
 bool node::is_of_newcomer(const bytes& frame) const {
   const auto read = cluster::decode_frame(frame);
-  if (!read || read->header.about != cluster::channel::actors) return false;
+  if (!read || read->header.layer != cluster::channel::actors) return false;
   const auto met = process_->met.find({std::string{read->header.name}, node_incarnation{read->header.incarnation}});
   return met == process_->met.end() || env_.clock.now() - met->second < milliseconds{50};
 }
@@ -271,7 +271,7 @@ void node::turn() {
   process& p = *process_;
   ready effects = p.core->poll_ready(local_now());
   tamper(effects);
-  env_.watch.on_turn(index_, *p.core, effects);
+  env_.checks.on_turn(index_, *p.core, effects);
   for (const auto& event : effects.events) {
     env_.log.line(env_.clock.now(), name_, "!! {}#{} is {}", event.node.name, event.node.incarnation,
                   to_string(event.kind));
@@ -423,11 +423,11 @@ void node::take_step(const receptionist_driver::step& step) {
   process& p = *process_;
   const auto& [key, entry] = step.registration;
   if (step.removes) {
-    if (p.core->remove(key.view(), entry)) env_.watch.on_operation(index_, *p.core, step.registration, true);
+    if (p.core->remove(key.view(), entry)) env_.checks.on_operation(index_, *p.core, step.registration, true);
     return;
   }
   const auto added = p.core->add(key.view(), entry);
-  if (added && *added) env_.watch.on_operation(index_, *p.core, step.registration, false);
+  if (added && *added) env_.checks.on_operation(index_, *p.core, step.registration, false);
   if (!added) post_to_receptionist([step](process& process) { process.driver->refuse(step); });
 }
 
@@ -436,7 +436,7 @@ void node::take_step(const receptionist_driver::step& step) {
 void node::tell(const actor_node& node) {
   if (!process_ || paused_) return;
   run_node([this, node](process& p) {
-    tell(p, {node, "/user/actor", actor_incarnation{1}}, env_.watch.on_tell(*p.core));
+    tell(p, {node, "/user/actor", actor_incarnation{1}}, env_.checks.on_tell(*p.core));
   });
 }
 
@@ -457,10 +457,10 @@ void node::tell_by_listing(const any_key& key, const std::string& name) {
 
 void node::tell_listed(const actor_address& target) {
   post_to_node([this, target](process& p) {
-    const std::uint64_t number = env_.watch.on_tell(*p.core);
+    const std::uint64_t number = env_.checks.on_tell(*p.core);
     env_.log.line(env_.clock.now(), name_, "sends the listed actor {} its message {}", target, number);
-    if (has_lossless_link(index_of_address(env_.watch.address_of(target.node)))) {
-      env_.watch.on_told_by_listing(index_, number, target);
+    if (has_lossless_link(index_of_address(env_.checks.address_of(target.node)))) {
+      env_.checks.on_told_by_listing(index_, number, target);
     }
     tell(p, target, number);
   });
@@ -476,7 +476,7 @@ void node::watch(const actor_address& target) {
   if (!process_ || paused_) return;
   run_node([this, target](process& p) {
     if (target.node == p.core->self()) return;  // A local watch does not involve the node.
-    const watch_number number = env_.watch.watches().on_watch(index_, target);
+    const watch_number number = env_.checks.watches().on_watch(index_, target);
     env_.log.line(env_.clock.now(), name_, "watches {} ({})", target, number);
     const death_watch made = p.local_actors.begin_watch(number, target);
     const std::size_t watches = p.core->actors().watch_count();
@@ -493,7 +493,7 @@ void node::unwatch() {
     if (all.empty()) return;
     const auto [number, ends] = *std::next(all.begin(), static_cast<std::ptrdiff_t>(env_.random.below(all.size())));
     env_.log.line(env_.clock.now(), name_, "stops watching {} ({})", ends.target(), number);
-    env_.watch.watches().on_unwatch(index_, number);
+    env_.checks.watches().on_unwatch(index_, number);
     p.local_actors.forget(number);
     if (!sabotaged(sabotage::forgets_unwatches)) p.core->handle_unwatch(ends, local_now());
   });
@@ -508,7 +508,7 @@ void node::stop_watchable(std::size_t index) {
   if (!process_ || paused_) return;
   const cluster::actor_key stopped = process_->local_actors.stop(index);
   env_.log.line(env_.clock.now(), name_, "stops its actor {}#{}", stopped.path, stopped.incarnation);
-  env_.watch.watches().on_actor_stopped(index_, stopped);
+  env_.checks.watches().on_actor_stopped(index_, stopped);
   if (process_->local_actors.is_followed(stopped)) report_end(stopped);
 }
 
@@ -528,10 +528,10 @@ void node::apply_watch_effects(const ready& effects) {
     watcher.terminated();
   }
   for (const watch_number number : p.local_actors.take_terminated()) {
-    env_.watch.on_terminated(index_, *p.core, number);
+    env_.checks.on_terminated(index_, *p.core, number);
     p.local_actors.forget(number);
   }
-  env_.watch.watches().on_turn(index_, p.core->phase() != phase::ended);
+  env_.checks.watches().on_turn(index_, p.core->phase() != phase::ended);
 }
 
 }  // namespace muster::sim::peers

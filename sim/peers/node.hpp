@@ -26,7 +26,7 @@ struct environment {
   frames& net;
   trace& log;
   prng& random;
-  checker& watch;
+  checker& checks;
   /// Called when a process has ended, for any reason.
   std::function<void(node_index)> on_ended;
 };

@@ -115,11 +115,11 @@ std::vector<actor_address> receptionist_driver::take_newcomers() {
 
 std::vector<receptionist_driver::step> receptionist_driver::end_turn() {
   for (const listing_table::notice& notice : table_.poll_notices()) {
-    for (const auto& [subscriber, told] : notice.to) {
+    for (const auto& [subscriber, previous] : notice.to) {
       if (defect_ == sabotage::withholds_listings && random_.chance(1, 50)) continue;
-      checker_.on_told(notice.key, subscriber, notice.rows);
+      checker_.on_listing_told(notice.key, subscriber, notice.rows);
       if (defect_ == sabotage::repeats_listings && random_.chance(1, 50)) {
-        checker_.on_told(notice.key, subscriber, notice.rows);
+        checker_.on_listing_told(notice.key, subscriber, notice.rows);
       }
     }
   }

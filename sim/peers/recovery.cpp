@@ -31,7 +31,7 @@ constexpr duration fills_within = minutes{2};
 constexpr duration stays_quiet_for = seconds{15};
 constexpr duration comes_up_within = seconds{3};
 /// The notice that a watched actor has ended is resent twice a second until the watcher's node confirms it.
-constexpr duration ends_are_told_within = seconds{5};
+constexpr duration ends_are_reported_within = seconds{5};
 
 }  // namespace
 
@@ -52,8 +52,8 @@ void recovery::heal() {
       site_.net().between().set_cut(i, alone, true);
     }
   }
-  site_.net().set_faithful();
-  site_.watch().messages().on_fault_everywhere();
+  site_.net().always_report_disconnects();
+  site_.checks().messages().on_fault_everywhere();
   site_.set_restart_after(comes_up_within);
   for (node_index i = 0; i < site_.size(); ++i) {
     site_.at(i).resume();
@@ -93,7 +93,7 @@ bool recovery::listings_are_correct() {
   for (node_index i = 0; i < site_.size(); ++i) {
     const auto life = gossip::incarnation{site_.at(i).core()->self().incarnation.value()};
     for (const auto& registration : site_.at(i).driver()->own()) {
-      sum += share_of_row(registration.key.view(), {{gossip::node_id{site_.at(i).name()}, life}, registration.entry});
+      sum += hash_of_row(registration.key.view(), {{gossip::node_id{site_.at(i).name()}, life}, registration.entry});
     }
   }
   for (node_index i = 0; i < site_.size(); ++i) {
@@ -106,8 +106,8 @@ bool recovery::listings_are_correct() {
       if (!rows) continue;
       rows->for_each([&](const receptionist::row& row) {
         if (!rows->is_reachable(row)) listed += 1;
-        listed += share_of_row(rows->key().view(),
-                               {row.origin->is_own ? self : row.origin->id, {row.path, row.incarnation, row.type}});
+        listed += hash_of_row(rows->key().view(),
+                              {row.origin->is_own ? self : row.origin->id, {row.path, row.incarnation, row.type}});
       });
     }
     if (listed != sum) return false;
@@ -149,29 +149,30 @@ void recovery::run() {
   const duration bound =
       converges_within(site_.settings()) + (site_.settings().has_tight_bounds() ? fills_within : duration{});
   if (!wait_until(has_converged, bound)) {
-    site_.watch().on_violation(0, fmt::format("the cluster has not converged to the true registrations within {} s: {}",
-                                              std::chrono::duration_cast<seconds>(bound).count(), describe_all()));
+    site_.checks().on_violation(0,
+                                fmt::format("the cluster has not converged to the true registrations within {} s: {}",
+                                            std::chrono::duration_cast<seconds>(bound).count(), describe_all()));
     return;
   }
   site_.log().line(site_.clock().now(), "sim", "** all nodes have converged after {} ms",
                    std::chrono::duration_cast<milliseconds>(site_.clock().now() - began).count());
 
-  const std::uint64_t told = site_.watch().listings_told();
+  const std::uint64_t told = site_.checks().listings_told();
   static_cast<void>(wait_until([] { return false; }, stays_quiet_for));
-  if (!site_.watch().violation().empty()) return;
+  if (!site_.checks().violation().empty()) return;
   if (!is_one_cluster() || !listings_are_correct()) {
-    site_.watch().on_violation(0, fmt::format("the cluster converged and then diverged: {}", describe_all()));
-  } else if (site_.watch().listings_told() != told) {
-    site_.watch().on_violation(
-        0, fmt::format("{} listings were sent although nothing changed", site_.watch().listings_told() - told));
+    site_.checks().on_violation(0, fmt::format("the cluster converged and then diverged: {}", describe_all()));
+  } else if (site_.checks().listings_told() != told) {
+    site_.checks().on_violation(
+        0, fmt::format("{} listings were sent although nothing changed", site_.checks().listings_told() - told));
   } else {
     end_watches();
-    if (site_.watch().violation().empty()) serve_listings();
+    if (site_.checks().violation().empty()) serve_listings();
   }
 }
 
 void recovery::serve_listings() {
-  site_.watch().messages().on_settled();
+  site_.checks().messages().on_settled();
   // Send one message between each pair of nodes. A receiver then notices which earlier messages were lost, and stops
   // waiting for them after a timeout.
   for (node_index to = 0; to < site_.size(); ++to) {
@@ -197,7 +198,7 @@ void recovery::serve_listings() {
       site_, [] { return false; }, hops, hops));
   site_.at(leaver).leave();
   const instant until = site_.clock().now() + leaves_within(site_.settings());
-  while (!own.empty() && site_.clock().now() < until && site_.at(leaver).runs() && site_.watch().violation().empty()) {
+  while (!own.empty() && site_.clock().now() < until && site_.at(leaver).runs() && site_.checks().violation().empty()) {
     for (int callers = 0; callers < 4; ++callers) {
       const node_index from = site_.random().below(site_.size());
       if (from != leaver) site_.at(from).tell_by_listing(any_key{own.begin()->key}, site_.at(leaver).name());
@@ -207,10 +208,10 @@ void recovery::serve_listings() {
   }
   static_cast<void>(wait_until([] { return false; }, message_checker::arrives_within));
   if (!wait_until([this] { return is_one_cluster() && listings_are_correct(); }, converges_within(site_.settings()))) {
-    site_.watch().on_violation(
+    site_.checks().on_violation(
         0, fmt::format("the cluster has not converged after a node left and restarted: {}", describe_all()));
   }
-  site_.watch().messages().check();
+  site_.checks().messages().check();
 }
 
 void recovery::end_watches() {
@@ -223,13 +224,13 @@ void recovery::end_watches() {
     }
     return out;
   };
-  static_cast<void>(
-      wait_until([&] { return remembered() == 0 && site_.watch().watches().overdue().empty(); }, ends_are_told_within));
-  if (!site_.watch().violation().empty()) return;
-  if (const std::string overdue = site_.watch().watches().overdue(); !overdue.empty()) {
-    site_.watch().on_violation(0, overdue);
+  static_cast<void>(wait_until([&] { return remembered() == 0 && site_.checks().watches().overdue().empty(); },
+                               ends_are_reported_within));
+  if (!site_.checks().violation().empty()) return;
+  if (const std::string overdue = site_.checks().watches().overdue(); !overdue.empty()) {
+    site_.checks().on_violation(0, overdue);
   } else if (remembered() != 0) {
-    site_.watch().on_violation(0, fmt::format("all watched actors have ended, but {} watches remain", remembered()));
+    site_.checks().on_violation(0, fmt::format("all watched actors have ended, but {} watches remain", remembered()));
   }
 }
 

@@ -32,16 +32,16 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   faults.end();
   callers.end();
   recovery after{simulation, callers};
-  if (simulation.watch().violation().empty()) after.run();
-  if (simulation.watch().violation().empty()) {
+  if (simulation.checks().violation().empty()) after.run();
+  if (simulation.checks().violation().empty()) {
     for (node_index i = 0; i < simulation.size(); ++i) {
-      simulation.watch().listings(i).check_all(simulation.at(i).driver()->shown());
+      simulation.checks().listings(i).check_all(simulation.at(i).driver()->shown());
     }
   }
 
-  close(out, simulation.watch().violation(), simulation.clock(), log);
-  out.events_of_kind = simulation.watch().coverage();
-  out.achieved = simulation.watch().listings_told();
+  close(out, simulation.checks().violation(), simulation.clock(), log);
+  out.events_of_kind = simulation.checks().coverage();
+  out.achieved = simulation.checks().listings_told();
   return out;
 }
 

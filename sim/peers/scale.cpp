@@ -197,7 +197,7 @@ scale_phase spread(large_cluster& simulated, std::string text, const std::functi
     for (; simulated.clock().now() >= sample; sample += sampled_every) note(sample);
   }
   note(simulated.clock().now());
-  out.is_whole = expected == 0 || so_far() >= expected;
+  out.has_converged = expected == 0 || so_far() >= expected;
   out.took = simulated.clock().now() - began;
   out.frames = simulated.counted().frames - before.frames;
   out.bytes = simulated.counted().bytes - before.bytes;
@@ -283,12 +283,12 @@ std::string table_of(const scale_report& report) {
       "joins ended after {:.0f} s\n\n"
       "| what happens | until all know | rounds | messages per node | bytes per node | busiest node | false alarms |\n"
       "| --- | --- | --- | --- | --- | --- | --- |\n",
-      report.nodes, report.bytes_a_pair(), static_cast<double>(report.heap_bytes) / nodes / 1e6, report.events,
+      report.nodes, report.bytes_per_node_pair(), static_cast<double>(report.heap_bytes) / nodes / 1e6, report.events,
       in_seconds(report.quiet_after));
   for (const scale_phase& phase : report.phases) {
-    const std::string until = phase.spreads
-                                  ? fmt::format("{}{:.2f} s", phase.is_whole ? "" : "not in ", in_seconds(phase.took))
-                                  : fmt::format("({:.0f} s)", in_seconds(phase.took));
+    const std::string until =
+        phase.spreads ? fmt::format("{}{:.2f} s", phase.has_converged ? "" : "not in ", in_seconds(phase.took))
+                      : fmt::format("({:.0f} s)", in_seconds(phase.took));
     const std::string rounds =
         phase.spreads ? fmt::format("{:.0f}", in_seconds(phase.took) / in_seconds(report.round)) : "";
     out +=

@@ -23,8 +23,8 @@ struct spread_point {
 /// One change, measured until all nodes know it.
 struct scale_phase {
   std::string label;
-  bool spreads{true};   ///< false for an idle period, which lasts `took`
-  bool is_whole{true};  ///< whether all nodes learned of the change within the time limit
+  bool spreads{true};        ///< false for an idle period, which lasts `took`
+  bool has_converged{true};  ///< whether all nodes learned of the change within the time limit
   duration took{};
   std::uint64_t frames{0};  ///< sent by all nodes during the phase
   std::uint64_t bytes{0};
@@ -41,7 +41,7 @@ struct scale_report {
   std::uint64_t events{0};
   std::vector<scale_phase> phases;
 
-  [[nodiscard]] double bytes_a_pair() const noexcept {
+  [[nodiscard]] double bytes_per_node_pair() const noexcept {
     return static_cast<double>(heap_bytes) / static_cast<double>(nodes) / static_cast<double>(nodes);
   }
 };

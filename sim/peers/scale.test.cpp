@@ -12,7 +12,7 @@ TEST(scale_run, spreads_every_change_without_false_alarms) {
   EXPECT_EQ(out.nodes, 60U);
   ASSERT_EQ(out.phases.size(), 6U);
   for (const scale_phase& phase : out.phases) {
-    EXPECT_TRUE(phase.is_whole) << phase.label;
+    EXPECT_TRUE(phase.has_converged) << phase.label;
     EXPECT_GT(phase.frames, 0U) << phase.label;
     EXPECT_EQ(phase.false_alarms, 0U) << phase.label;
     EXPECT_TRUE(std::ranges::is_sorted(phase.spread, {}, &spread_point::share)) << phase.label;

@@ -28,7 +28,7 @@ site::site(const scenario& settings, sabotage defect, prng& random, trace& log)
            .net = net_,
            .log = log,
            .random = random,
-           .watch = checker_,
+           .checks = checker_,
            .on_ended =
                [this](node_index index) {
                  const auto most = static_cast<std::uint64_t>(restart_after_max_.count());

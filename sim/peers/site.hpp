@@ -31,7 +31,7 @@ class site final : private frames::receiver {
   [[nodiscard]] frames& net() noexcept { return net_; }
   [[nodiscard]] prng& random() noexcept { return random_; }
   [[nodiscard]] trace& log() noexcept { return log_; }
-  [[nodiscard]] checker& watch() noexcept { return checker_; }
+  [[nodiscard]] checker& checks() noexcept { return checker_; }
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
   [[nodiscard]] node& at(node_index index) { return *nodes_[index]; }
 

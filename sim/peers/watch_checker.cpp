@@ -64,7 +64,7 @@ watch_checker::cause watch_checker::on_terminated(node_index at, watch_number nu
   require(known.is_open || process.just_ended.erase(number) != 0, at,
           "the end of {} is reported to watch {}, which was cancelled or already got it", target, number);
   known.is_open = false;
-  ++told_;
+  ++ends_reported_;
   if (has_stopped(target)) return cause::stopped;
   if (of_node == standing::gone) return cause::node_gone;
   if (settings_.has_few_watches()) return cause::other;

@@ -66,7 +66,7 @@ class watch_checker {
 
   /// Describes the first watch that still lacks its `terminated`; empty if there is none.
   [[nodiscard]] std::string overdue() const;
-  [[nodiscard]] std::uint64_t told() const noexcept { return told_; }
+  [[nodiscard]] std::uint64_t ends_reported() const noexcept { return ends_reported_; }
 
  private:
   struct watch {
@@ -97,7 +97,7 @@ class watch_checker {
   std::set<std::pair<std::uint64_t, cluster::actor_key>> stopped_;  ///< the stopped actors of each process
   std::uint64_t lives_given_{0};
   watch_number watches_given_{0};
-  std::uint64_t told_{0};
+  std::uint64_t ends_reported_{0};
 };
 
 }  // namespace muster::sim::peers

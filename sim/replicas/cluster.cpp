@@ -27,7 +27,7 @@ cluster::cluster(const scenario& settings, sabotage defect, prng& random, trace&
              .net = net_,
              .log = log,
              .random = random,
-             .watch = *this},
+             .observer = *this},
       checker_{nodes_, settings_, clock_},
       work_{random, settings.names, settings.invalid_percent},
       intended_(settings.nodes) {

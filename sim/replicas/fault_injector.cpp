@@ -122,7 +122,7 @@ void fault_injector::promote_carefully() {
   cluster_.at(old).kill();
   std::vector<node_index> candidates;
   for (node_index i = 0; i < cluster_.size(); ++i) {
-    if (i != old && cluster_.watch().durable_history(i).has_copy() && cluster_.watch().holds_all_answered(i)) {
+    if (i != old && cluster_.checks().durable_history(i).has_copy() && cluster_.checks().holds_all_answered(i)) {
       candidates.push_back(i);
     }
   }
@@ -170,8 +170,8 @@ void fault_injector::refused_start(node_index index) {
   // operator chooses the master again. A careful operator never gives up an acknowledged change. A reckless one chooses
   // the replica with the highest term.
   const auto standing = [&](node_index i) {
-    const auto& held = cluster_.watch().durable_history(i);
-    return std::tuple{careful && cluster_.watch().holds_all_answered(i), held.terms.current().number, held.last,
+    const auto& held = cluster_.checks().durable_history(i);
+    return std::tuple{careful && cluster_.checks().holds_all_answered(i), held.terms.current().number, held.last,
                       i == index};
   };
   node_index best = index;
@@ -234,7 +234,7 @@ void fault_injector::restore_some() {
   const node_index index = any();
   auto& backup = backups_[index];
   if (!backup) {
-    if (!cluster_.watch().durable_history(index).has_copy()) return;
+    if (!cluster_.checks().durable_history(index).has_copy()) return;
     note(index, "is backed up");
     backup = cluster_.at(index).storage().durable();
     return;
@@ -247,12 +247,12 @@ void fault_injector::restore_some() {
   disk_image restored = *std::exchange(backup, std::nullopt);
   auto meta = replication::mark_restored(restored.meta);
   if (!meta) {
-    cluster_.watch().on_violation(fmt::format("a backup cannot be restored: {}", meta.error().message));
+    cluster_.checks().on_violation(fmt::format("a backup cannot be restored: {}", meta.error().message));
     return;
   }
   restored.meta = *std::move(meta);
   cluster_.at(index).storage().overwrite(std::move(restored));
-  cluster_.watch().on_overwritten(index);
+  cluster_.checks().on_overwritten(index);
 }
 
 void fault_injector::clone_master() {
@@ -262,7 +262,7 @@ void fault_injector::clone_master() {
   note(to, fmt::format("gets a clone of the disk of {}", cluster_.at(from).name()));
   cluster_.at(to).kill();
   cluster_.at(to).storage().overwrite(cluster_.at(from).storage().durable());
-  cluster_.watch().on_overwritten(to);
+  cluster_.checks().on_overwritten(to);
   cluster_.intended(to).order = {.role = role::master, .force = false, .copy_from = std::nullopt};
   // Cuts the two masters off from each other. Otherwise one of them would not start.
   for (node_index i = 0; i < cluster_.size(); ++i) {

@@ -29,7 +29,7 @@ void network::process_ended(node_index at) {
   for (std::size_t index = 0; index < connections_.size(); ++index) {
     for (end& end : connections_[index].ends) {
       if (end.life == life) {
-        end.told = true;
+        end.knows_broken = true;
         break_connection(index);
       }
     }
@@ -75,7 +75,7 @@ void network::send(peer_id to, bytes content) {
 void network::stream_arrives(const endpoint& to) {
   end& receiving = connections_[to.index].ends[to.side];
   const end& sending = connections_[to.index].ends[1 - to.side];
-  if (receiving.told || receiving.arriving.empty()) return;
+  if (receiving.knows_broken || receiving.arriving.empty()) return;
   if (links_.is_cut(sending.node, receiving.node)) {
     if (receiving.stalled_since == instant_never) {
       receiving.stalled_since = clock_.now();
@@ -95,11 +95,11 @@ void network::stream_arrives(const endpoint& to) {
 
 void network::arrive(const endpoint& to, bytes content) {
   end& receiving = connections_[to.index].ends[to.side];
-  if (receiving.told) return;
+  if (receiving.knows_broken) return;
   const std::uint64_t life = lives_[receiving.node];
   if (receiving.life == 0) {
     if (life == 0) {
-      receiving.told = true;  // Connection refused.
+      receiving.knows_broken = true;  // Connection refused.
       break_connection(to.index);
       return;
     }
@@ -112,14 +112,14 @@ void network::break_connection(std::size_t index) {
   if (std::exchange(connections_[index].broken, true)) return;
   for (std::size_t side = 0; side < 2; ++side) {
     const end& end = connections_[index].ends[side];
-    if (end.told || end.life == 0 || !random_.chance(options_.ends_noticed_percent, 100)) continue;
+    if (end.knows_broken || end.life == 0 || !random_.chance(options_.ends_noticed_percent, 100)) continue;
     clock_.after(links_.delay(), [this, receiver_end = endpoint{index, side}] { tell_gone(receiver_end, 0); });
   }
 }
 
 void network::tell_gone(const endpoint& receiver_end, int attempts) {
   end& end = connections_[receiver_end.index].ends[receiver_end.side];
-  if (end.told || end.life == 0 || end.life != lives_[end.node]) return;
+  if (end.knows_broken || end.life == 0 || end.life != lives_[end.node]) return;
   // While the network is cut, this end cannot learn that the connection has broken. It learns that when the cut heals,
   // or when the connection times out after 20 attempts.
   if (links_.is_cut(connections_[receiver_end.index].ends[1 - receiver_end.side].node, end.node) && attempts < 20) {
@@ -127,7 +127,7 @@ void network::tell_gone(const endpoint& receiver_end, int attempts) {
                  [this, receiver_end, attempts] { tell_gone(receiver_end, attempts + 1); });
     return;
   }
-  end.told = true;
+  end.knows_broken = true;
   receiver_.gone(end.node, id_at(receiver_end));
 }
 
@@ -139,11 +139,11 @@ void network::break_random_connection() {
   if (!open.empty()) break_connection(open[random_.below(open.size())]);
 }
 
-void network::set_faithful() {
+void network::always_report_disconnects() {
   options_.ends_noticed_percent = 100;
   for (std::size_t index = 0; index < connections_.size(); ++index) {
     for (std::size_t side = 0; side < 2; ++side) {
-      if (connections_[index].broken && !connections_[index].ends[side].told) {
+      if (connections_[index].broken && !connections_[index].ends[side].knows_broken) {
         clock_.after(links_.delay(), [this, receiver_end = endpoint{index, side}] { tell_gone(receiver_end, 0); });
       }
     }

@@ -59,13 +59,13 @@ class network {
   /// Resets a random open connection, if there is one.
   void break_random_connection();
   /// From now on, the other ends always learn that a process has ended.
-  void set_faithful();
+  void always_report_disconnects();
 
  private:
   struct end {
     node_index node{0};
     std::uint64_t life{0};       ///< the process's number (see `lives_`); 0 until a process accepts the connection
-    bool told{false};            ///< this end knows that the connection is broken, and receives nothing any more
+    bool knows_broken{false};    ///< this end knows that the connection is broken, and receives nothing any more
     std::deque<bytes> arriving;  ///< streams: the messages in flight to this end
     instant last_arrival{};
     instant stalled_since{instant_never};

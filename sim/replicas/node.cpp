@@ -130,7 +130,7 @@ void node::start(const start_order& order) {
   result<void> read = disk_.load(visitor);
   if (read) read = p.machine.catalog().finish_load();
   if (!read) {
-    world_.watch.on_violation(fmt::format("the database of {} does not open: {}", name_, read.error().message));
+    world_.observer.on_violation(fmt::format("the database of {} does not open: {}", name_, read.error().message));
     return;
   }
   if (sabotaged(sabotage::slave_skips_changes) && order.role == replication::role::slave) {
@@ -145,11 +145,11 @@ void node::start(const start_order& order) {
   settings.endpoints = endpoints_of(index_, endpoints_version_);
   auto made = replication::replica::make(std::move(settings), std::move(from), p.machine, p.random, local_now());
   if (!made) {
-    world_.watch.on_violation(fmt::format("{} cannot start: {}", name_, made.error().message));
+    world_.observer.on_violation(fmt::format("{} cannot start: {}", name_, made.error().message));
     return;
   }
   p.replica = std::move(*made);
-  world_.watch.on_started(index_);
+  world_.observer.on_started(index_);
   input([](process&) {});
 }
 
@@ -169,14 +169,14 @@ void node::end_process(bool refused_to_start) {
       static_cast<void>(disk_.commit(std::move(torn)));
       disk_.settle();
     } else if (disk_.lose_power(world_.random)) {
-      world_.watch.on_durable(index_, process_->committed_step);
+      world_.observer.on_durable(index_, process_->committed_step);
     }
   } else {
     static_cast<void>(disk_.lose_power(world_.random));
   }
   process_.reset();
   world_.net.process_ended(index_);
-  world_.watch.on_ended(index_, refused_to_start);
+  world_.observer.on_ended(index_, refused_to_start);
 }
 
 void node::stop() {
@@ -198,7 +198,7 @@ void node::resume() {
   if (!process_ || !paused_) return;
   world_.log.line(world_.clock.now(), name_, "resumes");
   paused_ = false;
-  world_.watch.on_resumed(index_);
+  world_.observer.on_resumed(index_);
   if (std::exchange(process_->commit_due, false)) {
     end_commit();
   } else {
@@ -230,13 +230,13 @@ void node::deliver(peer_id from, bytes content) {
   if (!process_) return;
   auto whole = process_->assemblies[from].add(content);
   if (!whole) {
-    world_.watch.on_violation(fmt::format("{} cannot read a frame: {}", name_, whole.error().message));
+    world_.observer.on_violation(fmt::format("{} cannot read a frame: {}", name_, whole.error().message));
     return;
   }
   if (!*whole) return;
   auto read = replication::decode(**whole);
   if (!read) {
-    world_.watch.on_violation(fmt::format("{} cannot read a message: {}", name_, read.error().message));
+    world_.observer.on_violation(fmt::format("{} cannot read a message: {}", name_, read.error().message));
     return;
   }
   if (intercept(from, *read)) return;
@@ -295,7 +295,7 @@ void node::turn() {
     pump();
   } while (!p.inbox.empty() && !(p.committing && world_.settings.commit_blocks));
   p.in_turn = false;
-  world_.watch.on_turn(index_);
+  world_.observer.on_turn(index_);
 
   const replication::phase now = p.replica->current_phase();
   if (!p.committing && (now == replication::phase::start_refused || now == replication::phase::failed)) {
@@ -313,24 +313,24 @@ void node::pump() {
   process& p = *process_;
   for (int round = 0;; ++round) {
     if (round > 10'000) {
-      world_.watch.on_violation(fmt::format("{} produces effects endlessly", name_));
+      world_.observer.on_violation(fmt::format("{} produces effects endlessly", name_));
       return;
     }
     replication::ready effects = p.replica->poll_ready(local_now());
     if (effects.empty()) return;
-    world_.watch.on_effects(index_, effects);
+    world_.observer.on_effects(index_, effects);
     for (auto& out : effects.messages) {
       world_.log.line(world_.clock.now(), name_, "-> {} {}", world_.net.far_end(out.to), brief(out.content));
       send(out.to, out.content, out.version);
     }
     for (auto& done : effects.completions) {
       if (sabotaged(sabotage::loses_completions) && world_.random.chance(1, 50)) continue;
-      world_.watch.on_completion(index_, done.id, done.outcome);
+      world_.observer.on_completion(index_, done.id, done.outcome);
     }
     for (const auto& event : effects.events) {
       world_.log.line(world_.clock.now(), name_, "!! {} {} {} {}", to_string(event.kind), event.replica, event.serial,
                       event.sentence);
-      world_.watch.on_event(index_, event);
+      world_.observer.on_event(index_, event);
     }
     if (effects.ask) ask(*effects.ask);
     if (effects.tail) save_tail(std::move(*effects.tail));
@@ -361,7 +361,7 @@ void node::plan_tick() {
 void node::begin_commit(replication::commit&& step) {
   process& p = *process_;
   if (p.committing) {
-    world_.watch.on_violation(fmt::format("{} asks for a commit while one is under way", name_));
+    world_.observer.on_violation(fmt::format("{} asks for a commit while one is under way", name_));
     return;
   }
   p.committing = true;
@@ -376,7 +376,8 @@ void node::begin_commit(replication::commit&& step) {
                   step.operation == replication::commit::kind::changes ? "" : " of a replacement");
   p.commit_outcome = disk_.commit(std::move(step));
   if (!disk_.broken_contract().empty()) {
-    world_.watch.on_violation(fmt::format("{} breaks the contract of its store: {}", name_, disk_.broken_contract()));
+    world_.observer.on_violation(
+        fmt::format("{} breaks the contract of its store: {}", name_, disk_.broken_contract()));
   }
   const duration lasts = microseconds{20} + up_to(world_.random, commit_time_max_);
   const bool early = sabotaged(sabotage::answers_before_durable);
@@ -393,7 +394,7 @@ void node::begin_commit(replication::commit&& step) {
 void node::settle() {
   if (!disk_.unsettled()) return;
   disk_.settle();
-  world_.watch.on_durable(index_, process_->committed_step);
+  world_.observer.on_durable(index_, process_->committed_step);
 }
 
 void node::end_commit() {

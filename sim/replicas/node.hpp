@@ -63,7 +63,7 @@ struct world {
   network& net;
   trace& log;
   prng& random;
-  node_observer& watch;
+  node_observer& observer;
 };
 
 /// One machine: a disk, the files beside the database, and at most one replica process. The simulation calls the

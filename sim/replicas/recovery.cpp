@@ -30,9 +30,9 @@ void recovery::run() {
                       cluster_.at(master_).name());
   assign_roles();
   for (int round = 0; !wait_until([this] { return converged(); }, refusal_patience); ++round) {
-    if (!cluster_.watch().violation().empty()) return;
+    if (!cluster_.checks().violation().empty()) return;
     if (round == rounds_max) {
-      cluster_.watch().on_violation(fmt::format("the cluster has not converged: {}", describe_all()));
+      cluster_.checks().on_violation(fmt::format("the cluster has not converged: {}", describe_all()));
       return;
     }
     follow_refusal_advice();
@@ -42,7 +42,7 @@ void recovery::run() {
 
 void recovery::heal() {
   cluster_.net().between().heal_all();
-  cluster_.net().set_faithful();
+  cluster_.net().always_report_disconnects();
   cluster_.net().between().set_quality({});
   for (node_index i = 0; i < cluster_.size(); ++i) {
     cluster_.at(i).storage().set_fault(disk::fault::none);
@@ -54,9 +54,9 @@ void recovery::heal() {
 
 node_index recovery::choose_master() {
   const auto standing = [this](node_index i) {
-    const auto& held = cluster_.watch().durable_history(i);
+    const auto& held = cluster_.checks().durable_history(i);
     const bool serves = cluster_.at(i).runs() && cluster_.at(i).replica()->takes_changes();
-    return std::tuple{held.has_copy() && cluster_.watch().holds_all_answered(i), held.terms.current().number, serves,
+    return std::tuple{held.has_copy() && cluster_.checks().holds_all_answered(i), held.terms.current().number, serves,
                       held.acknowledged, held.last};
   };
   node_index best = 0;
@@ -91,7 +91,7 @@ bool recovery::wait_until(Condition holds, duration bound) {
 }
 
 bool recovery::knows_all(node_index index) {
-  const auto& known = cluster_.watch().known_replicas(index);
+  const auto& known = cluster_.checks().known_replicas(index);
   if (!known.master_first || known.replicas.size() != cluster_.size() ||
       known.replicas.front().name != cluster_.at(master_).name()) {
     return false;
@@ -136,7 +136,7 @@ void recovery::follow_refusal_advice() {
     const auto* replica = cluster_.at(i).replica();
     const bool refused = replica == nullptr || replica->current_phase() == phase::refused ||
                          replica->current_phase() == phase::start_refused;
-    if (!refused || !cluster_.watch().may_be_refused(i, master_)) continue;
+    if (!refused || !cluster_.checks().may_be_refused(i, master_)) continue;
     cluster_.log().line(cluster_.clock().now(), cluster_.at(i).name(), "** is rightly refused and becomes a copy");
     cluster_.intended(i).order.copy_from = cluster_.at(master_).name();
     if (replica != nullptr) cluster_.at(i).stop();
@@ -156,14 +156,14 @@ void recovery::check_change_goes_through() {
     // A commit that began before the disk was repaired can still fail and end the master's process, which restarts.
     if (cluster_.at(master_).runs()) tickets.push_back(cluster_.call(master_));
     if (wait_until(one_succeeded, change_bound / 40)) break;
-    if (!cluster_.watch().violation().empty()) return;
+    if (!cluster_.checks().violation().empty()) return;
   }
   if (!one_succeeded()) {
-    cluster_.watch().on_violation(fmt::format("no change succeeds after all faults have ended: {}", describe_all()));
+    cluster_.checks().on_violation(fmt::format("no change succeeds after all faults have ended: {}", describe_all()));
     return;
   }
-  if (!wait_until([this] { return converged(); }, change_bound) && cluster_.watch().violation().empty()) {
-    cluster_.watch().on_violation(
+  if (!wait_until([this] { return converged(); }, change_bound) && cluster_.checks().violation().empty()) {
+    cluster_.checks().on_violation(
         fmt::format("the cluster does not converge again after a change: {}", describe_all()));
   }
 }

@@ -30,17 +30,17 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   }
   faults.end();
   simulation.end_calls();
-  if (simulation.watch().violation().empty()) recovery{simulation}.run();
-  if (simulation.watch().violation().empty()) {
+  if (simulation.checks().violation().empty()) recovery{simulation}.run();
+  if (simulation.checks().violation().empty()) {
     for (node_index i = 0; i < simulation.size(); ++i) {
-      simulation.watch().check_deeply(i);
-      simulation.watch().check_finally(i, settings.habit == operator_habit::careful);
+      simulation.checks().check_deeply(i);
+      simulation.checks().check_finally(i, settings.habit == operator_habit::careful);
     }
   }
 
-  close(out, simulation.watch().violation(), simulation.clock(), log);
+  close(out, simulation.checks().violation(), simulation.clock(), log);
   out.events_of_kind = simulation.events();
-  out.achieved = simulation.watch().answered();
+  out.achieved = simulation.checks().answered();
   return out;
 }
 
