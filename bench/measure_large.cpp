@@ -52,16 +52,16 @@ void measure_very_many(context& env) {
   const auto small = start_grid(env.settings.where, product::muster, env.folder, 0).master;
   fill_objects(*small, 1000);
   const Ice::CommunicatorHolder client{make_client()};
-  struct answerer {
+  struct locate_load {
     start_call calls;
     row& rates;
     std::uint64_t next = 0;
   };
   std::array all{
-      answerer{locate_calls(locators(client.communicator(), *small, client_connections), located_kind::object, 1000),
-               few_rate},
-      answerer{locate_calls(locators(client.communicator(), *full, client_connections), located_kind::object, many),
-               many_rate}};
+      locate_load{locate_calls(locators(client.communicator(), *small, client_connections), located_kind::object, 1000),
+                  few_rate},
+      locate_load{locate_calls(locators(client.communicator(), *full, client_connections), located_kind::object, many),
+                  many_rate}};
   interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {
     auto& subject = all[n];
     subject.rates.muster.push_back(run_window(env.window_of(128), subject.next, subject.calls).per_second);

@@ -16,7 +16,7 @@ constexpr std::uint64_t name_count = 1000;
 
 // A process that answers locate requests: Muster's registry, IceGrid's registry, or the *constant servant*, which
 // answers every request with the same proxy. The process is idle unless it is being measured.
-struct answerer {
+struct locate_service {
   std::unique_ptr<registry> replica;  // null for the constant servant
   std::unique_ptr<process> constant;  // null for a registry
   std::vector<std::unique_ptr<process>> nodes;
@@ -43,8 +43,8 @@ void fill(const registry& master, located_kind kind) {
   }
 }
 
-answerer start_constant(context& env, const Ice::CommunicatorPtr& client) {
-  answerer made;
+locate_service start_constant(context& env, const Ice::CommunicatorPtr& client) {
+  locate_service made;
   const auto port = free_port();
   made.constant = std::make_unique<process>(
       std::vector<std::string>{env.settings.where.own, "--constant-servant", fmt::to_string(port)},
@@ -65,13 +65,13 @@ answerer start_constant(context& env, const Ice::CommunicatorPtr& client) {
   }
 }
 
-std::vector<answerer> start_answerers(context& env, const Ice::CommunicatorPtr& client, located_kind kind,
-                                      bool wants_constant) {
-  std::vector<answerer> made;
+std::vector<locate_service> start_locate_services(context& env, const Ice::CommunicatorPtr& client, located_kind kind,
+                                                  bool wants_constant) {
+  std::vector<locate_service> made;
   for (const auto contender : env.settings.products) {
     auto grid = start_grid(env.settings.where, contender, env.folder, 0);
     fill(*grid.master, kind);
-    answerer subject;
+    locate_service subject;
     subject.replica = std::move(grid.master);
     subject.proxies = locators(client, *subject.replica, client_connections);
     made.push_back(std::move(subject));
@@ -80,8 +80,9 @@ std::vector<answerer> start_answerers(context& env, const Ice::CommunicatorPtr& 
   return made;
 }
 
-std::vector<answerer> start_deployed(context& env, const Ice::CommunicatorPtr& client, const application_shape& shape) {
-  std::vector<answerer> made;
+std::vector<locate_service> start_deployed(context& env, const Ice::CommunicatorPtr& client,
+                                           const application_shape& shape) {
+  std::vector<locate_service> made;
   for (const auto contender : env.settings.products) {
     auto running = start_servers(env.settings.where, contender, env.folder, shape);
     auto& subject = made.emplace_back();
@@ -93,7 +94,7 @@ std::vector<answerer> start_deployed(context& env, const Ice::CommunicatorPtr& c
   return made;
 }
 
-void compare_rates(context& env, std::vector<answerer>& all, located_kind kind, std::uint64_t count,
+void compare_rates(context& env, std::vector<locate_service>& all, located_kind kind, std::uint64_t count,
                    std::string_view text, std::vector<target> targets) {
   row line{
       .measurement = "locate", .label = fmt::format("locate {}", text), .unit = "1/s", .targets = std::move(targets)};
@@ -114,7 +115,7 @@ void compare_rates(context& env, std::vector<answerer>& all, located_kind kind, 
 
 void measure_rate(context& env, located_kind kind, std::string_view text, std::vector<target> targets) {
   const Ice::CommunicatorHolder client{make_client()};
-  auto all = start_answerers(env, client.communicator(), kind, true);
+  auto all = start_locate_services(env, client.communicator(), kind, true);
   compare_rates(env, all, kind, name_count, text, std::move(targets));
 }
 
@@ -166,7 +167,7 @@ void measure_locate_balanced(context& env) {
 
 void measure_latency(context& env) {
   const Ice::CommunicatorHolder client{make_client()};
-  auto all = start_answerers(env, client.communicator(), located_kind::object, true);
+  auto all = start_locate_services(env, client.communicator(), located_kind::object, true);
   struct level {
     std::size_t in_flight;
     row p50, p99, p999;

@@ -16,7 +16,7 @@ struct receptionist_measurement {
 /// All measurements, in the order of the table.
 [[nodiscard]] const std::vector<receptionist_measurement>& all_receptionist_measurements();
 
-// measure_news.cpp
+// measure_propagation.cpp
 void measure_one_change(receptionist_context& env);
 void measure_many_changes(receptionist_context& env);
 void measure_first_message(receptionist_context& env);
@@ -25,7 +25,7 @@ void measure_reads(receptionist_context& env);
 void measure_throughput(receptionist_context& env);
 // measure_loss.cpp
 void measure_loss(receptionist_context& env);
-// measure_rest.cpp
+// measure_overhead.cpp
 void measure_idle_traffic(receptionist_context& env);
 void measure_memory(receptionist_context& env);
 void measure_messages(receptionist_context& env);

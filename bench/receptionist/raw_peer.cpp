@@ -69,13 +69,13 @@ int serve_as_raw_peer() {
   while (std::getline(std::cin, line)) {
     if (line == "address") {
       std::cout << "ok " << address << std::endl;
-    } else if (line.starts_with("shoot ")) {
-      const auto to = line.substr(6);
+    } else if (line.starts_with("send ")) {
+      const auto to = line.substr(5);
       const auto time = now_ns();
       const bool sent = over->send(to, cluster::channel::gossip, frame) == cluster::send_outcome::accepted;
       std::cout << (sent ? fmt::format("ok {}", time) : "error refused") << std::endl;
-    } else if (line.starts_with("hit ")) {
-      std::cout << fmt::format("ok {}", here->await(std::stoull(line.substr(4)))) << std::endl;
+    } else if (line.starts_with("await ")) {
+      std::cout << fmt::format("ok {}", here->await(std::stoull(line.substr(6)))) << std::endl;
     } else {
       std::cout << "error there is no such command" << std::endl;
     }

@@ -6,8 +6,8 @@ namespace muster::bench {
 /// standard input:
 ///
 ///     address        returns its address
-///     shoot ADDRESS  sends a frame as large as one registration; returns the send time
-///     hit N          waits for N frames in total; returns the last arrival time
+///     send ADDRESS   sends a frame as large as one registration; returns the send time
+///     await N        waits for N frames in total; returns the last arrival time
 int serve_as_raw_peer();
 
 }  // namespace muster::bench

@@ -1,4 +1,4 @@
-#include "bench/receptionist/contests.hpp"
+#include "bench/receptionist/actor_workloads.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -21,7 +21,7 @@ struct number {
   std::uint64_t value{0};
 };
 
-constexpr std::uint64_t messages_per_contest = 500'000;
+constexpr std::uint64_t messages_per_run = 500'000;
 constexpr std::uint64_t trips = 100'000;
 
 double seconds_since(steady::time_point begin) { return std::chrono::duration<double>(steady::now() - begin).count(); }
@@ -36,14 +36,14 @@ double tell_from_outside(std::size_t threads) {
   auto system = make_system(threads);
   std::promise<void> done;
   const auto sink = system.spawn<number>("sink", [&done](number message) {
-    if (message.value == messages_per_contest) done.set_value();
+    if (message.value == messages_per_run) done.set_value();
   });
   const auto begin = steady::now();
-  for (std::uint64_t i = 1; i <= messages_per_contest; ++i) {
+  for (std::uint64_t i = 1; i <= messages_per_run; ++i) {
     sink.tell(number{i});
   }
   done.get_future().wait();
-  return messages_per_contest / seconds_since(begin);
+  return messages_per_run / seconds_since(begin);
 }
 
 double post_from_outside(std::size_t threads) {
@@ -51,13 +51,13 @@ double post_from_outside(std::size_t threads) {
   auto strand = boost::asio::make_strand(pool.get_executor());
   std::promise<void> done;
   const auto begin = steady::now();
-  for (std::uint64_t i = 1; i <= messages_per_contest; ++i) {
+  for (std::uint64_t i = 1; i <= messages_per_run; ++i) {
     boost::asio::post(strand, [&done, i] {
-      if (i == messages_per_contest) done.set_value();
+      if (i == messages_per_run) done.set_value();
     });
   }
   done.get_future().wait();
-  const double rate = messages_per_contest / seconds_since(begin);
+  const double rate = messages_per_run / seconds_since(begin);
   pool.join();
   return rate;
 }
@@ -66,7 +66,7 @@ double tell_from_an_actor(std::size_t threads) {
   auto system = make_system(threads);
   std::promise<void> done;
   const auto sink = system.spawn<number>("sink", [&done](number message) {
-    if (message.value == messages_per_contest) done.set_value();
+    if (message.value == messages_per_run) done.set_value();
   });
   const auto source = system.spawn<number>("source", [sink](number count) {
     for (std::uint64_t i = 1; i <= count.value; ++i) {
@@ -74,9 +74,9 @@ double tell_from_an_actor(std::size_t threads) {
     }
   });
   const auto begin = steady::now();
-  source.tell(number{messages_per_contest});
+  source.tell(number{messages_per_run});
   done.get_future().wait();
-  return messages_per_contest / seconds_since(begin);
+  return messages_per_run / seconds_since(begin);
 }
 
 double post_from_a_strand(std::size_t threads) {
@@ -86,14 +86,14 @@ double post_from_a_strand(std::size_t threads) {
   std::promise<void> done;
   const auto begin = steady::now();
   boost::asio::post(from, [&] {
-    for (std::uint64_t i = 1; i <= messages_per_contest; ++i) {
+    for (std::uint64_t i = 1; i <= messages_per_run; ++i) {
       boost::asio::post(to, [&done, i] {
-        if (i == messages_per_contest) done.set_value();
+        if (i == messages_per_run) done.set_value();
       });
     }
   });
   done.get_future().wait();
-  const double rate = messages_per_contest / seconds_since(begin);
+  const double rate = messages_per_run / seconds_since(begin);
   pool.join();
   return rate;
 }
@@ -146,8 +146,8 @@ double ping_pong_of_strands(std::size_t threads) {
 
 }  // namespace
 
-const std::vector<contest>& all_contests() {
-  static const std::vector<contest> all{
+const std::vector<actor_workload>& all_actor_workloads() {
+  static const std::vector<actor_workload> all{
       {"tell, one sender outside of actors, one actor", "messages/s", tell_from_outside, post_from_outside},
       {"tell, one actor to another", "messages/s", tell_from_an_actor, post_from_a_strand},
       {"ping-pong between two actors", "round trips/s", ping_pong_of_actors, ping_pong_of_strands},

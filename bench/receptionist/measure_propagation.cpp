@@ -47,12 +47,12 @@ std::vector<double> raw_one_way(receptionist_context& env) {
   const auto folder = env.folder.make("raw");
   conversation a{"raw a", {env.own, "--raw-peer"}, folder / "a.log"};
   conversation b{"raw b", {env.own, "--raw-peer"}, folder / "b.log"};
-  const auto shoot = "shoot " + b.ask_text("address");
+  const auto send_command = "send " + b.ask_text("address");
   std::vector<double> samples;
   const int count = static_cast<int>(env.scaled(1'000));
   for (int i = -warm_up; i < count; ++i) {
-    b.say(fmt::format("hit {}", i + warm_up + 1));
-    const auto begin = a.ask(shoot).at(0);
+    b.say(fmt::format("await {}", i + warm_up + 1));
+    const auto begin = a.ask(send_command).at(0);
     const auto end = b.read_answer().at(0);
     if (i >= 0) samples.push_back(static_cast<double>(end - begin) / per_us);
   }

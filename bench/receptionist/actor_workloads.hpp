@@ -7,13 +7,13 @@
 namespace muster::bench {
 
 /// Compares local actor messages with a baseline: posting a function to a Boost.Asio strand on a pool of the same size.
-struct contest {
+struct actor_workload {
   std::string_view label;
   std::string_view unit;
   double (*actors)(std::size_t threads);
   double (*bare)(std::size_t threads);
 };
 
-[[nodiscard]] const std::vector<contest>& all_contests();
+[[nodiscard]] const std::vector<actor_workload>& all_actor_workloads();
 
 }  // namespace muster::bench

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "bench/receptionist/contests.hpp"
+#include "bench/receptionist/actor_workloads.hpp"
 #include "bench/receptionist/measures.hpp"
 #include "bench/turns.hpp"
 
@@ -103,7 +103,7 @@ void measure_memory(receptionist_context& env) {
 }
 
 void measure_messages(receptionist_context& env) {
-  for (const auto& entry : all_contests()) {
+  for (const auto& entry : all_actor_workloads()) {
     for (const std::size_t threads : {std::size_t{1}, std::size_t{2}}) {
       row line{.measurement = "messages",
                .label = fmt::format("{}, {} thread{}", entry.label, threads, threads == 1 ? "" : "s"),
