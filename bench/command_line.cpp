@@ -32,7 +32,7 @@ std::string known_measurements() {
 std::string is_known(const std::string& name) {
   const auto& all = all_measurements();
   const bool known = std::any_of(all.begin(), all.end(), [&](const auto& item) { return item.name == name; });
-  return known ? "" : fmt::format("there is no measurement \"{}\"; there are {}", name, known_measurements());
+  return known ? "" : fmt::format("there is no measurement \"{}\"; choose one of: {}", name, known_measurements());
 }
 
 void make_quick(command_line& line, bool pairs_given) {
@@ -48,7 +48,7 @@ void make_quick(command_line& line, bool pairs_given) {
 }  // namespace
 
 std::optional<int> read_command_line(int argc, char** argv, command_line& into) {
-  CLI::App app{"Measures muster beside stock IceGrid, interleaved, and prints a table of ratios.", "muster-bench"};
+  CLI::App app{"Measures Muster and stock IceGrid alternately, and prints a table of ratios.", "muster-bench"};
   std::vector<std::string> products;
   std::uint16_t constant_port = 0;
   into.run.where.own = own_path().string();

@@ -74,7 +74,7 @@ void measure_registering_again(context& env) {
            .unit = "1/s",
            .targets = {at_least(4)}};
   row written{.measurement = "register-again",
-              .label = "its database was written meanwhile (1: yes)",
+              .label = "the registry wrote to its database meanwhile (1: yes)",
               .unit = "",
               .targets = {at_most(0, target::kind::absolute)}};
   interleaved(env.settings.pairs, all.size(), [&](std::size_t n) {

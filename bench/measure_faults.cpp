@@ -157,7 +157,7 @@ struct stall_rows {
   }
 };
 
-// Measures how a dead or stopped slave delays changes and locate requests.
+// Measures how a dead or paused slave delays changes and locate requests.
 void measure_stall(context& env, grid& deployment, stall_rows& to, std::uint64_t& next_object,
                    const std::function<void()>& inject_fault) {
   constexpr std::size_t changes = 12;  // enough to stall all threads of the stock registry
@@ -189,7 +189,7 @@ void measure_stall(context& env, grid& deployment, stall_rows& to, std::uint64_t
 
 void measure_failover(context& env) {
   row failures{.measurement = "failover",
-               .label = "master killed under a client with two endpoints: failed resolves",
+               .label = "master killed: failed locate requests of a client that also knows a slave",
                .unit = "",
                .targets = {at_most(0, target::kind::absolute)}};
   row gap{.measurement = "failover",
@@ -229,12 +229,12 @@ void measure_failover(context& env) {
 
 void measure_stalled_slave(context& env) {
   stall_rows killed{"killed", 1000};
-  stall_rows stopped{"stopped", 2500};
+  stall_rows paused{"paused with SIGSTOP", 2500};
   for (const auto contender : env.settings.products) {
     // The stock registry stalls for a minute, so it is measured only once.
     const int times = contender == product::stock ? 1 : env.settings.pairs;
     for (int n = 0; n < times; ++n) {
-      for (auto* rows : {&killed, &stopped}) {
+      for (auto* rows : {&killed, &paused}) {
         say(fmt::format("  {}: a slave is {}", to_text(contender), rows->after));
         auto grid = start_grid(env.settings.where, contender, env.folder, 2);
         fill_objects(*grid.master, 10);
@@ -246,7 +246,7 @@ void measure_stalled_slave(context& env) {
     }
   }
   killed.finish(env);
-  stopped.finish(env);
+  paused.finish(env);
 }
 
 }  // namespace muster::bench

@@ -15,13 +15,13 @@ void measure_very_many(context& env) {
     return row{
         .measurement = "very-many", .label = fmt::format("{} objects: {}", many, text), .unit = std::string{unit}};
   };
-  auto fill_rate = named("added", "1/s");
+  auto fill_rate = named("rate of adding them", "1/s");
   auto memory = named("anonymous memory after a restart", "MiB");
-  auto start = named("start until answering", "ms");
-  auto fresh = named("fresh slave until answering with all of it", "ms");
+  auto start = named("time until a restarted registry answers", "ms");
+  auto fresh = named("time until a new slave serves all objects", "ms");
   auto few_rate = named("locate a well-known object among 1,000, for comparison", "1/s");
   auto many_rate = named("locate a well-known object", "1/s");
-  auto kept = named("that rate divided by the rate at 1,000", "ratio");
+  auto kept = named("that rate divided by the rate with 1,000 objects", "ratio");
   kept.targets = {at_least(0.85, target::kind::absolute)};
 
   const auto full = start_grid(env.settings.where, product::muster, env.folder, 0).master;

@@ -74,8 +74,8 @@ class idle_rows {
 void measure_stalled_node(context& env) {
   const int timeout_ms = env.settings.quick ? 500 : 5000;
   const auto goal = at_most(50, target::kind::absolute);
-  auto locate = duration_row("node-stalled", "a node is stopped: locate its active adapter", goal);
-  auto query = duration_row("node-stalled", "a node is stopped: state of a server on another node", goal);
+  auto locate = duration_row("node-stalled", "a node paused with SIGSTOP: locate its active adapter", goal);
+  auto query = duration_row("node-stalled", "a node paused with SIGSTOP: state of a server on another node", goal);
   for (const auto contender : env.settings.products) {
     const Ice::CommunicatorHolder client{make_client()};
     const auto deployment =
@@ -131,8 +131,9 @@ void measure_deployment(context& env) {
   const auto application = make_application(env.settings.where, {.servers = count, .adapters = count});
   const auto update = make_update(env.settings.where, count / 10);
   auto added = duration_row("node-deploy", fmt::format("deploy {} servers", count), at_most(1.1));
-  auto updated = duration_row("node-deploy", fmt::format("update {} of them", count / 10), at_most(1.1));
-  auto started = duration_row("node-deploy", "start of the registry with them, until answering", at_most(1.1));
+  auto updated = duration_row("node-deploy", fmt::format("update {} of these servers", count / 10), at_most(1.1));
+  auto started =
+      duration_row("node-deploy", "time until a restarted registry with these servers answers", at_most(1.1));
   interleaved(env.settings.pairs, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};

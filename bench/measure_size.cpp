@@ -72,10 +72,10 @@ void measure_many(context& env) {
   auto after_fill = named("anonymous memory after they were added", "MiB", {at_most(0.5)});
   auto after_start = named("anonymous memory after a restart", "MiB", {at_most(0.5)});
   auto mapped = named("mapped pages of files after a restart", "MiB", {});
-  auto slave_memory = named("anonymous memory of a fresh slave", "MiB", {});
-  auto start = named("start until answering", "ms", {at_most(0.7)});
-  auto fresh = named("fresh slave until answering with all of it", "ms", {at_most(0.7)});
-  auto back = named("slave back after missing 100 changes", "ms", {at_most(0.25)});
+  auto slave_memory = named("anonymous memory of a new slave", "MiB", {});
+  auto start = named("time until a restarted registry answers", "ms", {at_most(0.7)});
+  auto fresh = named("time until a new slave serves all objects", "ms", {at_most(0.7)});
+  auto back = named("time until a restarted slave has the 100 changes it missed", "ms", {at_most(0.25)});
 
   for (const auto contender : env.settings.products) {
     filled subject{start_grid(env.settings.where, contender, env.folder, 0).master, count};

@@ -148,8 +148,8 @@ double ping_pong_of_strands(std::size_t threads) {
 
 const std::vector<actor_workload>& all_actor_workloads() {
   static const std::vector<actor_workload> all{
-      {"tell, one sender outside of actors, one actor", "messages/s", tell_from_outside, post_from_outside},
-      {"tell, one actor to another", "messages/s", tell_from_an_actor, post_from_a_strand},
+      {"tell, from outside the actor system to an actor", "messages/s", tell_from_outside, post_from_outside},
+      {"tell, from one actor to another", "messages/s", tell_from_an_actor, post_from_a_strand},
       {"ping-pong between two actors", "round trips/s", ping_pong_of_actors, ping_pong_of_strands},
   };
   return all;

@@ -18,7 +18,7 @@ namespace muster::bench {
 inline void poll_until(const std::function<bool()>& condition) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes{1};
   while (!condition()) {
-    if (std::chrono::steady_clock::now() > deadline) throw std::runtime_error{"messages have not arrived in a minute"};
+    if (std::chrono::steady_clock::now() > deadline) throw std::runtime_error{"gave up waiting after one minute"};
     // tidy: allow, because this is the pause between two checks of a condition.
     std::this_thread::sleep_for(std::chrono::microseconds{100});
   }
@@ -58,7 +58,7 @@ struct counting_cluster {
   template <typename Target>
   void compare(receptionist_context& env, row line, const Target& destination, const actor_ref<work>& direct) {
     line.targets = {at_most(1.2, target::kind::of_constant)};
-    line.remark = "limit: by its ref";
+    line.remark = "limit: a message sent directly to an actor's ref";
     time_messages(direct, 1);  // to warm up
     interleaved(env.pairs, 2, [&](std::size_t turn) {
       if (turn == 0) return line.muster.push_back(time_messages(destination, env.scaled(20)));

@@ -65,7 +65,7 @@ std::optional<int> read(int argc, char** argv, arguments& into) {
       if (entry.name == name) return std::string{};
       known += fmt::format("{}{}", known.empty() ? "" : ", ", entry.name);
     }
-    return fmt::format("there is no measurement \"{}\"; there are {}", name, known);
+    return fmt::format("there is no measurement \"{}\"; choose one of: {}", name, known);
   };
   app.add_option("--only", into.only, "Only these measurements (may be repeated); see --list")
       ->check(CLI::Validator{is_known, "NAME"});
@@ -74,8 +74,7 @@ std::optional<int> read(int argc, char** argv, arguments& into) {
   app.add_option("--pairs", into.pairs, "How many times each measurement is repeated")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
-  app.add_option("--json", into.json,
-                 "Where to write all figures (default build/bench/receptionist-TIME.json below ./)");
+  app.add_option("--json", into.json, "Where to write all figures (default: ./build/bench/receptionist-TIME.json)");
   app.add_option("--directory", into.directory, "The folder for the nodes' temporary logs")
       ->check(CLI::ExistingDirectory)
       ->capture_default_str();

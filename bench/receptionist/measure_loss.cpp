@@ -30,7 +30,7 @@ double lose_a_node(receptionist_context& env, side contender, std::size_t count)
 void measure_loss(receptionist_context& env) {
   for (const std::size_t count : {std::size_t{10}, env.scaled(200'000)}) {
     const row line{.measurement = "loss",
-                   .label = fmt::format("kill -9 of a node with {} registrations → all gone from remote refs", count),
+                   .label = fmt::format("kill -9 of a node with {} registrations → all gone at a remote node", count),
                    .unit = "ms",
                    .targets = {at_most(2), at_most(1'000, target::kind::absolute)}};
     measure_in_turns(env, {line}, [&](side contender) { return std::vector{lose_a_node(env, contender, count)}; });

@@ -52,11 +52,12 @@ void measure_idle_traffic(receptionist_context& env) {
   // The baseline here is the same cluster with few registrations.
   std::vector<row> rows;
   for (const auto* which : {"all frames", "gossip alone"}) {
-    rows.push_back({.measurement = "idle",
-                    .label = fmt::format("idle traffic a node a round (1 s) with {} registrations, {}", many, which),
-                    .unit = "bytes",
-                    .targets = {at_most(500, target::kind::absolute), at_most(1.15, target::kind::of_constant)},
-                    .remark = fmt::format("limit: with {}", few)});
+    rows.push_back(
+        {.measurement = "idle",
+         .label = fmt::format("idle traffic per node and round (1 s) with {} registrations, {}", many, which),
+         .unit = "bytes",
+         .targets = {at_most(500, target::kind::absolute), at_most(1.15, target::kind::of_constant)},
+         .remark = fmt::format("limit: the same with {} registrations", few)});
   }
   interleaved(env.pairs, 2, [&](std::size_t n) {
     peer_group nodes{env, side::muster};
@@ -72,15 +73,15 @@ void measure_idle_traffic(receptionist_context& env) {
 void measure_memory(receptionist_context& env) {
   const auto count = env.scaled(100'000);
   for (const bool has_own_actor : {false, true}) {
-    const auto* layout = has_own_actor ? "an actor each" : "one actor under all keys";
+    const auto* layout = has_own_actor ? "one actor per key" : "one actor for all keys";
     std::vector<row> rows;
     for (const auto* where : {"local", "remote"}) {
       rows.push_back({.measurement = "memory",
-                      .label = fmt::format("memory a registration, {}, {}: resident", where, layout),
+                      .label = fmt::format("memory per registration, {}, {}: resident", where, layout),
                       .unit = "bytes",
                       .targets = {at_most(0.5)}});
       rows.push_back({.measurement = "memory",
-                      .label = fmt::format("memory a registration, {}, {}: by the allocator", where, layout),
+                      .label = fmt::format("memory per registration, {}, {}: allocated", where, layout),
                       .unit = "bytes"});
     }
     measure_in_turns(env, rows, [&](side contender) {

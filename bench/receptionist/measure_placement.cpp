@@ -79,7 +79,7 @@ double failover_ms(receptionist_context& env, bool keep_majority) {
 void measure_entities(receptionist_context& env) {
   const std::size_t count = env.scaled(100'000);
   env.rows.push_back({.measurement = "entities",
-                      .label = fmt::format("memory of each of {} entities on three nodes", count),
+                      .label = fmt::format("memory per entity, with {} entities on three nodes", count),
                       .unit = "bytes",
                       .muster = {bytes_per_entity(count)},
                       .targets = {at_most(1024, target::kind::absolute)}});
@@ -93,7 +93,8 @@ void measure_entities(receptionist_context& env) {
 void measure_singleton(receptionist_context& env) {
   for (const bool keep_majority : {false, true}) {
     row line{.measurement = "singleton",
-             .label = fmt::format("kill -9 → a singleton answers again{}", keep_majority ? ", with keep-majority" : ""),
+             .label = fmt::format("kill -9 of a singleton's node → it answers again{}",
+                                  keep_majority ? ", with keep-majority" : ""),
              .unit = "ms",
              .targets = {at_most(100, target::kind::absolute)}};
     for (int i = 0; i < env.pairs; ++i) line.muster.push_back(failover_ms(env, keep_majority));

@@ -45,9 +45,9 @@ void measure_throughput(receptionist_context& env) {
   const auto count = env.scaled(100'000);
   for (const std::size_t nodes : {std::size_t{3}, std::size_t{1}}) {
     const row rate{.measurement = "throughput",
-                   .label = fmt::format("register and deregister on one node {}, acknowledged, 64 outstanding (pg: "
+                   .label = fmt::format("register and deregister on {}, acknowledged, 64 outstanding (pg: "
                                         "synchronous)",
-                                        nodes == 1 ? "that is alone" : "of three"),
+                                        nodes == 1 ? "a single node" : "one of three nodes"),
                    .unit = "1/s",
                    .targets = {at_least(3)}};
     measure_in_turns(env, {rate}, [&](side contender) {
