@@ -71,23 +71,24 @@ class word_reader {
   std::size_t at_{0};
 };
 
-/// Joins two or more words as in a sentence: `tcp, ssl and ws`.
+/// Joins two or more words as in a sentence: `tcp, ssl or ws`.
 std::string enumerated(std::span<const std::string_view> words) {
-  return fmt::format("{} and {}", fmt::join(words.first(words.size() - 1), ", "), words.back());
+  return fmt::format("{} or {}", fmt::join(words.first(words.size() - 1), ", "), words.back());
 }
 
 result<void> check_transport(std::string_view name, std::span<const std::string_view> allowed) {
   if (std::ranges::find(allowed, name) != allowed.end()) return {};
   const bool is_transport = std::ranges::find(all_transports, name) != all_transports.end();
-  return fail(errc::invalid_argument, "{} {}; allowed are {}", name.empty() ? "''" : name,
-              is_transport ? "cannot be used here" : "is no transport", enumerated(allowed));
+  return fail(errc::invalid_argument, "{} {}; use {}", name.empty() ? "''" : name,
+              is_transport ? "cannot be used here" : "is not a transport", enumerated(allowed));
 }
 
 result<void> check_timeout(std::string_view value) {
   if (value == "infinite") return {};
   const auto number = parse_integer(value);
   if (!number || *number < 1) {
-    return fail(errc::invalid_argument, "-t {}: allowed are a number of milliseconds above 0, and infinite", value);
+    return fail(errc::invalid_argument, "-t {}: the timeout must be a number of milliseconds above 0, or 'infinite'",
+                value);
   }
   return {};
 }
@@ -104,7 +105,7 @@ result<void> take_option(endpoint_text& out, std::string_view option, const std:
     return {};
   }
   if ((" " + std::string{all} + " ").find(" " + std::string{option} + " ") == std::string::npos) {
-    return fail(errc::invalid_argument, "{} is not an option of an endpoint; allowed are {}", option, all);
+    return fail(errc::invalid_argument, "{} is not an endpoint option; the options are {}", option, all);
   }
   if (auto given = needs_value(); !given) return given;
   if (option == "-h") {
@@ -112,7 +113,7 @@ result<void> take_option(endpoint_text& out, std::string_view option, const std:
   } else if (option == "-p") {
     const auto number = parse_integer(*value);
     if (!number || *number < 0 || *number > 65535) {
-      return fail(errc::invalid_argument, "-p {}: allowed is a port from 0 (any free one) to 65535", *value);
+      return fail(errc::invalid_argument, "-p {}: the port must be from 0 (any free port) to 65535", *value);
     }
     out.port = *value;
   } else if (option == "-t") {
@@ -120,7 +121,7 @@ result<void> take_option(endpoint_text& out, std::string_view option, const std:
   } else if (option == "--ttl") {
     const auto number = parse_integer(*value);
     if (!number || *number < -1 || *number > 255) {
-      return fail(errc::invalid_argument, "--ttl {}: allowed is a number from -1 to 255", *value);
+      return fail(errc::invalid_argument, "--ttl {}: it must be a number from -1 to 255", *value);
     }
   }
   return {};
@@ -129,14 +130,14 @@ result<void> take_option(endpoint_text& out, std::string_view option, const std:
 result<endpoint_text> make_endpoint(std::span<const word> words, std::span<const std::string_view> transports) {
   if (words.empty()) {
     return fail(errc::invalid_argument,
-                "an endpoint is empty; separate endpoints by one ':', and put IPv6 addresses in quotes");
+                "an endpoint is empty; separate endpoints with a single ':', and put IPv6 addresses in quotes");
   }
   endpoint_text out{words.front().text, std::nullopt, {}};
   if (auto allowed = check_transport(out.transport, transports); !allowed) return fail(std::move(allowed).error());
   for (std::size_t i = 1; i < words.size(); ++i) {
     const word& option = words[i];
     if (option.quoted || option.text.empty() || option.text.front() != '-') {
-      return fail(errc::invalid_argument, "'{}' stands where an option such as -h or -p is expected", option.text);
+      return fail(errc::invalid_argument, "expected an option such as -h or -p, but found '{}'", option.text);
     }
     const bool value_follows = i + 1 < words.size() && (words[i + 1].quoted || words[i + 1].text.front() != '-' ||
                                                         parse_integer(words[i + 1].text).has_value());
@@ -199,9 +200,7 @@ result<void> split_identity(std::string_view text, proxy_text& out) {
     }
   }
   out.name = std::move(part);
-  if (out.name.empty()) {
-    return fail(errc::invalid_argument, "the identity has no name; allowed is name or category/name");
-  }
+  if (out.name.empty()) return fail(errc::invalid_argument, "the identity has no name; write name or category/name");
   return {};
 }
 
@@ -217,8 +216,8 @@ result<void> check_proxy_options(std::span<const word> words) {
       ++i;
       continue;
     }
-    return fail(errc::invalid_argument, "'{}' stands where an option of a proxy is expected; allowed are {} {}", option,
-                with_value, without_value);
+    return fail(errc::invalid_argument, "'{}' is not a proxy option; the options are {} {}", option, with_value,
+                without_value);
   }
   return {};
 }
@@ -245,9 +244,7 @@ result<proxy_text> parse_proxy(std::string_view text) {
   auto words = in.until(":@");
   if (!words) return fail(words.error());
   proxy_text out;
-  if (words->empty()) {
-    return fail(errc::invalid_argument, "the proxy has no identity; allowed is name or category/name");
-  }
+  if (words->empty()) return fail(errc::invalid_argument, "the proxy has no identity; write name or category/name");
   if (auto split = split_identity(words->front().text, out); !split) return fail(split.error());
   if (auto options = check_proxy_options(std::span{*words}.subspan(1)); !options) return fail(options.error());
   if (in.at_end()) return out;
@@ -260,7 +257,7 @@ result<proxy_text> parse_proxy(std::string_view text) {
   auto adapter = in.until("");
   if (!adapter) return fail(adapter.error());
   if (adapter->size() != 1 || adapter->front().text.empty()) {
-    return fail(errc::invalid_argument, "write one adapter id after '@', in quotes if it has blanks");
+    return fail(errc::invalid_argument, "write one adapter id after '@', in quotes if it contains spaces");
   }
   out.adapter_id = adapter->front().text;
   return out;

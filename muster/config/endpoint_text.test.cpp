@@ -30,23 +30,23 @@ TEST(endpoint_text, errors_name_the_invalid_part) {
   EXPECT_THAT(refusal_of(""), HasSubstr("an endpoint is empty"));
   EXPECT_THAT(refusal_of("tcp -h ::1 -p 1"), HasSubstr("put IPv6 addresses in quotes"));
   EXPECT_THAT(refusal_of("tcp:"), HasSubstr("an endpoint is empty"));
-  EXPECT_THAT(refusal_of("tcp -p 65536"), HasSubstr("-p 65536: allowed is a port from 0"));
+  EXPECT_THAT(refusal_of("tcp -p 65536"), HasSubstr("-p 65536: the port must be from 0"));
   EXPECT_THAT(refusal_of("tcp -p"), HasSubstr("-p needs a value"));
-  EXPECT_THAT(refusal_of("tcp -q 1"), HasSubstr("-q is not an option"));
-  EXPECT_THAT(refusal_of("tcp localhost"), HasSubstr("'localhost' stands where an option"));
+  EXPECT_THAT(refusal_of("tcp -q 1"), HasSubstr("-q is not an endpoint option"));
+  EXPECT_THAT(refusal_of("tcp localhost"), HasSubstr("but found 'localhost'"));
   EXPECT_THAT(refusal_of("tcp -h \"x"), HasSubstr("is not closed"));
   EXPECT_THAT(refusal_of("tcp -t never"), HasSubstr("-t never"));
   EXPECT_THAT(refusal_of("tcp -z 5"), HasSubstr("-z takes no value"));
 }
 
 TEST(endpoint_text, an_error_lists_the_allowed_transports) {
-  EXPECT_EQ(refusal_of("tpc -p 1"), "tpc is no transport; allowed are tcp, ssl, ws, wss, udp, bt, bts and default");
+  EXPECT_EQ(refusal_of("tpc -p 1"), "tpc is not a transport; use tcp, ssl, ws, wss, udp, bt, bts or default");
   const auto refusal_in_a_cluster = [](std::string_view text) {
     const auto read = parse_endpoints(text, cluster_transports);
     return read ? "not refused" : read.error().message;
   };
-  EXPECT_EQ(refusal_in_a_cluster("tpc -p 1"), "tpc is no transport; allowed are tcp, ssl, ws and wss");
-  EXPECT_EQ(refusal_in_a_cluster("tcp -p 1:udp -p 1"), "udp cannot be used here; allowed are tcp, ssl, ws and wss");
+  EXPECT_EQ(refusal_in_a_cluster("tpc -p 1"), "tpc is not a transport; use tcp, ssl, ws or wss");
+  EXPECT_EQ(refusal_in_a_cluster("tcp -p 1:udp -p 1"), "udp cannot be used here; use tcp, ssl, ws or wss");
 }
 
 TEST(endpoint_text, accepts_the_same_forms_as_ice) {
@@ -86,7 +86,7 @@ TEST(proxy_text, errors_name_the_invalid_part) {
   EXPECT_THAT(refusal(":tcp -p 1"), HasSubstr("no identity"));
   EXPECT_THAT(refusal("a/b/c"), HasSubstr("more than one '/'"));
   EXPECT_THAT(refusal("a@"), HasSubstr("adapter id"));
-  EXPECT_THAT(refusal("a b"), HasSubstr("'b' stands where an option"));
+  EXPECT_THAT(refusal("a b"), HasSubstr("'b' is not a proxy option"));
   EXPECT_THAT(refusal("a:tcp -p x"), HasSubstr("-p x"));
 }
 

@@ -89,11 +89,9 @@ class hocon_reader {
     }
     if (at_.peek() == '$') return refuse_substitution();
     if (at_.peek() == '}' || at_.peek() == ']') return refuse_character();
-    return refuse(
-        at_.place(),
-        fmt::format("a value is followed by {} on the same line; values are not joined: write one text in quotes, or "
-                    "separate two values by a comma or a new line",
-                    shown_next()));
+    return refuse(at_.place(), fmt::format("a value is followed by {} on the same line; values are not joined: write "
+                                           "one string in quotes, or separate two values with a comma or a new line",
+                                           shown_next()));
   }
 
   // --- objects ---
@@ -103,7 +101,7 @@ class hocon_reader {
       skip_blank_lines();
       if (at_.at_end()) return !opened || refuse(*opened, "this '{' is not closed; add a '}'");
       if (at_.peek() == '}') {
-        if (!opened) return refuse(at_.place(), "a '}' without a '{' before it");
+        if (!opened) return refuse(at_.place(), "this '}' has no matching '{'");
         at_.skip();
         return true;
       }
@@ -124,7 +122,7 @@ class hocon_reader {
     if (at_.peek() == '{') return read_value(name, depth);
     if (at_.peek() != '=' && at_.peek() != ':') {
       return refuse(at_.place(),
-                    fmt::format("{} follows the name '{}'; allowed are '=', ':' and '{{'", shown_next(), name));
+                    fmt::format("{} follows the name '{}'; expected '=', ':' or '{{'", shown_next(), name));
     }
     at_.skip();
     skip_blank_lines();
@@ -143,10 +141,8 @@ class hocon_reader {
   bool read_name(std::string& name, std::size_t& depth) {
     while (true) {
       if (++depth > bounds_.depth_max) {
-        return refuse(at_.place(),
-                      fmt::format("more than {} objects or parts of a name are nested in each other; that is "
-                                  "the limit",
-                                  bounds_.depth_max));
+        return refuse(at_.place(), fmt::format("more than {} objects or parts of a name are nested, which is the limit",
+                                               bounds_.depth_max));
       }
       const text_place began = at_.place();
       std::string part;
@@ -167,7 +163,7 @@ class hocon_reader {
     }
     skip_blanks();
     if (at_.peek() == '"' || is_name_byte(at_.peek()) || at_.peek() == '.') {
-      return refuse(at_.place(), "a name contains a blank; put it in quotes, or write '=' or ':' after the name");
+      return refuse(at_.place(), "a name contains a space; put it in quotes, or write '=' or ':' after the name");
     }
     return true;
   }
@@ -216,12 +212,12 @@ class hocon_reader {
       }
       const text_place began = at_.place();
       if (at_.peek() == '{' || at_.peek() == '[') {
-        return refuse(began, "a list holds texts, numbers and booleans; no objects and no lists");
+        return refuse(began, "a list may hold only strings, numbers and booleans, not objects or lists");
       }
       std::string element;
       if (!(at_.peek() == '"' ? read_string(element) : read_word(element))) return false;
       if (element.empty() || element.find(',') != std::string::npos) {
-        return refuse(began, "an element of a list may neither be empty nor have a comma within");
+        return refuse(began, "a list element must not be empty or contain a comma");
       }
       if (!list.empty()) list += ", ";
       list += element;
@@ -251,8 +247,8 @@ class hocon_reader {
     const std::string unit = next_word();
     if (unit.empty()) return true;
     if (!is_duration_unit(unit)) {
-      return refuse(began, fmt::format("'{}' follows a number and is no unit of time; allowed are ns, us, ms, s, m, h "
-                                       "and d or their long names; if you mean a text, put it in quotes",
+      return refuse(began, fmt::format("'{}' follows a number and is not a unit of time; use ns, us, ms, s, m, h, d or "
+                                       "their long names; if you mean a string, put it in quotes",
                                        unit));
     }
     into += ' ' + unit;
@@ -305,7 +301,8 @@ class hocon_reader {
 
   bool refuse_substitution() {
     return refuse(at_.place(),
-                  "substitutions (${...}) are not supported; write the value itself, or a text with a '$' in quotes");
+                  "substitutions (${...}) are not supported; write the value itself, or put a string that contains '$' "
+                  "in quotes");
   }
   bool refuse_character() {
     return refuse(at_.place(), fmt::format("{} is not allowed here; a value without quotes is one word of letters, "

@@ -66,13 +66,14 @@ tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string&
   };
   const text_place opened = at.place();
   if (at.next_is("\"\"\"")) {
-    return refuse(opened, "texts in triple quotes are not supported; write one line in double quotes, with \\n in it");
+    return refuse(opened,
+                  "strings in triple quotes are not supported; write one line in double quotes, with \\n in it");
   }
   at.skip();
   while (true) {
     const char next = at.peek();
     if (at.at_end() || next == '\n' || next == '\r') {
-      return refuse(opened, "this text is not closed; the second quote must be on the same line");
+      return refuse(opened, "this string is not closed; the second quote must be on the same line");
     }
     if (next == '"') {
       at.skip();
@@ -80,7 +81,7 @@ tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string&
     }
     const text_place where = at.place();
     if (static_cast<unsigned char>(next) < 0x20) {
-      return refuse(where, fmt::format("a text contains the control character U+{:04X}; write it as an escape: {}",
+      return refuse(where, fmt::format("a string contains the control character U+{:04X}; write it as an escape: {}",
                                        static_cast<unsigned char>(next), escapes));
     }
     if (next != '\\') {
@@ -95,14 +96,14 @@ tl::expected<void, text_refusal> read_hocon_string(text_cursor& at, std::string&
       const auto character = read_character(at);
       if (!character) {
         return refuse(where,
-                      "this escape is no character; allowed is \\u with four hexadecimal digits, but not 0000; a "
+                      "this escape is not a valid character; write \\u with four hexadecimal digits, but not 0000; a "
                       "character beyond U+FFFF needs two such escapes");
       }
       append_utf8(into, *character);
       continue;
     }
     const auto plain = simple_escape(at.peek());
-    if (!plain) return refuse(where, fmt::format("this escape is not known; allowed are {}", escapes));
+    if (!plain) return refuse(where, fmt::format("this escape is not known; the escapes are {}", escapes));
     into.push_back(*plain);
     at.skip();
   }

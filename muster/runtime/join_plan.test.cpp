@@ -166,10 +166,9 @@ TEST(join_plan, names_the_invalid_setting) {
                       "the names after 'cluster.' are receptionist.* and"),
             std::string::npos);
   EXPECT_EQ(error_for({.listen = "carrier-pigeon"}),
-            "cluster.listen: carrier-pigeon is no transport; allowed are tcp, ssl, ws and wss");
+            "cluster.listen: carrier-pigeon is not a transport; use tcp, ssl, ws or wss");
   EXPECT_EQ(error_for({.seeds = {"udp -h 10.0.0.1 -p 1"}}),
-            "the seed 'udp -h 10.0.0.1 -p 1' is not a valid address: udp cannot be used here; allowed are tcp, ssl, ws "
-            "and wss");
+            "the seed 'udp -h 10.0.0.1 -p 1' is not a valid address: udp cannot be used here; use tcp, ssl, ws or wss");
   EXPECT_NE(error_for({.seeds = {"tcp -h 10.0.0.1"}}).find("the seed 'tcp -h 10.0.0.1' names no port"),
             std::string::npos);
   EXPECT_NE(error_for({.seeds = {"ssl -h 10.0.0.1 -p 1"}}).find("which listens without TLS; allowed is tcp or ws"),

@@ -120,20 +120,20 @@ class BadValuesTest(DirectoryTest):
     def test_a_missing_or_broken_password_file_is_refused_before_anything_opens(self):
         broken = write(self.path("passwords"), "alice $5$abc$def\nbob\n")
         for name in ("IceGrid.Registry.CryptPasswords", "IceGrid.Registry.AdminCryptPasswords"):
-            self.refused(name, broken, broken, "line 2", "allowed is")
-            self.refused(name, self.path("nowhere"), self.path("nowhere"), "allowed is")
+            self.refused(name, broken, broken, "line 2", "expected")
+            self.refused(name, self.path("nowhere"), self.path("nowhere"), "expected")
 
     def test_a_missing_or_broken_account_file_is_refused_before_anything_opens(self):
         broken = write(self.path("accounts"), "web alice\njobs\n")
-        self.refused("IceGrid.Registry.UserAccounts", broken, broken, "line 2", "allowed is")
-        self.refused("IceGrid.Registry.UserAccounts", self.path("nowhere"), self.path("nowhere"), "allowed is")
+        self.refused("IceGrid.Registry.UserAccounts", broken, broken, "line 2", "expected")
+        self.refused("IceGrid.Registry.UserAccounts", self.path("nowhere"), self.path("nowhere"), "expected")
 
     def test_an_unknown_host_is_refused_before_anything_opens(self):
         unknown = "nowhere..invalid"  # This is not a valid host name, so no DNS query is sent.
-        self.refused("Muster.Registry.Http.Endpoint", f"{unknown}:9000", unknown, "allowed is")
-        self.refused("IceGrid.Registry.Client.Endpoints", f"tcp -h {unknown}", unknown, "allowed is")
-        self.refused("IceGrid.Registry.Discovery.Address", "not an address", "allowed is")
-        self.refused("IceGrid.Registry.Discovery.Address", unknown, "allowed is")
+        self.refused("Muster.Registry.Http.Endpoint", f"{unknown}:9000", unknown, "use an address")
+        self.refused("IceGrid.Registry.Client.Endpoints", f"tcp -h {unknown}", unknown, "use an address")
+        self.refused("IceGrid.Registry.Discovery.Address", "not an address", "expected")
+        self.refused("IceGrid.Registry.Discovery.Address", unknown, "expected")
 
     def test_unusable_tls_properties_are_refused_before_anything_opens(self):
         authority = Authority(self.directory, "ours")
@@ -171,12 +171,12 @@ class BadValuesTest(DirectoryTest):
             # A process in a new session has no terminal.
             done = subprocess.run([MUSTER, verb, *arguments], capture_output=True, text=True, timeout=PATIENCE_S,
                                   check=False, start_new_session=True, stdin=subprocess.DEVNULL)
-            self.assert_refused(done, f"IceSSL.KeyFile={encrypted_key}", "IceSSL.Password is not set; allowed is")
+            self.assert_refused(done, f"IceSSL.KeyFile={encrypted_key}", "IceSSL.Password is not set; set it to")
         self.assertFalse(os.path.exists(self.path("db")), "the database was opened too early")
 
     def test_properties_of_ice_itself_are_checked_too(self):
-        self.refused("Ice.Admin.Endpoints", "tcp -p abc", "abc", "allowed is")
-        self.refused("Ice.LogFile", self.path("no/such/log"), self.path("no/such"), "allowed is")
+        self.refused("Ice.Admin.Endpoints", "tcp -p abc", "abc", "expected")
+        self.refused("Ice.LogFile", self.path("no/such/log"), self.path("no/such"), "expected")
         self.assertFalse(os.path.exists(self.path("no")))
 
     def test_a_port_in_use_is_named(self):

@@ -16,9 +16,10 @@ struct old_name {
 };
 
 constexpr old_name old_names[] = {
-    {"IceGrid.Registry.Data", "belongs to Ice before 3.7 and has no effect; set IceGrid.Registry.LMDB.Path instead"},
+    {"IceGrid.Registry.Data",
+     "is for Ice versions before 3.7 and has no effect; set IceGrid.Registry.LMDB.Path instead"},
     {"IceGrid.Registry.Admin.Endpoints",
-     "belongs to Ice before 3.3 and has no effect; administrative clients use IceGrid.Registry.Client.Endpoints"},
+     "is for Ice versions before 3.3 and has no effect; administrative clients use IceGrid.Registry.Client.Endpoints"},
     {"IceGrid.Registry.DefaultEncoding", "does not exist in Ice 3.7 and has no effect"},
 };
 
@@ -108,20 +109,19 @@ locator_settings read_locator(const property_map& properties) {
 result<void> check_default_locator(const locator_settings& locator, bool needs_endpoints) {
   const auto proxy = parse_proxy(locator.default_locator);
   if (!proxy) {
-    return fail(errc::invalid_argument, "Ice.Default.Locator={}: {}; allowed is <instance>/Locator:<endpoints>",
+    return fail(errc::invalid_argument, "Ice.Default.Locator={}: {}; expected <instance>/Locator:<endpoints>",
                 locator.default_locator, proxy.error().message);
   }
   // Replicas serve their locators only under these names.
   if (proxy->name != "Locator" && !proxy->name.starts_with("Locator-")) {
     return fail(errc::invalid_argument,
-                "Ice.Default.Locator={}: the name in its identity is '{}'; allowed is <instance>/Locator:<endpoints>",
+                "Ice.Default.Locator={}: the name in its identity is '{}'; expected <instance>/Locator:<endpoints>",
                 locator.default_locator, proxy->name);
   }
   if (needs_endpoints && proxy->endpoints.empty()) {
-    return fail(
-        errc::invalid_argument,
-        "Ice.Default.Locator={}: it has no endpoints; allowed is <instance>/Locator:<endpoints of the replicas>",
-        locator.default_locator);
+    return fail(errc::invalid_argument,
+                "Ice.Default.Locator={}: it has no endpoints; expected <instance>/Locator:<endpoints of the replicas>",
+                locator.default_locator);
   }
   return {};
 }
@@ -137,7 +137,7 @@ result<void> check_instance_name(std::string_view name, const locator_settings& 
   const auto proxy = parse_proxy(locator.default_locator);
   if (!proxy || proxy->category == name) return {};
   return fail(errc::invalid_argument,
-              "IceGrid.InstanceName={}: allowed on a {} is the category of Ice.Default.Locator, which is '{}'", name,
+              "IceGrid.InstanceName={}: on a {} it must be the category of Ice.Default.Locator, which is '{}'", name,
               role, proxy->category);
 }
 
@@ -145,7 +145,7 @@ result<void> check_default_protocol(const property_map& properties) {
   constexpr std::string_view protocols = "tcp, ssl, ws, wss";
   const std::string protocol = value_of(properties, "Ice.Default.Protocol");
   if (!protocol.empty() && std::ranges::find(cluster_transports, protocol) == cluster_transports.end()) {
-    return fail(errc::invalid_argument, "Ice.Default.Protocol={}: allowed are {}", protocol, protocols);
+    return fail(errc::invalid_argument, "Ice.Default.Protocol={}: it must be one of {}", protocol, protocols);
   }
   return {};
 }

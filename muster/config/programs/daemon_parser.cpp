@@ -12,7 +12,7 @@ result<void> check_daemon(const daemon_request& daemon) {
                        : daemon.keeps_directory   ? "--nochdir"
                                                   : nullptr;
   if (option == nullptr) return {};
-  return fail(errc::invalid_argument, "{}: allowed only together with --daemon", option);
+  return fail(errc::invalid_argument, "{}: this option needs --daemon", option);
 }
 
 /// Refuses an option whose value is missing. Without this check, CLI11 would use the next option as the value.

@@ -44,7 +44,7 @@ result<void> read_since(std::string_view text, events_command_line& line) {
   if (!parse_integer(text)) line.since_age = parse_duration(text);
   if (line.since_age) return {};
   return fail(errc::invalid_argument,
-              "--since '{}': allowed is a duration such as 2h, or a time in UTC such as 2026-01-31 or 2026-01-31T14:30",
+              "--since '{}': expected a duration such as 2h, or a time in UTC such as 2026-01-31 or 2026-01-31T14:30",
               text);
 }
 

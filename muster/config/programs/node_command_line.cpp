@@ -52,12 +52,12 @@ result<deploy_request> read_deploy(std::span<const std::string> words) {
     out.file = words.front();
   }
   if (out.file.empty()) {
-    return fail(errc::invalid_argument, "--deploy: FILE is missing; allowed is --deploy FILE [TARGET | NAME=VALUE]...");
+    return fail(errc::invalid_argument, "--deploy: FILE is missing; write --deploy FILE [TARGET | NAME=VALUE]...");
   }
   for (const std::string& word : words.subspan(1)) {
     const std::size_t equals = word.find('=');
     if (word.empty() || equals == 0) {
-      return fail(errc::invalid_argument, "--deploy: '{}' has no name; allowed is TARGET or NAME=VALUE", word);
+      return fail(errc::invalid_argument, "--deploy: '{}' has no name; expected TARGET or NAME=VALUE", word);
     }
     if (equals == std::string::npos) {
       out.targets.push_back(word);
@@ -83,7 +83,9 @@ result<node_command_line> parse_node_command_line(std::string_view program, std:
     deploy = *std::move(request);
     rest.erase(first, last);
   }
-  if (std::ranges::any_of(rest, is_deploy_option)) return fail(errc::invalid_argument, "--deploy: allowed only once");
+  if (std::ranges::any_of(rest, is_deploy_option)) {
+    return fail(errc::invalid_argument, "--deploy: this option may be given only once");
+  }
 
   auto common = daemon_parser{program, node_description, collocated_heading}.parse(rest);
   if (!common) return fail(common.error());

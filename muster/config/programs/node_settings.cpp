@@ -50,7 +50,7 @@ result<node_settings> read_node_values(const property_map& properties) {
   auto overrides = parse_property_list(list);
   if (!overrides) {
     return fail(errc::invalid_argument,
-                "IceGrid.Node.PropertiesOverride={}: {}; allowed is a list such as A.B=1 C.D='two words'", list,
+                "IceGrid.Node.PropertiesOverride={}: {}; expected a list such as A.B=1 C.D='two words'", list,
                 overrides.error().message);
   }
   out.properties_override = *std::move(overrides);
@@ -68,7 +68,7 @@ result<void> check_standalone(const property_map& properties, const node_setting
                        : start.initialise_from_replica ? "--initdb-from-replica"
                                                        : nullptr;
   if (option != nullptr) {
-    return fail(errc::invalid_argument, "{}: allowed only with IceGrid.Node.CollocateRegistry=1", option);
+    return fail(errc::invalid_argument, "{}: this option needs IceGrid.Node.CollocateRegistry=1", option);
   }
   if (auto known = check_default_protocol(properties); !known) return known;
   if (settings.locator.default_locator.empty()) {
@@ -92,9 +92,10 @@ void warn_of_odd_node_settings(const property_map& properties, const node_settin
   for (const char* name : {"IceGrid.Node.Data", "IceGrid.Node.Output"}) {
     const std::string path = value_of(properties, name);
     if (!start.leaves_directory || path.empty() || path.starts_with('/')) continue;
-    warnings.push_back(fmt::format(
-        "{0}={1} is relative and a daemon works in /, so the directory is /{1}; give an absolute path, or --nochdir",
-        name, path));
+    warnings.push_back(
+        fmt::format("{0}={1} is relative and a daemon's working directory is /, so the directory is /{1}; give an "
+                    "absolute path, or --nochdir",
+                    name, path));
   }
   if (start.warns_of_security && settings.allows_root) {
     warnings.emplace_back(

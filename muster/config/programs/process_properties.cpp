@@ -65,7 +65,7 @@ result<void> check_process_properties(const property_map& properties, const star
   if (!log) return fail(log.error());
   if (const auto name = value_of(properties, "Ice.SyslogFacility"); !name.empty() && !syslog_facility_named(name)) {
     return fail(errc::invalid_argument,
-                "Ice.SyslogFacility={}: allowed is a facility of syslog(3), such as LOG_DAEMON or LOG_LOCAL0", name);
+                "Ice.SyslogFacility={}: expected a facility of syslog(3), such as LOG_DAEMON or LOG_LOCAL0", name);
   }
   const auto needs = [&](std::string_view name, bool is_met, std::string_view reason) {
     const std::string value = value_of(properties, name);
@@ -81,7 +81,8 @@ result<void> check_process_properties(const property_map& properties, const star
   for (const property_row& row : process_properties()) {
     const std::string file = value_of(properties, row.name);
     if (row.kind != value_kind::path || !start.leaves_directory || file.empty() || file.starts_with('/')) continue;
-    warnings.push_back(fmt::format("{0}={1} is relative and a daemon works in /, so the file is /{1}", row.name, file));
+    warnings.push_back(
+        fmt::format("{0}={1} is relative and a daemon's working directory is /, so the file is /{1}", row.name, file));
   }
   return {};
 }

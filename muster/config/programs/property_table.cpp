@@ -187,14 +187,14 @@ std::string allowed_values(const property_row& row) {
     case value_kind::milliseconds: return number_range(row, " of milliseconds");
     case value_kind::mebibytes: return number_range(row, " of MB (2^20 bytes)");
     case value_kind::bytes: return number_range(row, " of bytes");
-    case value_kind::percent: return number_range(row, " of percent");
+    case value_kind::percent: return fmt::format("a percentage, as {}", number_range(row, ""));
     case value_kind::text: return "any text";
     case value_kind::identity: return "a name without control characters";
-    case value_kind::path: return "a path of a file or directory";
-    case value_kind::endpoints: return "Ice endpoints such as tcp -h host -p 4061, several separated by ':'";
+    case value_kind::path: return "the path of a file or directory";
+    case value_kind::endpoints: return "Ice endpoints such as tcp -h host -p 4061, separated by ':'";
     case value_kind::proxy:
       return "a proxy such as category/name, category/name@adapter or category/name:tcp -h host -p port";
-    case value_kind::proxy_options: return "options of a proxy such as -t or -e 1.1";
+    case value_kind::proxy_options: return "proxy options such as -t or -e 1.1";
     case value_kind::host_port: return "host:port, [IPv6 address]:port or a port";
     case value_kind::level: return "error, warning, info, debug or trace";
   }
@@ -205,7 +205,7 @@ result<void> check_value(std::string_view name, const property_row& row, std::st
   const auto checked = check_form(row, value);
   if (checked) return {};
   const std::string& why = checked.error().message;
-  return fail(errc::invalid_argument, "{}={}: {}{}allowed is {}", name, value, why, why.empty() ? "" : "; ",
+  return fail(errc::invalid_argument, "{}={}: {}{}expected {}", name, value, why, why.empty() ? "" : "; ",
               allowed_values(row));
 }
 

@@ -14,7 +14,7 @@ constexpr const char* receptionist_description =
     "commands from standard input, and writes events and answers to standard output.";
 
 constexpr const char* footer = R"(
-COMMANDS, one on each line; put words with blanks in double quotes
+COMMANDS, one on each line; put words with spaces in double quotes
   register KEY NAME [--keep]  register the actor NAME under KEY; creates the actor if necessary;
                               with --keep the registration remains after the actor has stopped
   deregister KEY NAME         remove the registration; the actor continues to run
@@ -108,7 +108,7 @@ result<property_map> complete_receptionist_properties(property_map from_files, c
     for (const auto& seed : line.seeds) {
       if (seed.empty() || seed.find(',') != std::string::npos) {
         return fail(errc::invalid_argument,
-                    "--seed '{}': one endpoint is allowed, without a comma; give --seed again for another one", seed);
+                    "--seed '{}': give one endpoint, without a comma; repeat --seed for each further endpoint", seed);
       }
       list += (list.empty() ? "" : ", ") + seed;
     }
@@ -119,7 +119,7 @@ result<property_map> complete_receptionist_properties(property_map from_files, c
   for (const auto& [name, value] : all) {
     if (!name.starts_with("cluster.") && !name.starts_with("Ice") && name != log_level && !value.empty()) {
       return fail(errc::invalid_argument,
-                  "{} is '{}'; allowed are only properties below cluster, Ice and IceSSL, and {}", name, value,
+                  "{} is '{}'; only properties below cluster, Ice and IceSSL, and {} are allowed", name, value,
                   log_level);
     }
   }

@@ -59,7 +59,7 @@ TEST(receptionist_command_line, refuses_an_unused_property) {
   const auto all = complete_receptionist_properties({{"clustr.name", "shop"}}, parse({"--name", "A"}));
   ASSERT_FALSE(all);
   EXPECT_EQ(all.error().message,
-            "clustr.name is 'shop'; allowed are only properties below cluster, Ice and IceSSL, and Muster.Log.Level");
+            "clustr.name is 'shop'; only properties below cluster, Ice and IceSSL, and Muster.Log.Level are allowed");
   EXPECT_TRUE(complete_receptionist_properties({{"IceSSL.CAs", "ca.pem"}, {"Ice.Trace.Network", "1"}},
                                                parse({"--name", "A", "--Muster.Log.Level=debug"})));
 }
@@ -67,7 +67,7 @@ TEST(receptionist_command_line, refuses_an_unused_property) {
 TEST(receptionist_command_line, takes_one_endpoint_for_each_seed) {
   const auto all = complete_receptionist_properties({}, parse({"--name", "A", "--seed", "tcp -p 1, tcp -p 2"}));
   ASSERT_FALSE(all);
-  EXPECT_THAT(all.error().message, HasSubstr("give --seed again for another one"));
+  EXPECT_THAT(all.error().message, HasSubstr("repeat --seed for each further endpoint"));
 }
 
 TEST(receptionist_command_line, names_the_invalid_argument) {

@@ -53,9 +53,9 @@ TEST(registry_command_line, takes_the_replica_to_copy_from_in_both_forms) {
 TEST(registry_command_line, daemon_options_need_the_daemon_flag) {
   EXPECT_TRUE(parse({"--daemon"})->start.leaves_directory);
   EXPECT_TRUE(parse({"--daemon"})->start.closes_descriptors);
-  EXPECT_EQ(refusal_of({"--pidfile", "x"}), "--pidfile: allowed only together with --daemon");
-  EXPECT_EQ(refusal_of({"--noclose"}), "--noclose: allowed only together with --daemon");
-  EXPECT_EQ(refusal_of({"--nochdir"}), "--nochdir: allowed only together with --daemon");
+  EXPECT_EQ(refusal_of({"--pidfile", "x"}), "--pidfile: this option needs --daemon");
+  EXPECT_EQ(refusal_of({"--noclose"}), "--noclose: this option needs --daemon");
+  EXPECT_EQ(refusal_of({"--nochdir"}), "--nochdir: this option needs --daemon");
 }
 
 TEST(registry_command_line, help_and_version_take_precedence_over_other_options) {

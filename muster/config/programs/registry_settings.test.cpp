@@ -186,7 +186,7 @@ TEST(registry_settings, accept_the_adapter_properties_that_ice_reads) {
                                       "IceGrid.Registry.PermissionsVerifier.LocatorCacheTimeout=-1")),
               IsEmpty());
   EXPECT_THAT(refusal_of(master_with("IceGrid.Registry.Client.ThreadPool.Size=many")),
-              HasSubstr("IceGrid.Registry.Client.ThreadPool.Size=many: allowed is a whole number"));
+              HasSubstr("IceGrid.Registry.Client.ThreadPool.Size=many: expected a whole number"));
 }
 
 TEST(registry_settings, warn_about_each_property_without_effect) {
@@ -205,7 +205,7 @@ TEST(registry_settings, name_the_replacement_of_the_obsolete_database_property) 
   property_map properties = master_with("IceGrid.Registry.Data=/old");
   properties.erase("IceGrid.Registry.LMDB.Path");
   EXPECT_THAT(refusal_of(properties), HasSubstr("IceGrid.Registry.LMDB.Path is not set"));
-  EXPECT_THAT(refusal_of(properties), HasSubstr("IceGrid.Registry.Data=/old belongs to Ice before 3.7"));
+  EXPECT_THAT(refusal_of(properties), HasSubstr("IceGrid.Registry.Data=/old is for Ice versions before 3.7"));
 }
 
 TEST(registry_settings, treat_an_empty_value_as_unset) {
@@ -218,16 +218,16 @@ TEST(registry_settings, treat_an_empty_value_as_unset) {
 
 TEST(registry_settings, refuse_a_bad_value_in_one_line_that_names_the_property_and_the_allowed_values) {
   EXPECT_EQ(refusal_of(master_with("IceGrid.Registry.ReplicaSessionTimeout=soon")),
-            "IceGrid.Registry.ReplicaSessionTimeout=soon: allowed is a whole number of seconds from 1 to 86400");
+            "IceGrid.Registry.ReplicaSessionTimeout=soon: expected a whole number of seconds from 1 to 86400");
   EXPECT_EQ(refusal_of(master_with("IceGrid.Registry.DynamicRegistration=yes")),
-            "IceGrid.Registry.DynamicRegistration=yes: allowed is 0 (off) or 1 (on)");
+            "IceGrid.Registry.DynamicRegistration=yes: expected 0 (off) or 1 (on)");
   EXPECT_EQ(refusal_of(master_with("Muster.Log.Level=loud")),
-            "Muster.Log.Level=loud: allowed is error, warning, info, debug or trace");
+            "Muster.Log.Level=loud: expected error, warning, info, debug or trace");
   EXPECT_EQ(refusal_of(master_with("Muster.Registry.Http.Endpoint=here:http")),
-            "Muster.Registry.Http.Endpoint=here:http: the port must be a number from 0 to 65535; allowed is host:port, "
+            "Muster.Registry.Http.Endpoint=here:http: the port must be a number from 0 to 65535; expected host:port, "
             "[IPv6 address]:port or a port");
   EXPECT_THAT(refusal_of(master_with("IceGrid.Registry.Client.Endpoints=tpc -p 4061")),
-              HasSubstr("IceGrid.Registry.Client.Endpoints=tpc -p 4061: tpc is no transport"));
+              HasSubstr("IceGrid.Registry.Client.Endpoints=tpc -p 4061: tpc is not a transport"));
 }
 
 TEST(registry_settings, require_endpoints_and_a_database) {
@@ -252,7 +252,7 @@ TEST(registry_settings, keep_the_map_limit_at_or_above_the_initial_size) {
   const auto settings = settings_of(master_with("IceGrid.Registry.LMDB.MapSize=20000"));
   EXPECT_EQ(settings.database.map_bytes_max, std::uint64_t{20000} << 20U);
   EXPECT_THAT(refusal_of(master_with("IceGrid.Registry.LMDB.MapSize=200\nMuster.Registry.LMDB.MapSizeMax=100")),
-              HasSubstr("Muster.Registry.LMDB.MapSizeMax=100: allowed is a value not below"));
+              HasSubstr("Muster.Registry.LMDB.MapSizeMax=100: it must be at least"));
 }
 
 TEST(registry_settings, open_http_on_loopback_by_default) {
@@ -280,7 +280,8 @@ TEST(registry_settings, refuse_a_slave_that_cannot_find_a_master) {
   EXPECT_THAT(refusal, HasSubstr("Ice.Default.Locator is not set: replica Replica1 is a slave"));
   EXPECT_THAT(refusal, HasSubstr("IceLocatorDiscovery"));
   EXPECT_THAT(refusal_of(slave_with("Ice.Default.Locator=IceGrid/Locator")), HasSubstr("it has no endpoints"));
-  EXPECT_THAT(refusal_of(slave_with("Ice.Default.Locator=IceGrid/Locator:tpc -p 1")), HasSubstr("tpc is no transport"));
+  EXPECT_THAT(refusal_of(slave_with("Ice.Default.Locator=IceGrid/Locator:tpc -p 1")),
+              HasSubstr("tpc is not a transport"));
 }
 
 TEST(registry_settings, accept_a_slave_that_discovers_its_locator) {
@@ -305,7 +306,7 @@ TEST(registry_settings, derive_the_instance_name_as_ice_does) {
   EXPECT_EQ(settings_of(master_with("IceLocatorDiscovery.InstanceName=A")).instance_name, "A");
   EXPECT_EQ(settings_of(master_with("IceGrid.InstanceName=B\nIceLocatorDiscovery.InstanceName=A")).instance_name, "B");
   EXPECT_THAT(refusal_of(slave_with(locator + "IceGrid.InstanceName=Other")),
-              HasSubstr("IceGrid.InstanceName=Other: allowed on a slave is the category of Ice.Default.Locator"));
+              HasSubstr("IceGrid.InstanceName=Other: on a slave it must be the category of Ice.Default.Locator"));
 }
 
 TEST(registry_settings, warn_of_a_slave_that_is_named_almost_like_the_master) {
@@ -316,8 +317,8 @@ TEST(registry_settings, warn_of_a_slave_that_is_named_almost_like_the_master) {
 
 TEST(registry_settings, check_ice_admin_endpoints) {
   EXPECT_EQ(refusal_of(master_with("Ice.Admin.Endpoints=tcp -p abc")),
-            "Ice.Admin.Endpoints=tcp -p abc: -p abc: allowed is a port from 0 (any free one) to 65535; allowed is Ice "
-            "endpoints such as tcp -h host -p 4061, several separated by ':'");
+            "Ice.Admin.Endpoints=tcp -p abc: -p abc: the port must be from 0 (any free port) to 65535; expected Ice "
+            "endpoints such as tcp -h host -p 4061, separated by ':'");
   EXPECT_THAT(warnings_of(master_with("Ice.Admin.Endpoints=tcp -h localhost")),
               ElementsAre("Ice.Admin.Endpoints=tcp -h localhost has no effect, because Ice.Admin.InstanceName is not "
                           "set"));
@@ -326,22 +327,22 @@ TEST(registry_settings, check_ice_admin_endpoints) {
 
 TEST(registry_settings, refuse_a_locator_identity_that_no_replica_serves) {
   EXPECT_THAT(refusal_of(slave_with("Ice.Default.Locator=IceGrid/Locatr:tcp -h localhost -p 1")),
-              HasSubstr("the name in its identity is 'Locatr'; allowed is <instance>/Locator:<endpoints>"));
+              HasSubstr("the name in its identity is 'Locatr'; expected <instance>/Locator:<endpoints>"));
   EXPECT_EQ(settings_of(slave_with("Ice.Default.Locator=IceGrid/Locator-Other:tcp -p 1")).replica_name, "Replica1");
 }
 
 TEST(registry_settings, refuse_endpoints_that_are_all_udp) {
   EXPECT_EQ(refusal_of(master_with("IceGrid.Registry.Server.Endpoints=udp -h localhost -p 1")),
-            "IceGrid.Registry.Server.Endpoints=udp -h localhost -p 1: udp cannot carry replies; allowed is at least "
-            "one endpoint with tcp, ssl, ws or wss");
+            "IceGrid.Registry.Server.Endpoints=udp -h localhost -p 1: udp cannot carry replies; add at least one "
+            "endpoint with tcp, ssl, ws or wss");
 }
 
 TEST(registry_settings, refuse_an_invalid_protocol_message_size_or_proxy_option) {
   EXPECT_EQ(refusal_of(master_with("Ice.Default.Protocol=tpc")),
-            "Ice.Default.Protocol=tpc: allowed are tcp, ssl, ws, wss");
+            "Ice.Default.Protocol=tpc: it must be one of tcp, ssl, ws, wss");
   EXPECT_THAT(
       refusal_of(slave_with("Ice.MessageSizeMax=64\nIce.Default.Locator=IceGrid/Locator:tcp -h localhost -p 1")),
-      HasSubstr("allowed on a slave, and with --initdb-from-replica, is 0 (no bound), or 512 and more"));
+      HasSubstr("On a slave, or with --initdb-from-replica, set it to 0 (no limit) or at least 512"));
   start_options copying;
   copying.initialise_from_replica = "Replica1";
   EXPECT_THAT(
@@ -350,7 +351,7 @@ TEST(registry_settings, refuse_an_invalid_protocol_message_size_or_proxy_option)
       HasSubstr("Ice.MessageSizeMax=64"));
   EXPECT_EQ(settings_of(master_with("Ice.MessageSizeMax=64\nIce.Default.Protocol=tcp")).replica_name, "Master");
   EXPECT_THAT(refusal_of(master_with("IceGrid.Registry.Client.ProxyOptions=-q")),
-              HasSubstr("IceGrid.Registry.Client.ProxyOptions=-q: '-q' stands where an option of a proxy is expected"));
+              HasSubstr("IceGrid.Registry.Client.ProxyOptions=-q: '-q' is not a proxy option"));
 }
 
 TEST(registry_settings, refuse_start_options_that_do_not_apply) {
@@ -359,15 +360,15 @@ TEST(registry_settings, refuse_start_options_that_do_not_apply) {
   EXPECT_THAT(refusal_of(slave, {.force = true}), HasSubstr("--force: replica Replica1 is a slave"));
   EXPECT_THAT(refusal_of(slave, {.initialise_from_replica = "Replica1"}), HasSubstr("the name of another replica"));
   EXPECT_THAT(refusal_of(master_with(""), {.initialise_from_replica = "Replica1"}),
-              HasSubstr("Ice.Default.Locator has to be set"));
+              HasSubstr("Ice.Default.Locator must be set"));
 }
 
 TEST(registry_settings, refuse_a_heartbeat_interval_above_half_the_silence_timeout) {
   EXPECT_THAT(refusal_of(master_with("Muster.Registry.MasterSilenceTimeout=999")),
-              HasSubstr("Muster.Registry.HeartbeatInterval=500: allowed is at most half of 999 ms"));
+              HasSubstr("Muster.Registry.HeartbeatInterval=500: it must be at most half of 999 ms"));
   EXPECT_THAT(
       refusal_of(master_with("Muster.Registry.HeartbeatInterval=600\nIceGrid.Registry.ReplicaSessionTimeout=1")),
-      HasSubstr("Muster.Registry.HeartbeatInterval=600: allowed is at most half of 1000 ms"));
+      HasSubstr("Muster.Registry.HeartbeatInterval=600: it must be at most half of 1000 ms"));
 }
 
 TEST(registry_settings, select_the_log_target) {

@@ -17,7 +17,7 @@ result<void> require_database(const property_map& properties, const registry_set
   if (settings.database.path.empty() && properties.contains("IceGrid.Registry.Data")) {
     return fail(errc::invalid_argument,
                 "IceGrid.Registry.LMDB.Path is not set; it needs a directory for the database "
-                "(IceGrid.Registry.Data={} belongs to Ice before 3.7, whose databases muster cannot read)",
+                "(IceGrid.Registry.Data={} is for Ice versions before 3.7, whose databases muster cannot read)",
                 properties.find("IceGrid.Registry.Data")->second);
   }
   return require("IceGrid.Registry.LMDB.Path", settings.database.path);
@@ -51,11 +51,11 @@ result<void> check_start(const registry_settings& settings) {
   if (!start.initialise_from_replica) return {};
   const std::string& from = *start.initialise_from_replica;
   if (from.empty() || from == settings.replica_name) {
-    return fail(errc::invalid_argument, "--initdb-from-replica={}: allowed is the name of another replica", from);
+    return fail(errc::invalid_argument, "--initdb-from-replica={}: it must be the name of another replica", from);
   }
   if (settings.locator.default_locator.empty() && !settings.locator.uses_discovery_plugin) {
     return fail(errc::invalid_argument,
-                "--initdb-from-replica={}: Ice.Default.Locator has to be set to find that replica", from);
+                "--initdb-from-replica={}: Ice.Default.Locator must be set to find that replica", from);
   }
   return {};
 }
@@ -65,21 +65,21 @@ result<void> check_numbers(const registry_settings& settings) {
   constexpr std::uint64_t bytes_per_mib = 1024 * 1024;
   if (database.map_bytes_max < database.map_bytes) {
     return fail(errc::invalid_argument,
-                "Muster.Registry.LMDB.MapSizeMax={}: allowed is a value not below IceGrid.Registry.LMDB.MapSize={}",
+                "Muster.Registry.LMDB.MapSizeMax={}: it must be at least IceGrid.Registry.LMDB.MapSize={}",
                 database.map_bytes_max / bytes_per_mib, database.map_bytes / bytes_per_mib);
   }
   const auto heartbeat = settings.replication.heartbeat_interval;
   const auto silence = settings.replication.master_silence_timeout;
   if (2 * heartbeat > silence) {
     return fail(errc::invalid_argument,
-                "Muster.Registry.HeartbeatInterval={}: allowed is at most half of {} ms, the time after which a silent "
+                "Muster.Registry.HeartbeatInterval={}: it must be at most half of {} ms, the time after which a silent "
                 "replica counts as lost (the smaller of Muster.Registry.MasterSilenceTimeout and "
                 "IceGrid.Registry.ReplicaSessionTimeout)",
                 heartbeat.count(), silence.count());
   }
   if (settings.replication.active_slaves_min > settings.replication.slaves_max) {
     return fail(errc::invalid_argument,
-                "Muster.Registry.MinActiveSlaves={}: allowed is a value not above Muster.Registry.SlavesMax={}",
+                "Muster.Registry.MinActiveSlaves={}: it must be at most Muster.Registry.SlavesMax={}",
                 settings.replication.active_slaves_min, settings.replication.slaves_max);
   }
   return {};
@@ -93,7 +93,7 @@ result<void> check_discovery(const discovery_settings& discovery) {
   }
   for (const endpoint_text& endpoint : *endpoints) {
     if (endpoint.transport == "udp") continue;
-    return fail(errc::invalid_argument, "IceGrid.Registry.Discovery.Endpoints={}: allowed are udp endpoints only",
+    return fail(errc::invalid_argument, "IceGrid.Registry.Discovery.Endpoints={}: use udp endpoints only",
                 discovery.endpoints);
   }
   return {};
@@ -106,8 +106,8 @@ result<void> check_answering(std::string_view name, const std::string& text) {
       std::ranges::any_of(*endpoints, [](const endpoint_text& endpoint) { return endpoint.transport != "udp"; })) {
     return {};
   }
-  return fail(errc::invalid_argument, "{}={}: udp cannot carry replies; allowed is at least one endpoint with {}", name,
-              text, "tcp, ssl, ws or wss");
+  return fail(errc::invalid_argument, "{}={}: udp cannot carry replies; add at least one endpoint with {}", name, text,
+              "tcp, ssl, ws or wss");
 }
 
 /// Checks Ice.Default.Protocol and Ice.MessageSizeMax. The message size has a minimum only if `copies_data` is set,
@@ -119,9 +119,9 @@ result<void> check_ice_properties(const property_map& properties, bool copies_da
   const auto kb = parse_integer(largest);
   if (copies_data && kb && *kb > 0 && *kb < least_kb) {
     return fail(errc::invalid_argument,
-                "Ice.MessageSizeMax={}: replicas send each other messages of up to 320 KB; allowed on a slave, and "
-                "with --initdb-from-replica, is 0 (no bound), or {} and more (to limit only the messages of clients, "
-                "set IceGrid.Registry.Client.MessageSizeMax)",
+                "Ice.MessageSizeMax={}: replicas send each other messages of up to 320 KB. On a slave, or with "
+                "--initdb-from-replica, set it to 0 (no limit) or at least {}. To limit only the messages of clients, "
+                "set IceGrid.Registry.Client.MessageSizeMax",
                 largest, least_kb);
   }
   return {};
@@ -133,7 +133,7 @@ result<void> check_process_administration(const property_map& properties) {
   if (given.empty()) return {};
   const auto endpoints = parse_endpoints(given);
   if (endpoints) return {};
-  return fail(errc::invalid_argument, "Ice.Admin.Endpoints={}: {}; allowed is {}", given, endpoints.error().message,
+  return fail(errc::invalid_argument, "Ice.Admin.Endpoints={}: {}; expected {}", given, endpoints.error().message,
               allowed_values(*find_property("IceGrid.Registry.Client.Endpoints")));
 }
 
@@ -163,10 +163,10 @@ result<void> check_ports(const property_map& properties, const endpoint_settings
       if (endpoint.port.empty() || endpoint.port == "0" || endpoint.transport == "udp") continue;
       for (const auto& [other, before] : all) {
         if (before.port != endpoint.port || (before.host && endpoint.host && *before.host != *endpoint.host)) continue;
-        return fail(errc::invalid_argument,
-                    "IceGrid.Registry.{}.Endpoints={}: port {} is taken by IceGrid.Registry.{}.Endpoints; allowed is "
-                    "another one",
-                    name, text, endpoint.port, other);
+        return fail(
+            errc::invalid_argument,
+            "IceGrid.Registry.{}.Endpoints={}: port {} is taken by IceGrid.Registry.{}.Endpoints; use another port",
+            name, text, endpoint.port, other);
       }
       all.push_back({name, std::move(endpoint)});
     }
@@ -246,10 +246,10 @@ void warn_of_odd_settings(const property_map& properties, const registry_setting
   warn_of_unused_passwords(settings.client_permissions, "");
   warn_of_unused_passwords(settings.admin_permissions, "Admin");
   if (settings.start.leaves_directory && is_relative(settings.database.path)) {
-    warnings.push_back(fmt::format(
-        "IceGrid.Registry.LMDB.Path={0} is relative and a daemon works in /, so the database is /{0}; give an absolute "
-        "path, or --nochdir",
-        settings.database.path));
+    warnings.push_back(
+        fmt::format("IceGrid.Registry.LMDB.Path={0} is relative and a daemon's working directory is /, so the database "
+                    "is /{0}; give an absolute path, or --nochdir",
+                    settings.database.path));
   }
   warn_of_lost_log(settings.start, settings.log, warnings);
 }

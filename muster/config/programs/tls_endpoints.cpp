@@ -25,7 +25,8 @@ std::string_view handshake_obstacle(const property_map& properties) {
   constexpr std::array authorities{"IceSSL.CAs", "IceSSL.CertAuthFile", "IceSSL.CertAuthDir", "IceSSL.UsePlatformCAs"};
   if (parse_integer(value_of(properties, "IceSSL.VerifyPeer")).value_or(2) == 2 &&
       std::ranges::none_of(authorities, is_set)) {
-    return "clients need a certificate and no authority is trusted; set IceSSL.CAs, or lower IceSSL.VerifyPeer";
+    return "clients need a certificate and no certificate authority is trusted; set IceSSL.CAs, or lower "
+           "IceSSL.VerifyPeer";
   }
   return {};
 }

@@ -188,8 +188,8 @@ EXAMPLES
   out.is_from_registry = locator->count() != 0;
   if (paths.size() != (out.is_from_registry ? 1U : 2U) || (!out.is_from_registry && !out.properties.empty())) {
     return fail(errc::invalid_argument,
-                "muster db import: allowed are FILE DATABASE, or --from-icegrid LOCATOR DATABASE with properties; "
-                "muster db import --help explains it");
+                "muster db import: expected FILE DATABASE, or --from-icegrid LOCATOR DATABASE with properties; muster "
+                "db import --help explains it");
   }
   if (!out.is_from_registry) out.source = paths.front();
   out.database = paths.back();
@@ -260,7 +260,7 @@ EXIT STATUS
 }
 
 result<void> check_pinged_locator(const std::string& locator) {
-  constexpr std::string_view allowed = "allowed is <instance>/Locator:<endpoints>; muster ping --help explains it";
+  constexpr std::string_view allowed = "expected <instance>/Locator:<endpoints>; muster ping --help explains it";
   const auto proxy = parse_proxy(locator);
   if (!proxy) {
     return fail(errc::invalid_argument, "muster ping: --locator '{}': {}; {}", locator, proxy.error().message, allowed);
@@ -340,7 +340,7 @@ result<command> parse_db(std::span<const std::string> arguments) {
   if (verb_name == "check") return parse_check(rest);
   if (verb_name == "diverged") return parse_diverged(rest);
   return fail(errc::invalid_argument,
-              "muster db {}: no such verb; allowed are backup, restore, export, import, stat, check and diverged",
+              "muster db {}: no such verb; the verbs are backup, restore, export, import, stat, check and diverged",
               verb_name);
 }
 
@@ -358,10 +358,10 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
   if (verb_name == "receptionist") return command{run_receptionist{{rest.begin(), rest.end()}}};
   if (verb_name == "db") return parse_db(rest);
   if (verb_name == "ping") return parse_ping(rest);
-  return fail(
-      errc::invalid_argument,
-      "muster {}: no such verb; allowed are registry, node, app, events, receptionist, db and ping; see muster --help",
-      verb_name);
+  return fail(errc::invalid_argument,
+              "muster {}: no such verb; the verbs are registry, node, app, events, receptionist, db and ping; see "
+              "muster --help",
+              verb_name);
 }
 
 }  // namespace muster::config

@@ -73,9 +73,9 @@ TEST(command_line, ping_takes_properties_and_requires_a_locator_with_endpoints) 
   EXPECT_THAT(parse<ping_replica>({"ping", "--IceSSL.CAs=x", "--locator", "L:ssl -p 1", "--Ice.Config=f"}).properties,
               ElementsAre(Pair("IceSSL.CAs", "x"), Pair("Ice.Config", "f")));
   EXPECT_EQ(refusal_of({"ping", "--locator", "a b"}),
-            "muster ping: --locator 'a b': 'b' stands where an option of a proxy is expected; allowed are -f -e -p -t "
-            "-o -O -d -D -s; allowed is <instance>/Locator:<endpoints>; muster ping --help explains it");
-  EXPECT_THAT(refusal_of({"ping", "--locator", "X/Locator"}), HasSubstr("it has no endpoint; allowed is"));
+            "muster ping: --locator 'a b': 'b' is not a proxy option; the options are -f -e -p -t -o -O -d -D -s; "
+            "expected <instance>/Locator:<endpoints>; muster ping --help explains it");
+  EXPECT_THAT(refusal_of({"ping", "--locator", "X/Locator"}), HasSubstr("it has no endpoint; expected"));
 }
 
 TEST(command_line, explains_each_verb_with_an_example) {
@@ -92,7 +92,7 @@ TEST(command_line, explains_each_verb_with_an_example) {
 
 TEST(command_line, names_a_missing_or_unexpected_argument) {
   EXPECT_EQ(refusal_of({"serve"}),
-            "muster serve: no such verb; allowed are registry, node, app, events, receptionist, db and ping; see "
+            "muster serve: no such verb; the verbs are registry, node, app, events, receptionist, db and ping; see "
             "muster --help");
   EXPECT_THAT(refusal_of({"db", "drop"}), HasSubstr("muster db drop: no such verb"));
   EXPECT_EQ(refusal_of({"db", "backup", "a"}),

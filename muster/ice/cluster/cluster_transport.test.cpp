@@ -300,8 +300,8 @@ TEST(cluster_transport, explains_invalid_options) {
   };
   EXPECT_EQ(why_not({.listen = first.address}), fmt::format("the address '{}' is already in use", first.address));
   EXPECT_EQ(why_not({.listen = "udp -p 1"}),
-            "a node cannot listen at 'udp -p 1': udp cannot be used here; allowed are tcp, ssl, ws and wss");
-  EXPECT_NE(why_not({.listen = "tcp -p 70000"}).find("allowed is a port"), std::string::npos);
+            "a node cannot listen at 'udp -p 1': udp cannot be used here; use tcp, ssl, ws or wss");
+  EXPECT_NE(why_not({.listen = "tcp -p 70000"}).find("the port must be from 0"), std::string::npos);
   EXPECT_NE(why_not({.listen = "tcp -h 127.0.0.1:ssl -h 127.0.0.1"}).find("in part without TLS"), std::string::npos);
   EXPECT_NE(why_not({.listen = "tcp -h nowhere.invalid"}).find("this node cannot listen at"), std::string::npos);
   EXPECT_NE(why_not({.frame_bytes_max = 1}).find("frame_bytes_max is 1; allowed is 1024"), std::string::npos);
@@ -325,7 +325,7 @@ TEST(cluster_address, explains_invalid_input) {
     EXPECT_EQ(read.error().code, errc::invalid_argument);
   }
   EXPECT_EQ(parse_cluster_address("udp -h a -p 1").error().message,
-            "'udp -h a -p 1' is not a valid address: udp cannot be used here; allowed are tcp, ssl, ws and wss");
+            "'udp -h a -p 1' is not a valid address: udp cannot be used here; use tcp, ssl, ws or wss");
 }
 
 }  // namespace

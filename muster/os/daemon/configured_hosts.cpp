@@ -32,12 +32,12 @@ result<void> check_host(std::string_view property, std::string_view value, const
   if (is_numeric_host(host)) {
     if (is_of_this_machine(host)) return {};
     return fail(errc::invalid_argument,
-                "{}={}: {} is not an address of this machine; allowed is an address or a name of this machine",
-                property, value, host);
+                "{}={}: {} is not an address of this machine; use an address or a name of this machine", property,
+                value, host);
   }
   const auto found = addresses_of(host);
   if (found) return {};
-  return fail(errc::invalid_argument, "{}={}: {}; allowed is an address or a name of this machine", property, value,
+  return fail(errc::invalid_argument, "{}={}: {}; use an address or a name of this machine", property, value,
               found.error().message);
 }
 
@@ -56,8 +56,8 @@ result<void> check_endpoints(std::string_view property, const std::string& endpo
 result<void> check_discovery_hosts(const config::discovery_settings& discovery) {
   if (!is_numeric_host(discovery.address)) {
     return fail(errc::invalid_argument,
-                "IceGrid.Registry.Discovery.Address={}: allowed is an IPv4 or IPv6 address, that of a multicast group "
-                "such as 239.255.0.1 or ff15::1",
+                "IceGrid.Registry.Discovery.Address={}: expected the IPv4 or IPv6 address of a multicast group, such "
+                "as 239.255.0.1 or ff15::1",
                 discovery.address);
   }
   if (!discovery.enabled) return {};

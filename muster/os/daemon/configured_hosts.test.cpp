@@ -35,7 +35,7 @@ TEST(configured_hosts, that_are_unknown_are_refused_with_their_property) {
   EXPECT_THAT(refusal_of(wrong),
               StartsWith("IceGrid.Registry.Server.Endpoints=tcp -h 127.0.0.1:tcp -h nowhere..invalid: "
                          "the host name 'nowhere..invalid' cannot be resolved: "));
-  EXPECT_THAT(refusal_of(wrong), HasSubstr("; allowed is an address or a name of this machine"));
+  EXPECT_THAT(refusal_of(wrong), HasSubstr("; use an address or a name of this machine"));
   wrong = settings();
   wrong.http->host = "nowhere..invalid";
   EXPECT_THAT(refusal_of(wrong), StartsWith("Muster.Registry.Http.Endpoint=nowhere..invalid:9061: the host name "));
@@ -46,7 +46,7 @@ TEST(configured_hosts, that_are_addresses_of_other_machines_are_refused_before_a
   wrong.endpoints.client = "tcp -h 192.0.2.1 -p 4061";  // reserved for documentation by RFC 5737
   EXPECT_EQ(refusal_of(wrong),
             "IceGrid.Registry.Client.Endpoints=tcp -h 192.0.2.1 -p 4061: 192.0.2.1 is not an address of this machine; "
-            "allowed is an address or a name of this machine");
+            "use an address or a name of this machine");
 }
 
 TEST(configured_hosts, in_the_discovery_address_and_endpoints_are_checked) {
@@ -54,7 +54,7 @@ TEST(configured_hosts, in_the_discovery_address_and_endpoints_are_checked) {
   for (const char* address : {"not an address", "localhost", "239.255.0.1:4061", "239.255.0"}) {
     wrong.discovery.address = address;
     EXPECT_THAT(refusal_of(wrong), StartsWith(std::string{"IceGrid.Registry.Discovery.Address="} + address +
-                                              ": allowed is an IPv4 or IPv6 address"));
+                                              ": expected the IPv4 or IPv6 address"));
   }
   wrong.discovery.address = "ff15::1";
   EXPECT_EQ(refusal_of(wrong), "not refused");

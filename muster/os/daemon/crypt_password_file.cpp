@@ -51,7 +51,7 @@ bool is_hash_or_lock(const std::string& word) {
 result<crypt_password_file> crypt_password_file::load(const std::filesystem::path& file) {
   const auto content = read_text_file(file, file_bytes_max);
   if (!content) {
-    return fail(content.error().code, "{}; allowed is a file with a line 'user hash' for each user",
+    return fail(content.error().code, "{}; expected a file with a line 'user hash' for each user",
                 content.error().message);
   }
   return parse(*content, file.string());
@@ -68,11 +68,11 @@ result<crypt_password_file> crypt_password_file::parse(std::string_view text, st
     const auto words = split_at_blanks(line);
     if (words.empty() || words.front().front() == '#') continue;
     if (words.size() != 2) {
-      return fail(errc::invalid_argument, "{} line {}: allowed is one user and one hash, separated by a space",
+      return fail(errc::invalid_argument, "{} line {}: expected one user and one hash, separated by a space",
                   name_in_messages, number);
     }
     if (!out.hashes_.emplace(words[0], words[1]).second) {
-      return fail(errc::invalid_argument, "{} line {}: user {} appears twice; allowed is one line for each user",
+      return fail(errc::invalid_argument, "{} line {}: user {} appears twice; keep only one line for each user",
                   name_in_messages, number, words[0]);
     }
     if (!is_hash_or_lock(std::string{words[1]})) {

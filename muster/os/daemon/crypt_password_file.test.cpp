@@ -56,7 +56,7 @@ TEST(crypt_password_file, names_the_wrong_line) {
     const auto parsed = crypt_password_file::parse(text, "/etc/passwords");
     return parsed ? "not refused" : parsed.error().message;
   };
-  EXPECT_EQ(refusal("anna h\nbert\n"), "/etc/passwords line 2: allowed is one user and one hash, separated by a space");
+  EXPECT_EQ(refusal("anna h\nbert\n"), "/etc/passwords line 2: expected one user and one hash, separated by a space");
   EXPECT_THAT(refusal("anna h more"), HasSubstr("line 1"));
   EXPECT_THAT(refusal("anna h\n\nanna h"), HasSubstr("line 3: user anna appears twice"));
 }

@@ -104,7 +104,7 @@ result<void> redirect_stream(int stream, std::string_view property, const std::s
   if (file.empty()) return {};
   const file_descriptor out{::open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)};
   if (out && ::dup2(out.get(), stream) == stream) return {};
-  return fail(errc::unavailable, "{}={}: {}; allowed is a writable file in an existing directory", property, file,
+  return fail(errc::unavailable, "{}={}: {}; expected a writable file in an existing directory", property, file,
               system_message(errno));
 }
 

@@ -44,8 +44,8 @@ result<void> check_encrypted_key(const config::property_map& properties) {
   if (!content || !is_encrypted({reinterpret_cast<const char*>(content->data()), content->size()})) return {};
   if (has_terminal()) return {};
   return fail(errc::invalid_argument,
-              "{}={}: the key is encrypted, but IceSSL.Password is not set; allowed is its password, or a key that is "
-              "not encrypted",
+              "{}={}: the key is encrypted, but IceSSL.Password is not set; set it to the key's password, or use a key "
+              "that is not encrypted",
               name, file);
 }
 

@@ -75,7 +75,7 @@ result<spdlog::sink_ptr> file_sink(const std::string& file, log_file::limits bou
   std::error_code unknown;
   if (!parent.empty() && !std::filesystem::is_directory(parent, unknown)) {
     return fail(errc::unavailable,
-                "Ice.LogFile={}: the directory '{}' does not exist; allowed is a file in an existing directory", file,
+                "Ice.LogFile={}: the directory '{}' does not exist; expected a file in an existing directory", file,
                 parent.string());
   }
   auto opened = log_file::open(file, bounds);
@@ -95,7 +95,7 @@ result<spdlog::sink_ptr> make_sink(const config::log_settings& settings) {
 #ifdef MUSTER_HAVE_SYSTEMD
       return std::make_shared<spdlog::sinks::systemd_sink_mt>(settings.program, true);
 #else
-      return fail(errc::unsupported, "Ice.UseSystemdJournal=1: this program was built without systemd; allowed is 0");
+      return fail(errc::unsupported, "Ice.UseSystemdJournal=1: this program was built without systemd; set it to 0");
 #endif
   }
   return standard_error_sink();

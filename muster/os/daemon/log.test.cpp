@@ -116,9 +116,9 @@ TEST_F(log_file, creates_no_directory) {
   const auto file = directory_ / "missing" / "log";
   const auto log = log::open({severity::info, config::log_target::file, file.string(), "muster"});
   ASSERT_FALSE(log);
-  EXPECT_EQ(log.error().message, fmt::format("Ice.LogFile={}: the directory '{}' does not exist; allowed is a file in "
-                                             "an existing directory",
-                                             file.string(), file.parent_path().string()));
+  EXPECT_EQ(log.error().message,
+            fmt::format("Ice.LogFile={}: the directory '{}' does not exist; expected a file in an existing directory",
+                        file.string(), file.parent_path().string()));
   EXPECT_FALSE(std::filesystem::exists(file.parent_path()));
 }
 

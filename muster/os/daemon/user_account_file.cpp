@@ -20,7 +20,7 @@ std::string_view trimmed(std::string_view text) {
 result<user_accounts> load_user_accounts(const std::filesystem::path& file) {
   const auto content = read_text_file(file, user_account_file_bytes_max);
   if (!content) {
-    return fail(content.error().code, "{}; allowed is a file with a line 'account user' for each user",
+    return fail(content.error().code, "{}; expected a file with a line 'account user' for each user",
                 content.error().message);
   }
   return parse_user_accounts(*content, file.string());
@@ -35,7 +35,7 @@ result<user_accounts> parse_user_accounts(std::string_view text, std::string_vie
     if (line.empty()) continue;
     const std::size_t gap = line.find_first_of(blanks);
     if (gap == std::string_view::npos) {
-      return fail(errc::invalid_argument, "{} line {}: '{}' has no user; allowed is an account, a space and a user",
+      return fail(errc::invalid_argument, "{} line {}: '{}' has no user; expected an account, a space and a user",
                   name_in_messages, number, line);
     }
     out.insert_or_assign(std::string{trimmed(line.substr(gap))}, std::string{line.substr(0, gap)});

@@ -35,8 +35,7 @@ TEST(user_account_file, names_the_wrong_line) {
   const auto read = parse_user_accounts("web alice\n\njobs # bob\n", "/etc/accounts");
   ASSERT_FALSE(read);
   EXPECT_EQ(read.error().code, errc::invalid_argument);
-  EXPECT_EQ(read.error().message,
-            "/etc/accounts line 3: 'jobs' has no user; allowed is an account, a space and a user");
+  EXPECT_EQ(read.error().message, "/etc/accounts line 3: 'jobs' has no user; expected an account, a space and a user");
 }
 
 TEST(user_account_file, is_named_when_it_is_missing) {
