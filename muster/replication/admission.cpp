@@ -126,8 +126,9 @@ void shipping::admit(peer_id from, const open& received, const follow_verdict& h
                       shared_.journal.log().reaches_back_to(histories.fork);
   slave.plan = by_log ? catch_up_plan::log : catch_up_plan::snapshot;
 
-  std::string method = by_log ? fmt::format("by the log from {} to {}", histories.fork, shared_.position().last)
-                              : fmt::format("by a snapshot at {} or later", shared_.position().last);
+  std::string method = by_log
+                           ? fmt::format("using the log from change {} to {}", histories.fork, shared_.position().last)
+                           : fmt::format("using a snapshot at change {} or later", shared_.position().last);
   if (received.purpose == open_purpose::copy) {
     shared_.report(event_kind::slave_opened, slave.info.name,
                    fmt::format("replica '{}' copies this database", slave.info.name));

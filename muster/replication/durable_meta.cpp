@@ -46,8 +46,8 @@ result<durable_meta> decode_meta(byte_view input) {
   const std::uint8_t version = in.u8();
   if (!in.failed() && (version == 0 || version > meta_version)) {
     return fail(errc::incompatible,
-                "the database's description has format {}, but this program reads only up to {}: a later version of "
-                "muster wrote it, so use that one",
+                "the database's metadata has format {}, but this program reads only up to {}: a later version of "
+                "muster wrote it, so use that version",
                 version, meta_version);
   }
   durable_meta out;
@@ -71,7 +71,7 @@ result<durable_meta> decode_meta(byte_view input) {
     const given_up_history given_up{.term = in.size(), .last = serial{in.size()}};
     if (given_up.term != 0) out.given_up = given_up;
   }
-  if (auto whole = in.finish("the database's description"); !whole) return fail(whole.error());
+  if (auto whole = in.finish("the database's metadata"); !whole) return fail(whole.error());
   return out;
 }
 

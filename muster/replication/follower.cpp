@@ -80,7 +80,8 @@ std::optional<discovery::answer> follower::choose(instant now) {
         self.history.has_copy()
             ? fmt::format("no master answers; '{}' serves its own copy with {} changes", self.name, self.history.last)
             : fmt::format(
-                  "no master answers, and '{}' has no data yet: it serves clients once it has copied a master's",
+                  "no master answers, and '{}' has no data yet: it serves clients after it has copied the data from a "
+                  "master",
                   self.name);
     if (shared_.phase != phase::refused && std::exchange(reported_, sentence) != sentence) {
       shared_.report(event_kind::no_master, "", sentence);
@@ -199,10 +200,11 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
     }
     last_master_ = received.from.name;
     shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
-    shared_.report(event_kind::master_found, received.from.name,
-                   fmt::format("'{}' follows master '{}' in term {}, and catches up from change {} {}",
-                               shared_.options.name, received.from.name, received.from.history.terms.current(),
-                               histories.fork, received.plan == catch_up_plan::log ? "by its log" : "by a snapshot"));
+    shared_.report(
+        event_kind::master_found, received.from.name,
+        fmt::format("'{}' follows master '{}' in term {}, and catches up from change {} {}", shared_.options.name,
+                    received.from.name, received.from.history.terms.current(), histories.fork,
+                    received.plan == catch_up_plan::log ? "using the master's log" : "using a snapshot"));
   }
   shared_.phase = copy_from_.empty() ? phase::catching_up : phase::copying;
   shared_.trouble.clear();
@@ -248,7 +250,7 @@ bool follower::accept(const opened& received, follow_verdict& histories, instant
   } else if (histories.has_tail && !shared_.journal.log().reaches_back_to(histories.fork)) {
     sentence = fmt::format(
         "'{}' holds changes after {} that master '{}' lacks, and its log no longer has all of them, so they cannot be "
-        "saved. To give them up, start '{}' once with --initdb-from-replica {}",
+        "saved. To discard them, start '{}' once with --initdb-from-replica {}",
         self.name, histories.fork, received.from.name, self.name, received.from.name);
   } else {
     return true;
@@ -279,7 +281,7 @@ void follower::save_tail_after(serial fork, const self_description& master) {
   tail_sentence_ = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
                                shared_.position().last, master.name);
   if (!log.reaches_back_to(fork)) {
-    tail_sentence_ += fmt::format("; its log still holds {} to {}", log.first(), log.last());
+    tail_sentence_ += fmt::format("; its log still holds changes {} to {}", log.first(), log.last());
   }
   shared_.effects.tail = replication::save_tail{.suggested_name = tail_file_name(tail), .content = encode(tail)};
   tail_being_saved_ = true;

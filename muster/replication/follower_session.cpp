@@ -125,7 +125,7 @@ void follower::apply(append received, instant now) {
     if (auto staged = shared_.machine.stage(entry.number, entry.change.view(), rows); !staged) {
       shared_.machine.discard();
       wants_snapshot_ = true;
-      cannot_apply(fmt::format("change {} does not apply at '{}' ({}): the replica resynchronises by a snapshot",
+      cannot_apply(fmt::format("change {} does not apply at '{}' ({}): the replica resynchronises from a snapshot",
                                entry.number, shared_.options.name, staged.error().message),
                    now);
       return;

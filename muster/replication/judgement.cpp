@@ -18,8 +18,8 @@ bool is_live_master(const self_description& replica) {
 
 std::string split_brain_sentence(const self_description& left, const self_description& right) {
   return fmt::format(
-      "'{}' has term {} and '{}' has term {}: two replicas were promoted apart from each other. Decide which master to "
-      "keep, and stop the other. Restart the one to keep with --force, which begins a term above both, and then the "
+      "'{}' has term {} and '{}' has term {}: two replicas were promoted to master independently. Decide which master "
+      "to keep, and stop the other. Restart the one to keep with --force, which begins a term above both, and then the "
       "other as a slave (its unacknowledged changes are saved to a file)",
       left.name, left.history.terms.current(), right.name, right.history.terms.current());
 }
@@ -37,7 +37,7 @@ std::string objection(const self_description& self, const durable_meta& known, c
         "this replica has no database, but {} '{}' has {}. To copy its data, start once with --initdb-from-replica {}. "
         "To begin an empty database instead, start with --force",
         to_string(other.role), other.name,
-        other.history.has_copy() ? fmt::format("one with {} changes", other.history.last) : std::string{"begun one"},
+        other.history.has_copy() ? fmt::format("one with {} changes", other.history.last) : std::string{"created one"},
         other.name);
   }
   if (other.history.has_copy() && other.history.database != self.history.database) {
@@ -55,8 +55,8 @@ std::string objection(const self_description& self, const durable_meta& known, c
   const term theirs = other.history.terms.current();
   if (theirs.number > own.number) {
     return fmt::format(
-        "{} '{}' has term {}, this replica only term {}: another master has taken over since. Start this replica as a "
-        "slave, or with --force to become master in a term above it",
+        "{} '{}' has term {}, but this replica has only term {}: another master has taken over. Start this replica as "
+        "a slave, or with --force to become master in a higher term",
         to_string(other.role), other.name, theirs, own);
   }
   if (is_live_master(other)) {
@@ -77,13 +77,13 @@ std::string objection(const self_description& self, const durable_meta& known, c
   if (claimed > fork) {
     return fmt::format(
         "{} '{}' holds acknowledged changes up to {}; this replica has them only up to {}. Start '{}' as the master, "
-        "or this one with --force, which gives up the rest",
+        "or this one with --force, which discards the missing changes",
         to_string(other.role), other.name, claimed, fork, other.name);
   }
   if (!is_settled && fork == self.history.last && other.history.last > fork) {
     return fmt::format(
         "{} '{}' holds changes up to {}, some of which may be acknowledged; this replica ends at {}. Start '{}' as the "
-        "master, or this one with --force, which gives up the rest",
+        "master, or this one with --force, which discards the missing changes",
         to_string(other.role), other.name, other.history.last, fork, other.name);
   }
   return {};
@@ -130,15 +130,14 @@ follow_verdict judge_following(const self_description& slave, const self_descrip
   if (offered.number < known.number) {
     out.refused = refusal::lower_term;
     out.sentence = fmt::format(
-        "master '{}' has term {}, but slave '{}' knows term {}: another master has taken over since. Restart '{}' as a "
-        "slave",
+        "master '{}' has term {}, but slave '{}' knows term {}: another master has taken over. Restart '{}' as a slave",
         master.name, offered, slave.name, known, master.name);
     return out;
   }
   if (offered.number == known.number && offered.id != known.id) {
     out.refused = refusal::split_brain;
     out.sentence = fmt::format(
-        "master '{}' has term {} and slave '{}' knows term {}: two replicas were promoted apart from each other. To "
+        "master '{}' has term {} and slave '{}' knows term {}: two replicas were promoted to master independently. To "
         "keep the master's changes, start '{}' once with --initdb-from-replica {} (the changes that it drops are saved "
         "to a file), or restart '{}' with --force, which begins a term above both. To keep the other changes, start a "
         "replica that has them with --force",
@@ -153,7 +152,7 @@ follow_verdict judge_following(const self_description& slave, const self_descrip
     out.refused = refusal::lost_acknowledged;
     out.sentence = fmt::format(
         "the histories of slave '{}' and master '{}' diverge after change {}, but changes up to {} were acknowledged "
-        "and '{}' does not have them. To keep them, start '{}' as the master. To give them up, start the slave once "
+        "and '{}' does not have them. To keep them, start '{}' as the master. To discard them, start the slave once "
         "with --initdb-from-replica {}",
         slave.name, master.name, out.fork, slave.history.replicated, master.name, slave.name, master.name);
   }
@@ -182,7 +181,7 @@ start_verdict judge_start(const self_description& self, const durable_meta& know
       // `other` will step down.
       if (options.force) reason.clear();
       out.refused = reason.empty() ? fmt::format(
-                                         "'{}' is running already, and --force does not stop it. Stop it first, or "
+                                         "'{}' is already running, and --force does not stop it. Stop it first, or "
                                          "start this one as a slave with an IceGrid.Registry.ReplicaName of its own",
                                          self.name)
                                    : std::move(reason);
@@ -225,8 +224,8 @@ std::optional<std::string> judge_running(const self_description& self, const sel
   if (other.role == role::master && is_starting) return std::nullopt;
   if (theirs.number > own.number) {
     return fmt::format(
-        "{} '{}' has term {}, this master only term {}: another master has taken over. This replica accepts no more "
-        "changes; restart it as a slave",
+        "{} '{}' has term {}, but this master has only term {}: another master has taken over. This replica accepts no "
+        "more changes; restart it as a slave",
         to_string(other.role), other.name, theirs, own);
   }
   const bool is_started_master =

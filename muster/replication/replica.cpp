@@ -253,7 +253,7 @@ class replica::state {
           fmt::format("this operation is not allowed on a slave or read-only master registry: '{}' is a slave, and {}",
                       shared_.options.name,
                       master         ? fmt::format("its master is '{}'", master->name)
-                      : last.empty() ? std::string{"it has met no master since its start"}
+                      : last.empty() ? std::string{"it has not reached a master since it started"}
                                      : fmt::format("its last master, '{}', does not answer now", last))};
     }
     if (shared_.phase == phase::stepped_down) return error{errc::not_master, shared_.trouble};

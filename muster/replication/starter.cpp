@@ -97,10 +97,10 @@ void starter::decide() {
     const term begun{.number = *verdict.new_term_number, .id = uuid::random(shared_.random)};
     after_.history.terms.begin(begun, next(after_.history.last));
     after_.given_up = verdict.given_up;
-    const char* cause = verdict.kind == start_kind::fresh     ? "a new database begins"
+    const char* cause = verdict.kind == start_kind::fresh     ? "the database is new"
                         : verdict.kind == start_kind::restart ? "the start was forced"
-                        : after_.last_role                    ? "a slave's database has started as master"
-                                                              : "a restored database has started as master";
+                        : after_.last_role                    ? "a slave's database was started as master"
+                                                              : "a restored database was started as master";
     term_begun_sentence_ = fmt::format("term {} begins after change {}: {}", begun, after_.history.last, cause);
   }
   after_.last_role = role::master;

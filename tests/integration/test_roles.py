@@ -102,7 +102,7 @@ class TwoMastersTest(unittest.TestCase):
         first.resume()
         for replica, other in ((first, second), (second, first)):
             replica.wait_phase("stepped_down")
-            replica.wait_log("promoted apart from each other")
+            replica.wait_log("promoted to master independently")
             with self.assertRaises(IceGrid.DeploymentException) as refused:
                 add(replica, "more")
             self.assertIn("--force", refused.exception.reason)
