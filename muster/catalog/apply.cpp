@@ -126,7 +126,7 @@ class applier {
     const auto application = deploying_application(id);
     if (application.empty()) return {};
     return fail(errc::already_exists,
-                "registering adapter `{}' is not allowed: an adapter or replica group of this id was added with the "
+                "registering adapter `{}' is not allowed: an adapter or replica group with this id was added with the "
                 "application descriptor `{}'",
                 id, application);
   }

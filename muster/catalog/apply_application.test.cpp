@@ -224,9 +224,9 @@ TEST_F(applications, protect_their_objects_and_adapters_from_direct_changes) {
     expect_refused(remove_adapter{id}, errc::conflict,
                    "removing adapter `" + std::string{id} +
                        "' is not allowed: the adapter was added with the application descriptor `app'");
-    const auto sentence = "registering adapter `" + std::string{id} +
-                          "' is not allowed: an adapter or replica group of this id was added with the application "
-                          "descriptor `app'";
+    const auto sentence =
+        "registering adapter `" + std::string{id} +
+        "' is not allowed: an adapter or replica group with this id was added with the application descriptor `app'";
     expect_refused(set_adapter{id, "", {}}, errc::already_exists, sentence);
     expect_refused(unset_adapter{id}, errc::already_exists, sentence);
   }

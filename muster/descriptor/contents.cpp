@@ -101,7 +101,7 @@ class contents_builder {
       scope.refuse(fmt::format("it expands to more than {} MiB", server_bytes_max >> 20U));
     }
     if (const auto [first, is_new] = servers_.emplace(entry.id, entry.node); !is_new) {
-      node.refuse(fmt::format("duplicate server {}: node {} has it already", cited(entry.id), cited(first->second)));
+      node.refuse(fmt::format("duplicate server {}: node {} already has it", cited(entry.id), cited(first->second)));
     }
     add_adapters(scope, entry, *entry.server, entry.is_from_template);
     for (const auto& instance : services_of(*entry.server)) {
@@ -128,7 +128,7 @@ class contents_builder {
                           .allocatables = entries_of(adapter.allocatables),
                           .is_from_template = is_from_template};
       if (const auto [first, is_new] = adapters_.emplace(entry.id, "server " + cited(server.id)); !is_new) {
-        scope.refuse(fmt::format("duplicate adapter {}: {} has this id already", cited(entry.id), first->second));
+        scope.refuse(fmt::format("duplicate adapter {}: {} already has this id", cited(entry.id), first->second));
       }
       claim_objects(scope, entry.objects, entry.allocatables);
       out_.adapters.push_back(std::move(entry));

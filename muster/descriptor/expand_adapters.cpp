@@ -73,7 +73,7 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
 void expand_policy(const descriptor_scope& scope, const IceGrid::LoadBalancingPolicy& policy,
                    replica_group_entry& entry) {
   const auto count = parse_integer(scope.integer(policy.nReplicas, "n-replicas")).value_or(1);
-  if (count < 0) scope.refuse_value("n-replicas", fmt::format("`{}' is negative; allowed is 0 or more", count));
+  if (count < 0) scope.refuse_value("n-replicas", fmt::format("`{}' is negative; it must be 0 or more", count));
   entry.n_replicas = std::max(0, count);
   if (dynamic_cast<const IceGrid::RoundRobinLoadBalancingPolicy*>(&policy) != nullptr) {
     entry.policy = load_balancing::round_robin;

@@ -24,8 +24,8 @@ constexpr std::size_t directory_name_bytes_max = 230;
   const auto is_forbidden = [](char byte) { return byte == '/' || static_cast<unsigned char>(byte) < ' '; };
   if (name == "." || name == ".." || name.size() > directory_name_bytes_max ||
       std::ranges::any_of(name, is_forbidden)) {
-    scope.refuse_value(attribute, fmt::format("{} cannot name a directory (allowed are up to {} bytes without `/' and "
-                                              "control characters, other than `.' and `..')",
+    scope.refuse_value(attribute, fmt::format("{} cannot name a directory: it must have at most {} bytes, must not "
+                                              "contain `/' or control characters, and must not be `.' or `..'",
                                               cited(name), directory_name_bytes_max));
   }
   return name;

@@ -112,7 +112,7 @@ result<proxy_options> parse_proxy_options(std::string_view text) {
     if (!value) return refuse(value.error());
     if (!value->has_value() || !set_value(options, **word, **value)) {
       return fail(errc::invalid_argument,
-                  "invalid proxy options {} at {}: allowed are -t, -o, -O, -d, -D, -s, -f FACET, -e 1.x and -p 1.x",
+                  "invalid proxy options {} at {}: the options are -t, -o, -O, -d, -D, -s, -f FACET, -e 1.x and -p 1.x",
                   cited(text), cited(**word));
     }
   }

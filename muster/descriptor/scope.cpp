@@ -125,7 +125,7 @@ std::string descriptor_scope::integer(std::string_view value, std::string_view a
   const auto expanded = text(value, attribute);
   if (expanded.empty()) return {};
   if (const auto number = parse_integer(expanded)) return std::to_string(*number);
-  refuse_value(attribute, cited(expanded) + " is not an integer of 32 bits");
+  refuse_value(attribute, cited(expanded) + " is not a 32-bit integer");
   return {};
 }
 

@@ -127,7 +127,7 @@ TEST(validate, refuses_names_that_are_unsafe_as_directory_names) {
 
 TEST(validate, refuses_bad_numbers_and_modes) {
   EXPECT_EQ(refusal([](auto& app) { first_adapter(app).priority = "high"; }),
-            at_adapter + "invalid value for attribute `priority': `high' is not an integer of 32 bits");
+            at_adapter + "invalid value for attribute `priority': `high' is not a 32-bit integer");
   EXPECT_EQ(refusal([](auto& app) { app.nodes["node1"].loadFactor = "nan"; }),
             at_node + "invalid value for attribute `load-factor': `nan' is not a number");
   EXPECT_EQ(refusal([](auto& app) { first_server(app).activationTimeout = " +5 "; }), "");
@@ -142,11 +142,11 @@ TEST(validate, refuses_duplicate_definitions) {
   EXPECT_EQ(refusal([](auto& app) { app.replicaGroups.push_back(app.replicaGroups[0]); }),
             at_application + "duplicate replica group `app-group'");
   EXPECT_EQ(refusal([](auto& app) { instance_in(app).parameterValues["index"] = "server1"; }),
-            at_application + "node `node2': duplicate server `app-server1': node `node1' has it already");
+            at_application + "node `node2': duplicate server `app-server1': node `node1' already has it");
   EXPECT_EQ(refusal([](auto& app) { first_server(app).adapters.push_back(sample::adapter("app-adapter1")); }),
-            at_adapter + "duplicate adapter `app-adapter1': server `app-server1' has this id already");
+            at_adapter + "duplicate adapter `app-adapter1': server `app-server1' already has this id");
   EXPECT_EQ(refusal([](auto& app) { first_adapter(app).id = "app-group"; }),
-            at_adapter + "duplicate adapter `app-group': a replica group has this id already");
+            at_adapter + "duplicate adapter `app-group': a replica group already has this id");
   EXPECT_EQ(refusal([](auto& app) { first_adapter(app).allocatables = {sample::object("app-replicated")}; }),
             at_adapter + "duplicate object `app-replicated'");
   EXPECT_EQ(refusal([](auto& app) { first_adapter(app).allocatables.assign(2, sample::object("seat")); }),

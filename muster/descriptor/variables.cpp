@@ -79,7 +79,9 @@ class variables::substitution {
     }
     while (!text.empty()) {
       const auto piece = take_piece(text);
-      if (piece.is_unclosed) return fail(errc::invalid_argument, "`${{' lacks its `}}'; a literal one is `$${{'");
+      if (piece.is_unclosed) {
+        return fail(errc::invalid_argument, "`${{' has no closing `}}'; for a literal `${{', write `$${{'");
+      }
       // Replicas of earlier versions expand three or more `$` differently, and all replicas must agree on ids.
       if (as_ == use::id && piece.dollars > 2) return fail(errc::invalid_argument, "an id may not contain `$$${{'");
       if (piece.literal.starts_with('{')) escape_trailing_dollars();
@@ -139,7 +141,7 @@ class variables::nesting_check {
     if (value == nullptr) return 0U;  // an inner scope may define it
     if (const auto known = depths_.find(value); known != depths_.end()) return known->second;
     if (value->size() > text_bytes_max) {
-      return fail(errc::invalid_argument, "variable {} has more than {} MiB", cited(name), text_bytes_max >> 20U);
+      return fail(errc::invalid_argument, "variable {} is larger than {} MiB", cited(name), text_bytes_max >> 20U);
     }
     if (auto entered = enter_variable(path_, name); !entered) return fail(entered.error());
     budget_.spend(value->size());

@@ -56,7 +56,7 @@ TEST(variables, lose_their_escapes_exactly_once) {
 TEST(variables, an_error_says_why_the_expansion_failed) {
   variables scope;
   EXPECT_EQ(both_passes(scope, "${x}"), "undefined variable `x'");
-  EXPECT_EQ(both_passes(scope, "${x"), "`${' lacks its `}'; a literal one is `$${'");
+  EXPECT_EQ(both_passes(scope, "${x"), "`${' has no closing `}'; for a literal `${', write `$${'");
   EXPECT_EQ(both_passes(scope, "${session.id}"), "undefined variable `session.id'");
   EXPECT_EQ(both_passes(scope, "${node.os}", variables::use::id),
             "variable `node.os' is not allowed here, because it has no value at deployment");

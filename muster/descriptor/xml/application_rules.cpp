@@ -18,7 +18,7 @@ std::shared_ptr<IceGrid::LoadBalancingPolicy> read_policy(element_reader& reader
   if (type == "adaptive") {
     return std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>(replicas, reader.optional("load-sample", "1"));
   }
-  reader.refuse("the type of <load-balancing> is '{}'; allowed are random, ordered, round-robin and adaptive",
+  reader.refuse("the type of <load-balancing> is '{}'; it must be random, ordered, round-robin or adaptive",
                 excerpt(type));
   return nullptr;
 }

@@ -34,7 +34,7 @@ IceGrid::PropertyDescriptor read_property(element_reader& reader) {
 void read_reference(element_reader& reader, const scope& inside) {
   inside.property_set->references.push_back(reader.required("refid"));
   if (!inside.property_set->properties.empty()) {
-    reader.refuse("a reference to a property set must stand before the first <property>");
+    reader.refuse("a reference to a property set must come before the first <property>");
   }
   reader.read_children(inside);
 }
@@ -120,7 +120,7 @@ void database(element_reader& reader, scope inside) {
     all.emplace_back().name = name;
   }
   if (all.size() > databases_max) {
-    return reader.refuse("a server or service may have {} <dbenv> at most", databases_max);
+    return reader.refuse("a server or service may have at most {} <dbenv> elements", databases_max);
   }
   inside.database = &all.back();
   if (inside.database->dbHome.empty()) inside.database->dbHome = reader.optional("home");

@@ -29,7 +29,7 @@ std::string explain_invalid_token(std::string_view before, std::string_view rest
     return "unexpected <; close the quote or tag before it, or write the character as &lt;";
   }
   if (rest.starts_with("\xC2\xA0")) return "a no-break space (U+00A0) is not allowed here; use an ordinary space";
-  if (rest.starts_with("\xEF\xBB\xBF")) return "a byte order mark (U+FEFF) may stand only at the start of the file";
+  if (rest.starts_with("\xEF\xBB\xBF")) return "a byte order mark (U+FEFF) may appear only at the start of the file";
   if (const auto byte = static_cast<unsigned char>(rest.empty() ? ' ' : rest.front()); byte < ' ') {
     return fmt::format("the control character U+{:04X} is not allowed here", byte);
   }
@@ -130,7 +130,7 @@ class tree_builder {
         return "an entity is not defined; XML has only &amp; &lt; &gt; &quot; &apos; and numbers such as &#233;";
       case XML_ERROR_EXTERNAL_ENTITY_HANDLING: return "external entities are not read; use <include file=\"...\"/>";
       case XML_ERROR_AMPLIFICATION_LIMIT_BREACH:
-        return fmt::format("entities grow the file to more than {} MiB and {} times its size",
+        return fmt::format("entities expand the file to more than {} MiB and {} times its size",
                            entity_bytes_max / mebibyte, entity_factor_max);
       default: return fmt::format("this is not well-formed XML: {}", XML_ErrorString(code));
     }

@@ -54,7 +54,7 @@ std::string nested_entities(int count, std::size_t uses) {
 
 TEST(xml_document, bounds_entities_and_nesting) {
   EXPECT_EQ(syntax_error_of(nested_entities(4, 10)), "not refused");
-  EXPECT_THAT(syntax_error_of(nested_entities(12, 10)), HasSubstr("entities grow the file to more than 4 MiB"));
+  EXPECT_THAT(syntax_error_of(nested_entities(12, 10)), HasSubstr("entities expand the file to more than 4 MiB"));
   EXPECT_THAT(syntax_error_of(nested_entities(5'000, 1)), HasSubstr("more than 1000 entities"));
   EXPECT_EQ(syntax_error_of(repeated("<a>", 10'000)), "f:1:193: elements are nested more than 64 deep");
 }

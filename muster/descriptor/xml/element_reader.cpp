@@ -45,7 +45,7 @@ bool element_reader::boolean(const char* attribute, bool fallback) {
   const std::string* value = find(attribute);
   if (!value) return fallback;
   if (*value != "true" && *value != "false") {
-    refuse("the attribute '{}' of <{}> is '{}'; allowed are true and false", attribute, name(), excerpt(*value));
+    refuse("the attribute '{}' of <{}> is '{}'; it must be true or false", attribute, name(), excerpt(*value));
   }
   return *value == "true";
 }

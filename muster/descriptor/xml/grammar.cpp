@@ -102,7 +102,8 @@ void read_element(element_reader& reader, const scope& inside) {
     if (kind.name != reader.name()) continue;
     if (kind.place.allows(inside)) return kind.rule(reader, inside);
     return reader.refuse("<{}> is not allowed in <{}>; it belongs in {}{}", kind.name, inside.parent,
-                         kind.place.parents, inside.application ? "" : ", or this file is meant to be included");
+                         kind.place.parents,
+                         inside.application ? "" : ", unless this file is meant to be included by another");
   }
   std::vector<std::string_view> allowed;
   for (const element_kind& kind : element_kinds) {

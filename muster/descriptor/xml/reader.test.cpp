@@ -124,7 +124,7 @@ TEST(xml_reader, bounds_includes_without_a_cycle) {
   EXPECT_THAT(refusal_of(chain_of_includes(100, 1, "<icegrid/>")), HasSubstr("nested more than 64 deep"));
   EXPECT_THAT(refusal_of(chain_of_includes(40, 2, "<icegrid/>")), HasSubstr("more than 10000 includes"));
   EXPECT_THAT(refusal_of(chain_of_includes(1, 17, "<icegrid/>" + std::string(mebibyte, ' '))),
-              HasSubstr("larger than 16 MiB in all"));
+              HasSubstr("larger than 16 MiB in total"));
   EXPECT_THAT(refusal_of({{"a.xml", in_app("<include file='b' targets='" + repeated("t ", 1001) + "'/>")}}),
               HasSubstr("longer than 2000 bytes"));
   const auto many_elements = in_fragment("<target name='t'>" + repeated("<a/>", 1000) + "</target>");

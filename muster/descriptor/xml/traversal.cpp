@@ -164,7 +164,7 @@ void traversal::include(element_reader& reader, const scope& inside) {
   if (++includes_ > includes_max) return reader.refuse("the application has more than {} includes", includes_max);
   const std::size_t target_bytes = open_files_.back().target_bytes + target_list.size();
   if (target_bytes > target_bytes_max) {
-    return reader.refuse("the targets are longer than {} bytes in all", target_bytes_max);
+    return reader.refuse("the targets are longer than {} bytes in total", target_bytes_max);
   }
 
   const std::string& including = open_files_.back().path;
@@ -173,7 +173,7 @@ void traversal::include(element_reader& reader, const scope& inside) {
   if (!file) return reader.refuse("{}", file.error().message);
   file_bytes_ += file->content.size();
   if (file_bytes_ > file_bytes_max) {
-    return reader.refuse("with '{}' the files are larger than {} MiB in all", path, file_bytes_max / mebibyte);
+    return reader.refuse("with '{}' the files are larger than {} MiB in total", path, file_bytes_max / mebibyte);
   }
 
   std::string cycle;
