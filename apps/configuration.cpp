@@ -50,8 +50,8 @@ result<configuration> load_configuration(property_arguments arguments) {
   for (const std::string& file : ice::configuration_files(out.properties)) {
     std::error_code ignored;
     if (std::filesystem::is_directory(file, ignored)) {
-      return fail(errc::invalid_argument, "Ice.Config: '{}' is a directory; allowed are files, separated by commas",
-                  file);
+      return fail(errc::invalid_argument,
+                  "Ice.Config: '{}' is a directory; give one or more files, separated by commas", file);
     }
     if (!std::filesystem::is_regular_file(file, ignored)) continue;
     const auto text = os::read_text_file(file, configuration_bytes_max);

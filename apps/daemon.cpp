@@ -115,7 +115,7 @@ int run_daemon(const daemon_description& described) {
   // At this point the reason for a failure has been written to standard error.
   if (status != 0 && link) {
     const bool is_in_file = redirected && !error_file.empty();
-    link->report_failed_start(is_in_file ? "the start has failed; the reason is in Ice.StdErr=" + error_file : "");
+    link->report_failed_start(is_in_file ? "the start failed; the reason is in Ice.StdErr=" + error_file : "");
   }
   return status;
 }

@@ -44,7 +44,7 @@ int main(int argc, char** argv) {
   try {
     const int status = muster::apps::run_program(called_as, {argv + (argc > 0 ? 1 : 0), argv + argc});
     if (std::fflush(stdout) == 0) return status;
-    muster::apps::print_error(called_as, "standard output cannot be written");
+    muster::apps::print_error(called_as, "cannot write to standard output");
   } catch (const std::system_error& failed) {
     // fmt::print throws this if it cannot write.
     muster::apps::print_error(called_as, failed.what());

@@ -61,7 +61,7 @@ result<void> export_data(const config::export_database& command) {
   const auto present = std::filesystem::symlink_status(file, ignored);
   if (std::filesystem::exists(present) && (!std::filesystem::is_regular_file(present) || file.extension() == ".mdb")) {
     return fail(errc::invalid_argument,
-                "'{}' is not replaced; allowed is a regular file that is not a database, or - for standard output",
+                "'{}' will not be overwritten; give a regular file that is not a database, or - for standard output",
                 command.file);
   }
   if (auto saved = os::save_file(file, content); !saved) return saved;
@@ -74,7 +74,7 @@ result<transfer::registry_data> read_source(const config::import_database& comma
   if (command.is_from_registry) {
     if (const auto locator = config::parse_proxy(command.source); !locator) {
       return fail(errc::invalid_argument,
-                  "--from-icegrid '{}': {}; allowed is the registry's locator, <instance>/Locator:tcp -h HOST -p PORT",
+                  "--from-icegrid '{}': {}; expected the registry's locator, <instance>/Locator:tcp -h HOST -p PORT",
                   command.source, locator.error().message);
     }
     config::app_command_line line;
@@ -86,7 +86,8 @@ result<transfer::registry_data> read_source(const config::import_database& comma
   }
   if (std::error_code ignored; std::filesystem::is_directory(command.source, ignored)) {
     return fail(errc::invalid_argument,
-                "'{}' is a directory; allowed is a file of 'muster db export' or 'icegriddb --export'", command.source);
+                "'{}' is a directory; give a file written by 'muster db export' or 'icegriddb --export'",
+                command.source);
   }
   const auto content = os::read_file(command.source == "-" ? "/dev/stdin" : command.source, import_bytes_max);
   if (!content) return fail(content.error());
@@ -138,8 +139,8 @@ result<bool> store_import(const config::import_database& command, const os::data
   if (*present != catalog::state{}) {
     if (exported_text(communicator, *present) == exported_text(communicator, imported.state)) return false;
     if (!command.replaces) {
-      return fail(errc::already_exists, "'{}' has other data ({}); --replace drops it", command.database,
-                  counts_of(*present));
+      return fail(errc::already_exists, "'{}' already has different data ({}); use --replace to overwrite it",
+                  command.database, counts_of(*present));
     }
   }
   if (auto done = (*store)->commit(replacement_of(stored.position(), imported)); !done) return fail(done.error());

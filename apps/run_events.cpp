@@ -89,7 +89,7 @@ int run(const config::run_events& command) {
     line->database = config::value_of(*properties, "IceGrid.Registry.LMDB.Path");
   }
   if (line->database.empty()) {
-    return refuse_events("no database is named; give its directory, or the replica's --Ice.Config=FILE", 2);
+    return refuse_events("no database is specified; give its directory, or the replica's --Ice.Config=FILE", 2);
   }
   if (const auto found = os::check_event_directory(line->database); !found) {
     return refuse_events(found.error().message, 1);

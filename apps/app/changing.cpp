@@ -49,10 +49,11 @@ result<std::vector<step>> steps_of(const config::app_command_line& line, const s
 
 result<void> check_existence(const config::app_command_line& line, const step& next) {
   if (next.before && line.verb == config::app_verb::add) {
-    return fail(errc::already_exists, "application '{}' already exists; muster app update replaces it", next.name);
+    return fail(errc::already_exists, "application '{}' already exists; use muster app update to replace it",
+                next.name);
   }
   if (!next.before && line.verb == config::app_verb::update) {
-    return fail(errc::not_found, "application '{}' does not exist; muster app add deploys it", next.name);
+    return fail(errc::not_found, "application '{}' does not exist; use muster app add to deploy it", next.name);
   }
   if (!next.before && line.verb == config::app_verb::remove) {
     return fail(errc::not_found, "application '{}' does not exist; muster app list shows the names", next.name);

@@ -20,7 +20,7 @@ result<ice::admin_client> registry_access::log_in() {
   if (!made) return fail(made.error());
   communicator_ = *std::move(made);
   if (!communicator_->getDefaultLocator()) {
-    return fail(errc::invalid_argument, "no registry is named; give --locator or the property Ice.Default.Locator");
+    return fail(errc::invalid_argument, "no registry is specified; give --locator or the property Ice.Default.Locator");
   }
   return ice::admin_client::log_in(communicator_.communicator(), purpose_);
 }

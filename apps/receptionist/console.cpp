@@ -127,7 +127,7 @@ void console::show_left(std::string_view why) {
 
 void console::handle(console_line line) {
   if (is_ending_) return;
-  if (line.is_too_long) return show_error(line.number, "the line is too long; 65536 bytes are allowed");
+  if (line.is_too_long) return show_error(line.number, "the line is too long; the limit is 65536 bytes");
   auto parsed = parse_console_command(line.text);
   if (!parsed) return show_error(line.number, parsed.error().message);
   if (!*parsed) return;
@@ -448,7 +448,7 @@ void console::run(std::size_t, const show_stats&) {
 }
 
 void console::run(std::size_t line, const leave_cluster&) {
-  if (has_left_) return show_error(line, "leave: this node has left already");
+  if (has_left_) return show_error(line, "leave: this node has already left");
   is_leaving_ = true;
   options_->node->leave([to = self_->self()] { to.tell(node_left{}); });
 }

@@ -461,7 +461,7 @@ TEST_F(at_a_console, a_node_that_has_left_still_answers_commands) {
   type("find k");
   EXPECT_THAT(refs_of(last("listing")), ElementsAre("A/user/one"));
   type("leave");
-  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("has left already"));
+  EXPECT_THAT(text_of(last("error"), "sentence"), HasSubstr("has already left"));
   type("quit");
   ASSERT_TRUE(end_);
   EXPECT_FALSE(end_->is_failure);

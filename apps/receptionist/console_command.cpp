@@ -25,7 +25,8 @@ struct command_form {
 result<console_command> make_register(words& given) {
   const bool keeps = given.size() == 3;
   if (keeps && given[2] != "--keep") {
-    return fail(errc::invalid_argument, "register: '{}' is not known after the name; allowed is --keep", given[2]);
+    return fail(errc::invalid_argument, "register: '{}' is not a known option; only --keep may follow the name",
+                given[2]);
   }
   return console_command{register_actor{std::move(given[0]), std::move(given[1]), keeps}};
 }
@@ -89,7 +90,7 @@ result<std::string> read_word(config::text_cursor& at) {
       return fail(errc::invalid_argument, "column {}: {}", read.error().where.column, read.error().sentence);
     }
     if (!at.at_end() && !is_blank(at.peek())) {
-      return fail(errc::invalid_argument, "column {}: a blank has to follow the word in quotes", at.place().column);
+      return fail(errc::invalid_argument, "column {}: a space must follow the word in quotes", at.place().column);
     }
     return out;
   }
@@ -148,7 +149,9 @@ result<std::optional<console_command>> parse_console_command(std::string_view li
   for (const auto& candidate : forms) {
     if (candidate.name == *name) form = &candidate;
   }
-  if (form == nullptr) return fail(errc::invalid_argument, "'{}' is not a command; allowed are {}", *name, all_names());
+  if (form == nullptr) {
+    return fail(errc::invalid_argument, "'{}' is not a command; the commands are {}", *name, all_names());
+  }
   words given;
   for (skip_blanks(at); !at.at_end(); skip_blanks(at)) {
     const bool is_text = form->name == "send" && given.size() == 1;

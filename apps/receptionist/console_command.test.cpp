@@ -89,16 +89,16 @@ TEST(console_command, empty_lines_and_comments_give_no_command) {
 
 TEST(console_command, an_error_names_the_mistake_and_the_usage) {
   EXPECT_EQ(refusal_of("regster a b"),
-            "'regster' is not a command; allowed are register, deregister, stop, find, subscribe, unsubscribe, send, "
-            "watch, keys, members, stats, leave, quit and help");
+            "'regster' is not a command; the commands are register, deregister, stop, find, subscribe, unsubscribe, "
+            "send, watch, keys, members, stats, leave, quit and help");
   EXPECT_EQ(refusal_of("register a"), "register: too few arguments; usage: register KEY NAME [--keep]");
   EXPECT_EQ(refusal_of("members all"), "members: too many arguments; usage: members");
   EXPECT_EQ(refusal_of("register a b --for-ever"),
-            "register: '--for-ever' is not known after the name; allowed is --keep");
+            "register: '--for-ever' is not a known option; only --keep may follow the name");
   EXPECT_EQ(refusal_of("send k"), "send: too few arguments; usage: send KEY TEXT");
-  EXPECT_THAT(refusal_of("find \"a"), HasSubstr("column 6: this text is not closed"));
+  EXPECT_THAT(refusal_of("find \"a"), HasSubstr("column 6: this string is not closed"));
   EXPECT_THAT(refusal_of("find a\"b"), HasSubstr("column 7: a quote within a word"));
-  EXPECT_THAT(refusal_of("find \"a\"b"), HasSubstr("column 9: a blank has to follow"));
+  EXPECT_THAT(refusal_of("find \"a\"b"), HasSubstr("column 9: a space must follow"));
   EXPECT_THAT(refusal_of("send k \"a\" b"), HasSubstr("column 12: nothing may follow"));
   EXPECT_EQ(refusal_of("find \xff"), "byte 6 of the line is not valid UTF-8");
   EXPECT_EQ(refusal_of(std::string_view{"find a\0b", 8}), "byte 7 of the line is zero; any other character is allowed");

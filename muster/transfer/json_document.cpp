@@ -69,7 +69,7 @@ std::size_t line_at(std::string_view text, std::size_t offset) {
 
 result<boost::json::value> parse_document(std::string_view text) {
   if (text.find('\0') != std::string_view::npos) {
-    return fail(errc::invalid_argument, "it is binary or in UTF-16; allowed is JSON in UTF-8");
+    return fail(errc::invalid_argument, "it is binary or in UTF-16; it must be JSON in UTF-8");
   }
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   boost::json::parse_options options;
@@ -78,7 +78,7 @@ result<boost::json::value> parse_document(std::string_view text) {
   boost::json::error_code failed;
   const std::size_t end = parser.write(text.data(), text.size(), failed);
   if (failed) {
-    return fail(errc::invalid_argument, "line {}: {}; allowed is one JSON document, as muster db export writes it",
+    return fail(errc::invalid_argument, "line {}: {}; expected one JSON document, as muster db export writes it",
                 line_at(text, end), failed.message());
   }
   if (auto unique = check_unique_names(text); !unique) return fail(unique.error());

@@ -78,7 +78,7 @@ class json_reader {
   /// `extra` names members that the caller reads.
   template <typename Record>
   void record(const json::value& from, Record& to, const std::string& path, const name_list& extra) {
-    if (!from.is_object()) return refuse(path, "allowed is an object");
+    if (!from.is_object()) return refuse(path, "expected an object");
     const name_list names = joined(names_of(to), extra);
     check_names(from.get_object(), names, path);
     std::size_t index = 0;
@@ -100,7 +100,7 @@ class json_reader {
     for (const auto& given : from) {
       const std::string_view name = given.key();
       if (std::ranges::find(names, name) != names.end()) continue;
-      return refuse(below(path, name), fmt::format("no such member; allowed are {}", fmt::join(names, ", ")));
+      return refuse(below(path, name), fmt::format("no such member; the members are {}", fmt::join(names, ", ")));
     }
   }
 
@@ -110,17 +110,17 @@ class json_reader {
       // Ice's tuples hold const references. The record itself is not const, so the cast is safe.
       read(*given, const_cast<Member&>(to), below(path, name));
     } else if (std::same_as<Member, bool>) {
-      refuse(below(path, name), "it is missing; allowed is true or false");
+      refuse(below(path, name), "it is missing; it must be true or false");
     }
   }
 
   void read(const json::value& from, std::string& to, const std::string& path) {
-    if (!from.is_string()) return refuse(path, "allowed is a string");
+    if (!from.is_string()) return refuse(path, "expected a string");
     to.assign(from.get_string().data(), from.get_string().size());
   }
 
   void read(const json::value& from, bool& to, const std::string& path) {
-    if (!from.is_bool()) return refuse(path, "allowed is true or false");
+    if (!from.is_bool()) return refuse(path, "expected true or false");
     to = from.get_bool();
   }
 
@@ -128,7 +128,7 @@ class json_reader {
   void read(const json::value& from, Value& to, const std::string& path) {
     if constexpr (std::integral<Value>) {
       if (!from.is_int64() || !std::in_range<Value>(from.get_int64())) {
-        return refuse(path, fmt::format("allowed is a whole number of {} bits", 8 * sizeof(Value)));
+        return refuse(path, fmt::format("expected a {}-bit whole number", 8 * sizeof(Value)));
       }
       to = static_cast<Value>(from.get_int64());
     } else {
@@ -138,7 +138,7 @@ class json_reader {
 
   template <typename Element>
   void read(const json::value& from, std::vector<Element>& to, const std::string& path) {
-    if (!from.is_array()) return refuse(path, "allowed is a list");
+    if (!from.is_array()) return refuse(path, "expected a list");
     for (std::size_t i = 0; i < from.get_array().size() && outcome_; ++i) {
       read(from.get_array()[i], to.emplace_back(), fmt::format("{}[{}]", path, i));
     }
@@ -146,7 +146,7 @@ class json_reader {
 
   template <typename Element>
   void read(const json::value& from, std::map<std::string, Element>& to, const std::string& path) {
-    if (!from.is_object()) return refuse(path, "allowed is an object");
+    if (!from.is_object()) return refuse(path, "expected an object");
     for (const auto& given : from.get_object())
       read(given.value(), to[std::string(given.key())], below(path, given.key()));
   }
@@ -164,7 +164,7 @@ class json_reader {
       to = std::move(instance);
       return true;
     });
-    if (!is_known) refuse(below(path, "class"), fmt::format("allowed are {}", fmt::join(allowed, ", ")));
+    if (!is_known) refuse(below(path, "class"), fmt::format("expected one of {}", fmt::join(allowed, ", ")));
   }
 
   result<void> outcome_;
@@ -192,7 +192,7 @@ result<registry_data> from_text(std::string_view text) {
   const auto document = parse_document(text);
   if (!document) return fail(document.error());
   if (!has_member(*document, "format", format_name)) {
-    return fail(errc::invalid_argument, R"(it is not an export of muster, which has "format": "{}")", format_name);
+    return fail(errc::invalid_argument, R"(it is not a muster export, which must have "format": "{}")", format_name);
   }
   if (!has_member(*document, "version", text_format_version)) {
     return fail(errc::incompatible, ".version: this program reads only version {} of the format", text_format_version);

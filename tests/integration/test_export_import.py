@@ -77,7 +77,7 @@ class StockTest(TransferTest):
         between = self.grid.scratch / "between"
         muster("db", "import", self.file, between)
         self.file.write_bytes(self.file.read_bytes()[:-1])
-        self.assertIn("cut off", muster("db", "import", self.file, between, status=1))
+        self.assertIn("truncated", muster("db", "import", self.file, between, status=1))
         self.import_text(muster("db", "export", between, "-"))
         self.assertEqual(content(self.master.start()), before)
         muster("db", "export", "--icegriddb", self.master.database, self.file)
@@ -155,12 +155,12 @@ class TextTest(TransferTest):
                 ("]\n}", "]", "incomplete JSON"),
                 ('"version": 1,', '"version": 1', "line 4: syntax error"),
                 ('"version": 1', '"version": 2', ".version"),
-                ("muster-registry", "other", "not an export"),
+                ("muster-registry", "other", "not a muster export"),
                 ('"adapters"', '"objects"', 'line 19: "objects" appears twice'),
-                ('"type"', '"typ"', ".objects[0].typ: no such member; allowed are proxy, type"),
-                ('"2"', "2", "loadBalancing.nReplicas: allowed is a string"),
-                (": 3", ": 3000000000", ".revision: allowed is a whole number"),
-                ("RandomLoadBalancingPolicy", "ServerDescriptor", ".class: allowed are"),
+                ('"type"', '"typ"', ".objects[0].typ: no such member; the members are proxy, type"),
+                ('"2"', "2", "loadBalancing.nReplicas: expected a string"),
+                (": 3", ": 3000000000", ".revision: expected a 32-bit whole number"),
+                ("RandomLoadBalancingPolicy", "ServerDescriptor", ".class: expected one of"),
                 ("-p 10000", "-p port", "the proxy is invalid"),
                 ("Tills", "${undefined}", "application 'Shop'"),
                 ('"adapters": [', '"adapters": [{"id": "Store1"},', "appears twice"),
@@ -189,7 +189,7 @@ class TextTest(TransferTest):
             self.assertIn(cause, muster("db", "import", "--from-icegrid", locator, self.master.database, status=1))
 
     def test_a_null_is_not_mistaken_for_zero_or_an_empty_value(self) -> None:
-        for value, cause in ((": 3", ".revision: allowed is a whole"), (': "2"', ".nReplicas: allowed is a string")):
+        for value, cause in ((": 3", ".revision: expected a 32-bit whole"), (': "2"', ".nReplicas: expected a string")):
             self.assertIn(cause, self.import_text(EXAMPLE.replace(value, ": null"), status=1))
 
     def test_skipping_an_application_also_skips_those_that_need_it(self) -> None:

@@ -160,7 +160,7 @@ class ThreeNodesTest(unittest.TestCase):
 
     def test_an_unknown_command_reports_its_line_and_event_times_never_decrease(self):
         error = self.a.ask("regster x", "error")
-        self.assertIn("'regster' is not a command; allowed are register", error["sentence"])
+        self.assertIn("'regster' is not a command; the commands are register", error["sentence"])
         self.assertEqual(error["line"], self.a.lines_sent)
         times = [event["t_us"] for event in self.a.events()]
         self.assertEqual(times, sorted(times))
@@ -399,17 +399,16 @@ class StartTest(unittest.TestCase):
                  "node.conf, line 2, column 10: substitutions"),
                 (("--name", "A", "--config", "/none"), "/none"),
                 (("--name", "A", "--config", self.write("clustr.name = shop\n", "slip.conf")),
-                 "clustr.name is 'shop'; allowed"),
+                 "clustr.name is 'shop'; only properties below"),
                 (("--name", "A", "--cluster.probe-intervall=1s"), "cluster.probe-intervall"),
                 (("--name", "A", "--cluster.probe-interval=soon"), "cluster.probe-interval"),
                 (("--name", "A", "--cluster.receptionist.max-subscribers-total=0"),
                  "cluster.receptionist.max-subscribers-total is '0'; allowed is a number from 1"),
                 (("--name", "A", "--listen", "tcp -h"), "-h"),
                 (("--name", "A", "--seed", "nonsense"),
-                 "the seed 'nonsense' is not a valid address: nonsense is no transport; "
-                 "allowed are tcp, ssl, ws and wss"),
+                 "the seed 'nonsense' is not a valid address: nonsense is not a transport; use tcp, ssl, ws or wss"),
                 (("--name", "A", "--seed", "udp -h 127.0.0.1 -p 1"),
-                 "udp cannot be used here; allowed are tcp, ssl, ws and wss"),
+                 "udp cannot be used here; use tcp, ssl, ws or wss"),
                 (("--name", "A", "--Muster.Log.Level=loud"), "Muster.Log.Level")):
             with self.subTest(options=options):
                 self.assertIn(sentence, self.refusal(*options))
