@@ -16,7 +16,8 @@ void activations::activate(const std::string& adapter) {
 
 void activations::locate(ticket caller, const std::string& id, locator::demand demand) {
   if (waiting_ >= shared_.settings.waiting_locates_max) {
-    error cause{errc::limit_exceeded, fmt::format("{} locate requests wait for servers to start already", waiting_)};
+    error cause{errc::limit_exceeded,
+                fmt::format("{} locate requests are already waiting for servers to start", waiting_)};
     shared_.out.answers.emplace_back(caller,
                                      tl::unexpected{request_failure{failure_origin::replica, std::move(cause)}});
     return;

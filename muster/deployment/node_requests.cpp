@@ -28,9 +28,9 @@ bool announces_node(const node_protocol::command& command) {
 }
 
 error failure_of_sent(const std::string& node, std::optional<node_presence> presence) {
-  const char* reason = "has lost its session before it answered";
+  const char* reason = "lost its session before it answered";
   if (presence == node_presence::silent) reason = "does not answer";
-  if (presence == node_presence::responsive) reason = "has not finished the request in time";
+  if (presence == node_presence::responsive) reason = "did not finish the request in time";
   return {errc::outcome_unknown, fmt::format("node '{}' {}", node, reason)};
 }
 
@@ -46,7 +46,8 @@ void node_requests::start(requester owner, const std::string& node, node_protoco
   if (const auto found = pending_.find(node);
       found != pending_.end() && found->second.size() >= settings.requests_max) {
     finish(std::move(owner), failure_origin::replica,
-           {errc::limit_exceeded, fmt::format("{} requests wait for node '{}' already", settings.requests_max, node)});
+           {errc::limit_exceeded,
+            fmt::format("{} requests are already waiting for node '{}'", settings.requests_max, node)});
     return;
   }
   const bool is_awaited = pictures_.presence_of(node) == node_presence::awaited;

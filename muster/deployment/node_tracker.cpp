@@ -53,7 +53,7 @@ void node_tracker::handle_replica(replica_state present, instant now) {
   if (applications_changed) pictures_.handle_applications_changed();
   if (!stays_master_in_term(previous, replica)) assignments_.forget_removals();
   if (!replica.serves) {
-    sessions_.expel_all("this replica does not serve any more");
+    sessions_.expel_all("this replica is no longer serving");
   } else if (!previous.serves) {
     for (const auto& node : nodes_named_in(replica.contents)) pictures_.expect(node);
   } else {

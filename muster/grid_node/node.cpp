@@ -101,7 +101,8 @@ void node::receive(link_id link, node_protocol::assignment& message) {
     shared_.effects.events.push_back(
         event{severity::warning, "server_data_kept"}
             .with("server", id)
-            .with("message", "the registry does not place this server here; delete its directory if it is not needed"));
+            .with("message",
+                  "the registry does not assign this server to this node; delete its directory if it is not needed"));
   }
   for (const auto& id : changed) {
     undecided_.erase(id);

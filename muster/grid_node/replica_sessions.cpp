@@ -57,7 +57,8 @@ void replica_sessions::handle(link_id link, const node_protocol::refusal& messag
 void replica_sessions::handle(link_id link, const node_protocol::welcome& message) {
   auto& peer = at(link);
   if (message.version < node_protocol::version_oldest || message.version > node_protocol::version_newest) {
-    return close(peer, fmt::format("it chose version {} of the protocol, which this node lacks", message.version));
+    return close(peer,
+                 fmt::format("it chose version {} of the protocol, which this node does not support", message.version));
   }
   peer.is_open = true;
   peer.name = message.replica;
@@ -123,7 +124,8 @@ void replica_sessions::advance() {
     auto& [endpoints, peer] = *present;
     if (shared_.now < peer.deadline) continue;
     if (peer.link) {
-      close(peer, peer.is_open ? "it has fallen silent" : "it does not answer, or its version supports no nodes");
+      close(peer,
+            peer.is_open ? "it has stopped responding" : "it does not answer, or its version does not support nodes");
     } else if (is_worth_trying(endpoints, peer)) {
       peer.is_found = peer.is_just_lost = false;
       peer.link = link_id{++last_link_};
@@ -174,7 +176,8 @@ void replica_sessions::search_if_due() {
   if (!warn_at_ || shared_.now < *warn_at_) return;
   warn_at_.reset();
   shared_.effects.events.push_back(event{severity::warning, "no_replica"}.with(
-      "message", "the node has no session yet and keeps trying; check Ice.Default.Locator and that a registry runs"));
+      "message",
+      "the node has no session yet and keeps trying; check Ice.Default.Locator and that a registry is running"));
 }
 
 // --- The source: the replica that tells this node which servers to run ---

@@ -113,7 +113,7 @@ result<std::vector<adapter_entry>> find_adapter_entries(const view& from, std::s
     return std::vector{entry_of(from, *adapter)};
   }
   const auto* group = from.state.find_replica_group(id);
-  if (group == nullptr) return fail(errc::not_found, "no adapter and no replica group '{}' is registered", id);
+  if (group == nullptr) return fail(errc::not_found, "no adapter or replica group '{}' is registered", id);
   std::vector<adapter_entry> entries;
   for (const auto& member : group->members) entries.push_back(entry_of(member));
   for (const auto& member : group->deployed_members) entries.push_back(entry_of(from, member));

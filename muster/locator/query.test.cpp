@@ -260,7 +260,7 @@ TEST(listing, of_adapters_has_the_members_of_groups_and_null_for_inactive_adapte
   EXPECT_EQ(find_adapter_entries(from, "dyn")->at(0).replica_group, "DG");
   EXPECT_EQ(find_adapter_entries(from, "m1")->size(), 1U);
   EXPECT_EQ(find_adapter_entries(from, "none").error(),
-            (error{errc::not_found, "no adapter and no replica group 'none' is registered"}));
+            (error{errc::not_found, "no adapter or replica group 'none' is registered"}));
   EXPECT_EQ(find_adapter_entries(from, "").error().code, errc::not_found);
   EXPECT_EQ(list_adapter_ids(from), (std::vector<std::string_view>{"G", "m1", "m2", "dyn", "DG"}));
 }

@@ -17,7 +17,7 @@ bool is_traced(const config::trace_settings& trace, const catalog::change& chang
 
 std::string describe_master(const published& at) {
   if (!at.master_name.empty()) return fmt::format("the master is replica '{}'", at.master_name);
-  if (at.last_master_name.empty()) return "it knows no master";
+  if (at.last_master_name.empty()) return "it does not know of a master";
   return fmt::format("the master, last known as replica '{}', cannot be reached now", at.last_master_name);
 }
 
@@ -42,7 +42,7 @@ result<void> administration::may_change() const {
   const auto at = ports_.service.current();
   if (at->takes_changes) return {};
   const auto reason = at->role == replication::role::master
-                          ? fmt::format("takes no changes{}{}", at->trouble.empty() ? "" : ", ", at->trouble)
+                          ? fmt::format("accepts no changes{}{}", at->trouble.empty() ? "" : ", ", at->trouble)
                           : fmt::format("is a slave, and {}", describe_master(*at));
   return fail(errc::not_master, "this operation is not allowed on a slave or read-only master registry: '{}' {}",
               settings_.replica_name, reason);

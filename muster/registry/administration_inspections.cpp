@@ -14,7 +14,7 @@ admin_answer<node_protocol::finding> expecting(admin_answer<Finding> answer) {
   return [answer = std::move(answer)](const admin_result<node_protocol::finding>& outcome) {
     if (!outcome) return answer(tl::unexpected{outcome.error()});
     if (const auto* found = std::get_if<Finding>(&*outcome)) return answer(*found);
-    answer(refuse({errc::corrupt, "the answer does not fit the request"}, admin_failure::not_inspected));
+    answer(refuse({errc::corrupt, "the answer does not match the request"}, admin_failure::not_inspected));
   };
 }
 

@@ -8,7 +8,7 @@ namespace muster::registry {
 
 result<void> change_queue::push(kind of_change, task start) {
   if (waiting_.size() >= waiting_max) {
-    return fail(errc::limit_exceeded, "{} changes of applications are waiting already; try again later", waiting_max);
+    return fail(errc::limit_exceeded, "{} application changes are already waiting; try again later", waiting_max);
   }
   waiting_.push_back({of_change, std::move(start)});
   start_next();

@@ -64,7 +64,8 @@ void registrar::register_or_forward(Registration registration, registration_done
     const auto last_master = publisher_.current()->last_master_name;
     (*shared)(tl::unexpected<registration_refusal>{
         {registration_failure::unavailable,
-         fmt::format("only the master accepts registrations, and slave '{}' reaches none{}", options_.replica_name,
+         fmt::format("only the master accepts registrations, and slave '{}' cannot reach a master{}",
+                     options_.replica_name,
                      last_master.empty() ? "" : fmt::format("; the last master was '{}'", last_master))}});
   });
   if (!posted) {

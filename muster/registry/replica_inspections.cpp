@@ -9,8 +9,9 @@ void replica_inspections::inspect(const std::string& replica, node_protocol::ins
   if (replica == own_name_) return own_(wanted, done);
   auto forward = [this, replica, wanted = std::move(wanted), done] {
     if (const auto slave = driver_.replica().slave_peer(replica)) return peers_.inspect(*slave, wanted, done);
-    done(fail(errc::outcome_unknown, "replica '{0}' is no slave of '{1}'; open a session with the master or with '{0}'",
-              replica, own_name_));
+    done(fail(errc::outcome_unknown,
+              "replica '{0}' is not a slave of '{1}'; open a session with the master or with '{0}'", replica,
+              own_name_));
   };
   post(std::move(forward), done);
 }

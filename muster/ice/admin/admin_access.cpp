@@ -69,7 +69,7 @@ Ice::Identity admin_access::add_iterator(const registry::process_name& process, 
   if (is_closed_) throw Ice::ObjectNotExistException{__FILE__, __LINE__};
   if (iterators_.size() == iterators_max) {
     throw IceGrid::FileNotAvailableException{
-        fmt::format("this session has {} open files already; destroy one of their iterators", iterators_max)};
+        fmt::format("this session already has {} open files; destroy one of their iterators", iterators_max)};
   }
   adapter_->add(std::make_shared<owned_object>(owner_, iterator, on_request_), id);
   iterators_.insert(id);

@@ -129,7 +129,7 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
     return client;
   } catch (const IceGrid::PermissionDeniedException& denied) {
     const bool by_certificate = logs_in_by_certificate(*communicator->getProperties());
-    return fail(errc::permission_denied, "{} gives no administrative session: {} (check {})", peer,
+    return fail(errc::permission_denied, "{} refused to create an administrative session: {} (check {})", peer,
                 denied.reason.empty() ? "it does not accept the credentials" : denied.reason,
                 by_certificate ? "IceSSL.CertFile" : "IceGridAdmin.Username and IceGridAdmin.Password");
   } catch (const Ice::Exception&) {

@@ -23,7 +23,8 @@ std::string admin_category(const std::string& instance, registry::process_kind k
 void admin_router::waiting_calls::add(const Ice::Identity& target) {
   const auto refusal = [](std::size_t count, std::string_view targets) {
     return Ice::UnknownException{
-        __FILE__, __LINE__, fmt::format("{} calls of this client or router to {} are waiting already", count, targets)};
+        __FILE__, __LINE__,
+        fmt::format("{} calls from this client or router to {} are already waiting", count, targets)};
   };
   const std::lock_guard lock{mutex_};
   if (total_ == waiting_calls_max) throw refusal(total_, "administrative objects");

@@ -12,8 +12,8 @@ byte_servant::answered stock_refusal_servant::answer(const std::string& operatio
                        "an icegridnode or icegridregistry asked for a session and was refused; this registry works "
                        "only with 'muster registry' and 'muster node'"));
   throw IceGrid::PermissionDeniedException{
-      "this registry is Muster, whose replicas and nodes speak protocols of their own: run 'muster registry' instead "
-      "of icegridregistry, and 'muster node' instead of icegridnode"};
+      "this registry is Muster, whose replicas and nodes use their own protocols: run 'muster registry' instead of "
+      "icegridregistry, and 'muster node' instead of icegridnode"};
 }
 
 }  // namespace muster::ice

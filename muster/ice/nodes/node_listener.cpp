@@ -59,8 +59,8 @@ result<void> node_listener::check_certificate(const Ice::ConnectionPtr& connecti
   }
   const auto name = peer_common_name(connection);
   if (name == node) return {};
-  return fail(errc::permission_denied, "IceGrid.Registry.RequireNodeCertCN asks for a certificate for '{}', but {}",
-              node, name ? fmt::format("the node's is for '{}'", *name) : name.error().message);
+  return fail(errc::permission_denied, "IceGrid.Registry.RequireNodeCertCN requires a certificate for '{}', but {}",
+              node, name ? fmt::format("the node's certificate is for '{}'", *name) : name.error().message);
 }
 
 }  // namespace muster::ice

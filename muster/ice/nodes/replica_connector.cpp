@@ -30,7 +30,7 @@ void replica_connector::open(const grid_node::new_link& wanted) {
   if (!decoded) return on_.closed(link, decoded.error().message);
   const auto internal = requires_tls_ ? with_secure_endpoints_only(*decoded) : *decoded;
   if (internal->ice_getEndpoints().empty()) {
-    return on_.closed(link, "the replica has no internal endpoint with TLS, and IceGrid.Node.Endpoints asks for TLS");
+    return on_.closed(link, "the replica has no internal endpoint with TLS, and IceGrid.Node.Endpoints requires TLS");
   }
   {
     const std::lock_guard lock{mutex_};

@@ -101,7 +101,7 @@ class connection : public std::enable_shared_from_this<connection> {
     if (route == routes_.end()) {
       write(plain(http::status::not_found, "not found"), keeps_open);
     } else if (request.method() != http::verb::get && !is_head_) {
-      write(plain(http::status::method_not_allowed, "allowed are GET and HEAD"), keeps_open);
+      write(plain(http::status::method_not_allowed, "only GET and HEAD are allowed"), keeps_open);
     } else {
       write(answer_of(route->second), keeps_open);
     }

@@ -29,8 +29,9 @@ result<void> check_file_name(const std::string& name) {
   const bool is_one_step = name.find('/') == std::string::npos && name.find('\0') == std::string::npos;
   if (is_one_step && !name.empty() && name != "." && name != ".." && name.size() <= NAME_MAX) return {};
   return fail(errc::invalid_argument,
-              "'{}' cannot be the name of a file; allowed are 1 to {} bytes without '/', other than '.' and '..'", name,
-              NAME_MAX);
+              "'{}' cannot be the name of a file; it must have 1 to {} bytes, must not contain '/', and must not be "
+              "'.' or '..'",
+              name, NAME_MAX);
 }
 
 result<directory> directory::open(const std::filesystem::path& location, mode_t mode) {

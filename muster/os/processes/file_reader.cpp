@@ -29,7 +29,7 @@ result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan
     for (const auto& log : plan.logs) {
       if (full_path(log).lexically_normal() == asked) return full_path(log);
     }
-    return fail(errc::permission_denied, "server '{}' has no log '{}'; allowed are the paths of its <log> elements",
+    return fail(errc::permission_denied, "server '{}' has no log '{}'; use a path from one of its <log> elements",
                 plan.id, wanted.log);
   }
   const auto property = stream_property(wanted.kind);
@@ -74,7 +74,7 @@ void file_reader::post(const std::filesystem::path& path, std::function<result<n
                        const node_protocol::inspection_done& done) {
   if (++waiting_ > waiting_reads_max) {
     --waiting_;
-    return done(fail(errc::limit_exceeded, "{} reads of files are waiting already", waiting_reads_max));
+    return done(fail(errc::limit_exceeded, "{} file reads are already waiting", waiting_reads_max));
   }
   jobs_.post(path, path.parent_path(), [this, read = std::move(read), done] {
     auto chunk = read();

@@ -134,7 +134,7 @@ class server_host::parts {
     const descriptor::server_plan& plan = *action.plan;
     MUSTER_INVARIANT(plan.id == server, "an action carries the plan of its own server");
     if (const process* running = processes_.find(server)) {
-      return fail(errc::conflict, "the server's process {} still runs", running->pid());
+      return fail(errc::conflict, "the server's process {} is still running", running->pid());
     }
     if (auto room = launcher_.check_room(processes_.size()); !room) return room;
     const auto user = account_for(plan.user, allows_root_);

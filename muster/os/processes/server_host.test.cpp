@@ -161,7 +161,7 @@ TEST_F(hosted_process, is_found_and_watched_after_its_node_restarts) {
   reopen();
   EXPECT_EQ(host->found_servers().at(0).pid, pid);
   EXPECT_EQ(host->found_servers().at(0).deactivation_timeout_s, 7);
-  EXPECT_THAT(run(plan), EndsWith("still runs"));
+  EXPECT_THAT(run(plan), EndsWith("is still running"));
   end_with("TERM");
   reopen();
   EXPECT_EQ(host->found_servers().at(0).pid, 0);

@@ -16,7 +16,7 @@ result<int> signal_number(std::string_view text) {
     if (const char* name = ::sigabbrev_np(number); name != nullptr && name == wanted) return number;
   }
   if (wanted == "IO") return SIGIO;  // the C library calls it POLL
-  return fail(errc::invalid_argument, "unknown signal '{}'; allowed is a name such as SIGHUP, or a number from 1 to {}",
+  return fail(errc::invalid_argument, "unknown signal '{}'; expected a name such as SIGHUP, or a number from 1 to {}",
               text, NSIG - 1);
 }
 

@@ -163,7 +163,7 @@ std::string describe_step(spawn_step step, const spawn_request& request) {
 }  // namespace
 
 result<spawned_process> spawn(const spawn_request& request) {
-  const auto no_process = [] { return fail(errc::unavailable, "cannot make a process: {}", system_message(errno)); };
+  const auto no_process = [] { return fail(errc::unavailable, "cannot create a process: {}", system_message(errno)); };
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return no_process();
   const file_descriptor reports{ends[0]};

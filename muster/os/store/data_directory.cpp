@@ -51,7 +51,7 @@ result<file_descriptor> lock(const std::filesystem::path& directory) {
   if (!fd) return failure_to(fmt::format("write in the database directory '{}'", directory.string()), errno);
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno == EWOULDBLOCK) {
-      return fail(errc::locked, "the database directory '{}' is in use by {}: one directory serves one replica",
+      return fail(errc::locked, "the database directory '{}' is in use by {}: each replica needs its own directory",
                   directory.string(), owner_in(fd.get()));
     }
     return fail(errc::io_error, "cannot lock '{}': {}", name.string(), system_message(errno));
@@ -72,7 +72,7 @@ result<file_descriptor> lock_out_stock(const std::filesystem::path& directory) {
   whole.l_type = F_RDLCK;
   if (::fcntl(fd.get(), F_OFD_SETLK, &whole) == 0) return fd;
   if (errno != EAGAIN && errno != EACCES) return failure_to(fmt::format("lock '{}'", name.string()), errno);
-  return fail(errc::locked, "the database directory '{}' is in use by a stock icegridregistry ({}); stop that first",
+  return fail(errc::locked, "the database directory '{}' is in use by a stock icegridregistry ({}); stop it first",
               directory.string(), owner_in(fd.get()));
 }
 
@@ -81,20 +81,19 @@ result<bool> make_directory(const std::filesystem::path& path) {
   struct stat found {};
   if (::stat(path.c_str(), &found) == 0) {
     if (!S_ISDIR(found.st_mode)) {
-      return fail(errc::invalid_argument, "'{}' is a file, but the database directory has to be a directory",
-                  path.string());
+      return fail(errc::invalid_argument, "'{}' is a file, but the database needs a directory", path.string());
     }
     return true;
   }
-  if (errno != ENOENT) return failure_to(fmt::format("look at the database directory '{}'", path.string()), errno);
+  if (errno != ENOENT) return failure_to(fmt::format("access the database directory '{}'", path.string()), errno);
   const std::filesystem::path parent = path.has_parent_path() ? path.parent_path() : std::filesystem::path{"."};
   if (::mkdir(path.c_str(), directory_mode) != 0) {
     if (errno == ENOENT && ::stat(parent.c_str(), &found) != 0) {
       return fail(errc::invalid_argument,
-                  "cannot make the database directory '{}': its parent '{}' does not exist; create that first",
+                  "cannot create the database directory '{}': its parent '{}' does not exist; create it first",
                   path.string(), parent.string());
     }
-    return failure_to(fmt::format("make the database directory '{}'", path.string()), errno);
+    return failure_to(fmt::format("create the database directory '{}'", path.string()), errno);
   }
   if (auto synced = sync_directory(parent); !synced) return fail(std::move(synced).error());
   return false;

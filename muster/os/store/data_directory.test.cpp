@@ -45,8 +45,8 @@ TEST(data_directory, is_made_below_an_existing_parent) {
   EXPECT_TRUE(std::filesystem::is_directory(scratch.path() / "db"));
   ASSERT_TRUE(data_directory::take(scratch.path() / "with slash/"));
   EXPECT_EQ(refusal(scratch.path() / "missing" / "db", errc::invalid_argument),
-            "cannot make the database directory '" + (scratch.path() / "missing" / "db").string() + "': its parent '" +
-                (scratch.path() / "missing").string() + "' does not exist; create that first");
+            "cannot create the database directory '" + (scratch.path() / "missing" / "db").string() +
+                "': its parent '" + (scratch.path() / "missing").string() + "' does not exist; create it first");
   EXPECT_FALSE(std::filesystem::exists(scratch.path() / "missing"));
 }
 
@@ -62,7 +62,7 @@ TEST(data_directory, has_one_owner_and_names_it_to_others) {
   ASSERT_TRUE(first);
   EXPECT_EQ(refusal(scratch.path(), errc::locked), "the database directory '" + scratch.path().string() +
                                                        "' is in use by process " + std::to_string(::getpid()) +
-                                                       ": one directory serves one replica");
+                                                       ": each replica needs its own directory");
   first = fail(errc::not_found, "gone");
   EXPECT_TRUE(data_directory::take(scratch.path())) << "a lock file that its owner left behind locks nothing";
 }

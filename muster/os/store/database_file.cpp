@@ -56,8 +56,8 @@ result<database_probe> examine(MDB_txn* txn, const std::filesystem::path& direct
   if (version == 0 && has_stock_tables(names)) {
     return database_probe{
         database_kind::stock,
-        fmt::format("'{}' holds the database of a stock icegridregistry, which muster cannot open and has not "
-                    "changed: give muster a directory of its own, and bring the data over with 'muster db import'",
+        fmt::format("'{}' holds the database of a stock icegridregistry, which muster cannot open and has not changed: "
+                    "give muster a directory of its own, and import the data with 'muster db import'",
                     directory.string())};
   }
   if (version == 0) {
@@ -162,10 +162,10 @@ result<database_probe> probe_database(const std::filesystem::path& directory) {
   if (::stat(data_file(directory).c_str(), &found) != 0) {
     if (errno == ENOENT) return database_probe{};
     if (errno == EACCES) {
-      return fail(errc::invalid_argument, "cannot look into the database directory '{}': {}", directory.string(),
+      return fail(errc::invalid_argument, "cannot list the database directory '{}': {}", directory.string(),
                   system_message(errno));
     }
-    return storage_failure(errno, fmt::format("cannot look at '{}'", data_file(directory).string()));
+    return storage_failure(errno, fmt::format("cannot access '{}'", data_file(directory).string()));
   }
   if (found.st_size == 0) {
     return database_probe{
@@ -205,7 +205,7 @@ result<void> create_database_if_missing(const std::filesystem::path& directory) 
         name, {.map_bytes = new_database_map_bytes, .single_file = true, .tables_max = database_format::tables_max});
     if (!env) return fail(std::move(env).error());
     if (const int status = write_new_database(*env); status != 0) {
-      return lmdb::failure(status, fmt::format("cannot make a database in '{}'", directory.string()));
+      return lmdb::failure(status, fmt::format("cannot create a database in '{}'", directory.string()));
     }
     return {};
   }();
@@ -216,7 +216,7 @@ result<void> create_database_if_missing(const std::filesystem::path& directory) 
   }
   if (auto synced = sync_file(name); !synced) return synced;
   if (::rename(name.c_str(), final_name.c_str()) != 0) {
-    return storage_failure(errno, fmt::format("cannot make '{}'", final_name.string()));
+    return storage_failure(errno, fmt::format("cannot create '{}'", final_name.string()));
   }
   return sync_directory(directory);
 }

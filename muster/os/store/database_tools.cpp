@@ -124,7 +124,7 @@ result<void> expect_empty(const std::filesystem::path& directory, std::string_vi
                   purpose);
     }
   }
-  if (problem) return fail(errc::invalid_argument, "cannot look into '{}': {}", directory.string(), problem.message());
+  if (problem) return fail(errc::invalid_argument, "cannot list '{}': {}", directory.string(), problem.message());
   return {};
 }
 
@@ -133,7 +133,8 @@ result<void> make_target_directory(const std::filesystem::path& directory) {
     return sync_directory(directory.has_parent_path() ? directory.parent_path() : std::filesystem::path{"."});
   }
   if (errno == EEXIST) return {};
-  return fail(errc::invalid_argument, "cannot make the directory '{}': {}", directory.string(), system_message(errno));
+  return fail(errc::invalid_argument, "cannot create the directory '{}': {}", directory.string(),
+              system_message(errno));
 }
 
 /// Makes LMDB write a copy into an open file, from its start.

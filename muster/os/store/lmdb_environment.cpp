@@ -39,7 +39,8 @@ errc code_of(int status) noexcept {
 tl::unexpected<error> failure(int status, std::string_view action) {
   if (status == EAGAIN) {
     return fail(errc::io_error,
-                "{}: a program in another container reads it under the same process id; try again when that has ended",
+                "{}: a program in another container is reading it with the same process id; try again after that "
+                "program has exited",
                 action);
   }
   return fail(code_of(status), "{}: {}", action, mdb_strerror(status));

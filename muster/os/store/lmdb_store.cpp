@@ -204,7 +204,7 @@ result<void> lmdb_store::reopen() {
 
 result<void> lmdb_store::commit(replication::commit&& step) {
   if (failed_) {
-    return fail(errc::io_error, "the database in '{}' takes no changes after a failure", directory_.string());
+    return fail(errc::io_error, "the database in '{}' accepts no changes after a failure", directory_.string());
   }
   const std::uint64_t pages_wanted = lmdb::pages_wanted_by(step, page_bytes_, env_.pages_reached());
   if (env_.last_transaction() != own_last_transaction_) {
@@ -278,7 +278,8 @@ result<void> lmdb_store::commit_replacement(const replication::commit& step) {
       // Drop the replacement's rows, because they take space that ordinary changes need. If there is no space even to
       // drop them, they stay until the next replacement begins.
       static_cast<void>(drop_other_generations());
-      refused.error().message += ". The new copy needs space beside the present one: free some, or remove data.mdb";
+      refused.error().message +=
+          ". The new copy needs space in addition to the current one: free some space, or remove data.mdb";
     }
     return refused;
   }

@@ -25,7 +25,7 @@ bool is_byte_locked(const file_descriptor& file, off_t offset) {
 
 result<void> continue_in_child() {
   const pid_t child = ::fork();
-  if (child < 0) return fail(errc::unavailable, "cannot make a process: {}", system_message(errno));
+  if (child < 0) return fail(errc::unavailable, "cannot create a process: {}", system_message(errno));
   if (child == 0) {
     (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
     return {};
@@ -44,8 +44,8 @@ result<void> become_reader(const std::filesystem::path& directory) {
   // On a read-only mount LMDB would read without registering, while the replica overwrites the pages.
   if (is_byte_locked(locks, 0) && ::access(name.c_str(), W_OK) != 0) {
     return fail(errc::permission_denied,
-                "cannot write '{}' ({}), where a reader has to register while the replica runs; use the replica's "
-                "user and a writable mount",
+                "cannot write '{}' ({}), where a reader has to register while the replica runs; run as the replica's "
+                "user, on a writable mount",
                 name.string(), system_message(errno));
   }
   // LMDB identifies readers by process id, so fork until no other reader has this process's id. Avoid id 1, which a
