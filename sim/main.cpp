@@ -99,8 +99,8 @@ std::string processor_time_and_memory() {
   rusage used{};
   if (::getrusage(RUSAGE_SELF, &used) != 0) return "unknown";
   const double kilobytes = static_cast<double>(used.ru_maxrss) * 1024 / 1000;
-  return fmt::format("{} s of processor time, {:.0f} MB of memory at most", used.ru_utime.tv_sec + used.ru_stime.tv_sec,
-                     kilobytes / 1000);
+  return fmt::format("{} s of processor time, {:.0f} MB of memory at the peak",
+                     used.ru_utime.tv_sec + used.ru_stime.tv_sec, kilobytes / 1000);
 }
 
 /// Runs large clusters one after another, and prints a table for each.

@@ -41,7 +41,9 @@ result<void> checker::judge(const session::allocation_effects& effects, instant 
   }
   for (const auto& [ticket, asked] : waiting_) {
     const bool is_over = asked.deadline <= now || ended_.contains(asked.asker) || states_for(asked).empty();
-    if (is_over || !grantable(asked).empty()) return fail(errc::conflict, "request {} is forgotten", ticket);
+    if (is_over || !grantable(asked).empty()) {
+      return fail(errc::conflict, "request {} still waits, although it should have been answered", ticket);
+    }
   }
   for (const auto& [server, owner] : effects.owners) {
     announced_owners_.erase(server);

@@ -20,7 +20,7 @@ TEST(simulated_allocations, give_the_same_trace_for_the_same_seed_and_grant_obje
 
 TEST(simulated_allocations, report_the_promise_that_each_sabotage_breaks) {
   using ::testing::HasSubstr;
-  EXPECT_THAT(violations_with(sabotage::keeps_ended_sessions), HasSubstr("is forgotten"));
+  EXPECT_THAT(violations_with(sabotage::keeps_ended_sessions), HasSubstr("should have been answered"));
   EXPECT_THAT(violations_with(sabotage::misses_updates), HasSubstr("not free"));
   EXPECT_THAT(violations_with(sabotage::reverses_answers), HasSubstr("overtakes"));
   EXPECT_THAT(violations_with(sabotage::loses_owners), HasSubstr("wrong owner"));

@@ -13,16 +13,21 @@ std::string_view flaw_of(const node_protocol::server_status& status, const inten
   if (files == host.directories().end() || !files->second.installed) return "is not installed";
   const auto& plan = *files->second.installed;
   if (plan.executable != wanted.executable || setting_of(plan) != wanted.setting) return "has outdated files";
-  if (status.is_enabled != files->second.is_enabled) return "differs from its directory in being enabled";
+  if (status.is_enabled != files->second.is_enabled) {
+    return "has an enabled flag that differs from the one in its directory";
+  }
 
   const auto found = host.processes().find(status.id);
   if (found == host.processes().end()) {
     if (status.state != server_state::inactive) return "has no process, but is not inactive";
-    if (status.is_enabled && wanted.activation == "always") return "does not run, although it always should";
+    if (status.is_enabled && wanted.activation == "always") {
+      return "is not running, although its activation mode is 'always'";
+    }
     // An operator may start a manual or disabled server by hand. To the node, the registration of such a process looks
     // the same as a very late registration of a process that has ended. So endpoints without a process are a flaw only
     // for an enabled server that starts on demand.
-    return status.is_enabled && status.starts_on_demand && !status.adapters.empty() ? "has dead endpoints" : "";
+    return status.is_enabled && status.starts_on_demand && !status.adapters.empty() ? "has endpoints but no process"
+                                                                                    : "";
   }
   const auto& process = found->second;
   if (status.state != server_state::active || status.pid != process.pid) return "has a process, but is not active";
@@ -44,7 +49,7 @@ bool shows(const deployment::picture& seen, const node_protocol::server_status& 
 
 result<void> check_node(const node& checked, const grid& all) {
   const auto& name = checked.host().name();
-  if (checked.core() == nullptr) return fail(errc::conflict, "{} does not run", name);
+  if (checked.core() == nullptr) return fail(errc::conflict, "{} is not running", name);
   if (checked.owes_replies()) return fail(errc::conflict, "{} has left a request without a reply", name);
   const auto statuses = checked.core()->statuses();
   const auto& desired = all.committed.desired();
@@ -59,7 +64,7 @@ result<void> check_node(const node& checked, const grid& all) {
     if (!flaw.empty()) return fail(errc::conflict, "server {} on {} {}", status.id, name, flaw);
     for (const auto& viewer : all.replicas) {
       if (!shows(viewer.picture(), status)) {
-        return fail(errc::conflict, "{} has a wrong picture of {}", viewer.name(), status.id);
+        return fail(errc::conflict, "{} has an incorrect view of {}", viewer.name(), status.id);
       }
     }
   }
@@ -82,7 +87,7 @@ result<void> check_quiet(const grid& all) {
     const auto& seen = viewer.picture();
     if (seen.nodes.size() != all.nodes.size() || seen.servers.size() != all.committed.desired().size() ||
         !seen.leaving_servers.empty()) {
-      return fail(errc::conflict, "{} has a wrong picture of the nodes", viewer.name());
+      return fail(errc::conflict, "{} has an incorrect view of the nodes", viewer.name());
     }
   }
   return {};

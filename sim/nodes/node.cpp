@@ -74,7 +74,7 @@ void node::turn() {
   timer_.wake_at(core_->next_deadline());
   if (!core_->has_stopped()) return;
   if (!core_->failure().empty()) site_.violate("{} gives up: {}", machine_.name(), core_->failure());
-  if (!machine_.processes().empty()) site_.violate("{} has stopped and left a process", machine_.name());
+  if (!machine_.processes().empty()) site_.violate("{} has stopped but left a process running", machine_.name());
   kill();
 }
 

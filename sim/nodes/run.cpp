@@ -32,7 +32,7 @@ void expect_located(site& place, replica& through, const machine& host, const st
   through.locate(server, [&place, &through, &host, server](const catalog::encoded_proxy& proxy) {
     const auto process = host.processes().find(server);
     if (process == host.processes().end() || proxy != proxy_at(process->second.pid)) {
-      place.violate("{} does not locate {}", through.name(), server);
+      place.violate("{} cannot locate {}", through.name(), server);
     }
   });
 }

@@ -23,7 +23,7 @@ TEST(simulated_nodes, give_the_same_trace_for_the_same_seed_and_get_work_done) {
 }
 
 TEST(simulated_nodes, report_the_expected_violation_for_each_sabotage) {
-  EXPECT_TRUE(is_found(sabotage::loses_reports, "wrong picture"));
+  EXPECT_TRUE(is_found(sabotage::loses_reports, "incorrect view"));
   EXPECT_TRUE(is_found(sabotage::loses_plans, "outdated"));
   EXPECT_TRUE(is_found(sabotage::removes_dropped, "no administrator has removed"));
   EXPECT_TRUE(is_found(sabotage::overlooks_leftovers, "second process"));

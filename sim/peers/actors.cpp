@@ -23,7 +23,7 @@ class bare_endpoint : public endpoint {
   [[nodiscard]] actor_node node() const override { return node_; }
   [[nodiscard]] bool is_remote() const noexcept override { return true; }
   [[nodiscard]] const actor_kernel::kernel_state& kernel() const noexcept override {
-    MUSTER_INVARIANT(false, "no actor system is behind the actors of the simulator");
+    MUSTER_INVARIANT(false, "the simulator's actors have no actor system");
   }
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(const actor_kernel::message_type&) const noexcept override {
     return nullptr;

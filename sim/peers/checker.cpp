@@ -359,20 +359,20 @@ void checker::check_origins(view& state, const cluster::node_core& core) {
             item->first);
     item = state.origins.erase(item);
   }
-  require(visible == shown, state, "{} registrations are visible but its news imply {}", visible, shown);
+  require(visible == shown, state, "{} registrations are visible but its news implies {}", visible, shown);
 }
 
 void checker::check_origin(view& state, const cluster::node_core& core, const gossip::origin_status& status) {
   origin_view& seen = state.origins[status.origin];
   require(status.origin == core.registrations().self() || core.is_member(to_node(status.origin)), state,
           "it has registrations of {}, which is not a member", status.origin);
-  require(status.at >= seen.at, state, "{} falls from version {} to {}", status.origin, seen.at, status.at);
+  require(status.at >= seen.at, state, "{} goes back from version {} to {}", status.origin, seen.at, status.at);
   const auto latest = ledger_.latest(status.origin);
   require(status.at <= latest, state, "it has version {} of {}, whose latest version is {}", status.at, status.origin,
           latest);
   if (!violation_.empty()) return;
   const ledger::at_version truth = ledger_.at(status.origin, status.at);
-  require(status.registrations == seen.shown.size(), state, "{} has {} registrations but the news imply {}",
+  require(status.registrations == seen.shown.size(), state, "{} has {} registrations but the news implies {}",
           status.origin, status.registrations, seen.shown.size());
   if (status.complete) {
     require(truth.count == seen.shown.size() && truth.sum == seen.sum, state,
@@ -418,7 +418,7 @@ void checker::check_frames(view& state, const ready& effects) {
       bytes_max = std::max(membership.chunk_bytes_max, gossip.message_bytes_max);
     }
     require(frame.content->size() <= bytes_max + cluster::frame_overhead_bytes_max, state,
-            "it sends {} bytes on the channel of {}, where {} are allowed", frame.content->size(), to_string(frame.on),
+            "it sends {} bytes on the {} channel, but the limit is {}", frame.content->size(), to_string(frame.on),
             bytes_max);
   }
 }

@@ -86,7 +86,7 @@ void fault_injector::partition_network() {
   const bool one_way = site_.random().chance(1, 4);
   std::string shown;
   for (const bool side : sides) shown += side ? '1' : '0';
-  note("net", fmt::format("is cut: sides {}{}", shown, one_way ? ", one way" : ""));
+  note("net", fmt::format("is partitioned: sides {}{}", shown, one_way ? ", one way" : ""));
   site_.checks().messages().on_fault_everywhere();
   for (node_index from = 0; from < site_.hosts(); ++from) {
     for (node_index to = 0; to < site_.hosts(); ++to) {
@@ -135,7 +135,7 @@ void fault_injector::degrade_network() {
   quality.lost_per_thousand = static_cast<std::uint32_t>(site_.random().below(500));
   quality.doubled_per_thousand = static_cast<std::uint32_t>(site_.random().below(200));
   quality.delay_max = quality.delay_min + microseconds{site_.random().below(1'000'000)};
-  note("net", fmt::format("loses {}/1000, takes up to {} us", quality.lost_per_thousand,
+  note("net", fmt::format("loses {}/1000 frames, delays up to {} us", quality.lost_per_thousand,
                           std::chrono::duration_cast<microseconds>(quality.delay_max).count()));
   site_.net().between().set_quality(quality);
   site_.checks().messages().on_fault_everywhere();

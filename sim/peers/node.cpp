@@ -130,7 +130,7 @@ void node::start() {
 
 void node::kill(bool host_goes_down) {
   if (!process_) return;
-  env_.log.line(env_.clock.now(), name_, "{}", host_goes_down ? "loses its power" : "is killed");
+  env_.log.line(env_.clock.now(), name_, "{}", host_goes_down ? "loses power" : "is killed");
   end_process(!host_goes_down);
 }
 
@@ -167,7 +167,7 @@ void node::withdraw_all(process& p) {
 
 void node::pause(bool clock_stands) {
   if (!process_ || paused_) return;
-  env_.log.line(env_.clock.now(), name_, "{}", clock_stands ? "is suspended" : "is stopped by a signal");
+  env_.log.line(env_.clock.now(), name_, "{}", clock_stands ? "is suspended" : "is paused");
   env_.checks.messages().on_paused(index_);
   paused_since_ = env_.clock.now();
   paused_ = true;

@@ -311,7 +311,7 @@ std::string picture_of(const std::vector<scale_report>& all) {
   }
   return svg_of({.title = "How news spread in a cluster, in virtual time",
                  .x_label = "seconds since it happened",
-                 .y_label = "% of those who have to know it",
+                 .y_label = "% of nodes informed",
                  .y_max = 100},
                 lines);
 }

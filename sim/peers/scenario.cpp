@@ -168,7 +168,8 @@ std::string scenario::describe() const {
   const auto& membership = node_options.membership;
   const auto& gossip_options = node_options.gossip;
   return fmt::format(
-      "{} nodes, {} of them seeds, frames {} with delays up to {} us, lost {}/1000, doubled {}/1000, ends noticed {}%; "
+      "{} nodes, {} of them seeds, frames {} with delays up to {} us, lost {}/1000, duplicated {}/1000, ends noticed "
+      "{}%; "
       "faults about every {} ms up to {} ms long: kill {} lose_host {} kill_many {} leave {} pause {} suspend {} "
       "partition {} cut_link {} reset {} degrade {} clock_jump {} move {} swap {}; restarts within {} ms; turns of {} "
       "us, hops of {} us, drift {} ppm; calls about every {} ms in bursts up to {}, {} keys, {} actors with paths of "

@@ -64,7 +64,7 @@ class fault_injector {
       case 1: pause(any_process(), length); break;
       case 2: split(); break;
       default:
-        site_.log.line(site_.clock.now(), "net", "loses, doubles and reorders frames");
+        site_.log.line(site_.clock.now(), "net", "loses, duplicates and reorders frames");
         fleet_.network().link_faults = {
             .lost_percent = 10, .doubled_percent = 10, .delay_max = 20ms, .in_order = false};
     }

@@ -320,7 +320,8 @@ void checker::on_turn(node_index at) {
   ++seen.turns;
   if (seen.turns % 16 == 0) {
     const std::size_t waiting = replica->status().waiting_proposals;
-    require(waiting <= settings_.options.proposals_max, at, "lets {} proposals wait", waiting);
+    require(waiting <= settings_.options.proposals_max, at, "has {} waiting proposals, more than proposals_max",
+            waiting);
   }
   if (seen.turns % 64 == 0 && !nodes_[at]->storage().unsettled()) check_deeply(at);
 }

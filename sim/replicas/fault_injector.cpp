@@ -101,7 +101,8 @@ void fault_injector::partition_network() {
   // Puts each machine on one of two sides, and cuts the network between the sides in one direction or both.
   const std::uint64_t sides = 1 + cluster_.random().below((std::uint64_t{1} << machines) - 2);
   const bool one_way = cluster_.random().chance(1, 4);
-  cluster_.log().line(cluster_.clock().now(), "net", "** is cut: sides {:b}{}", sides, one_way ? ", one way" : "");
+  cluster_.log().line(cluster_.clock().now(), "net", "** is partitioned: sides {:b}{}", sides,
+                      one_way ? ", one way" : "");
   for (node_index from = 0; from < machines; ++from) {
     for (node_index to = 0; to < machines; ++to) {
       const bool from_one = ((sides >> from) & 1U) != 0;
@@ -196,7 +197,7 @@ void fault_injector::fill_disk() {
   note(index, "has a full disk");
   cluster_.at(index).storage().set_fault(disk::fault::full);
   cluster_.clock().after(random_length(), [this, index] {
-    note(index, "has room on its disk");
+    note(index, "has free disk space again");
     cluster_.at(index).storage().set_fault(disk::fault::none);
   });
 }
@@ -225,7 +226,7 @@ void fault_injector::order_copy() {
   }
   node_index from = any();
   if (from == index) return;
-  note(index, fmt::format("is to become a copy of {}", cluster_.at(from).name()));
+  note(index, fmt::format("will become a copy of {}", cluster_.at(from).name()));
   cluster_.intended(index).order.copy_from = cluster_.at(from).name();
   cluster_.at(index).kill();
 }

@@ -38,7 +38,7 @@ std::string ledger::enter(node_index writer, const replication::history& held, s
   if (!decoded) return fmt::format("change {} cannot be read: {}", number, decoded.error().message);
   std::vector<catalog::row> rows;
   if (auto applied = catalog::apply(made.state, *decoded, number, rows); !applied) {
-    return fmt::format("change {} was committed and does not apply: {}", number, applied.error().message);
+    return fmt::format("change {} was committed but cannot be applied: {}", number, applied.error().message);
   }
   changes_.insert(digest_of(change.view()));
   records_.emplace(here, std::move(made));

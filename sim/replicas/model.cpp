@@ -86,12 +86,12 @@ std::string model::compare(const catalog::state& actual) const {
   for (const auto& [id, proxy] : objects_) {
     const auto* found = actual.find_object({id.first, id.second});
     if (found == nullptr) return fmt::format("object \"{}\" is missing", id.first);
-    if (!std::ranges::equal(found->proxy(), proxy)) return fmt::format("object \"{}\" has another proxy", id.first);
+    if (!std::ranges::equal(found->proxy(), proxy)) return fmt::format("object \"{}\" has the wrong proxy", id.first);
   }
   for (const auto& [id, proxy] : adapters_) {
     const auto* found = actual.find_adapter(id);
     if (found == nullptr) return fmt::format("adapter \"{}\" is missing", id);
-    if (!std::ranges::equal(found->proxy(), proxy)) return fmt::format("adapter \"{}\" has another proxy", id);
+    if (!std::ranges::equal(found->proxy(), proxy)) return fmt::format("adapter \"{}\" has the wrong proxy", id);
     if (found->replica_group() != groups_of_adapters_.at(id)) {
       return fmt::format("adapter \"{}\" is in the wrong replica group", id);
     }

@@ -130,7 +130,7 @@ void node::start(const start_order& order) {
   result<void> read = disk_.load(visitor);
   if (read) read = p.machine.catalog().finish_load();
   if (!read) {
-    world_.observer.on_violation(fmt::format("the database of {} does not open: {}", name_, read.error().message));
+    world_.observer.on_violation(fmt::format("the database of {} cannot be opened: {}", name_, read.error().message));
     return;
   }
   if (sabotaged(sabotage::slave_skips_changes) && order.role == replication::role::slave) {
@@ -190,7 +190,7 @@ void node::stop() {
 
 void node::pause() {
   if (!process_ || paused_) return;
-  world_.log.line(world_.clock.now(), name_, "is stopped by a signal");
+  world_.log.line(world_.clock.now(), name_, "is paused");
   paused_ = true;
 }
 

@@ -137,7 +137,8 @@ void recovery::follow_refusal_advice() {
     const bool refused = replica == nullptr || replica->current_phase() == phase::refused ||
                          replica->current_phase() == phase::start_refused;
     if (!refused || !cluster_.checks().may_be_refused(i, master_)) continue;
-    cluster_.log().line(cluster_.clock().now(), cluster_.at(i).name(), "** is rightly refused and becomes a copy");
+    cluster_.log().line(cluster_.clock().now(), cluster_.at(i).name(),
+                        "** is refused, as expected, and becomes a copy");
     cluster_.intended(i).order.copy_from = cluster_.at(master_).name();
     if (replica != nullptr) cluster_.at(i).stop();
   }

@@ -120,7 +120,8 @@ std::string scenario::describe() const {
   const auto ms = [](duration value) { return std::chrono::duration_cast<milliseconds>(value).count(); };
   const auto& weights = faults;
   return fmt::format(
-      "{} replicas, a {} operator, {} with delays up to {} ms, lost {}/1000, doubled {}/1000, ends noticed {}%, frames "
+      "{} replicas, a {} operator, {} with delays up to {} ms, lost {}/1000, duplicated {}/1000, ends noticed {}%, "
+      "frames "
       "of {} B; "
       "faults about every {} ms up to {} ms long: kill {} kill_all {} stop {} pause {} partition {} reset {} promote "
       "{} "

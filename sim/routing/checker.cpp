@@ -52,7 +52,7 @@ std::uint64_t checker::handle_publication(const process& sender) {
     for (const receiver& target : receivers_) {
       if (target.is_worker || !is_established(target, sender, at)) continue;
       if (std::ranges::count(messages_[number].handled_by, &target) == 0) {
-        site_.violate("{} misses news {} without a fault", target.ref.address(), number);
+        site_.violate("{} misses publication {} without a fault", target.ref.address(), number);
       }
     }
   });

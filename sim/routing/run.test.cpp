@@ -15,7 +15,7 @@ TEST(simulated_routing, reports_the_promise_that_each_sabotage_breaks) {
   const std::map<sabotage, std::string_view> symptoms{{sabotage::ignores_role, "lacks the role"},
                                                       {sabotage::misnames_worker, "does not list"},
                                                       {sabotage::drops_jobs, "is lost"},
-                                                      {sabotage::drops_news, "misses news"},
+                                                      {sabotage::drops_news, "misses publication"},
                                                       {sabotage::publishes_twice, "handled twice"},
                                                       {sabotage::delays_news, "out of order"},
                                                       {sabotage::stays_subscribed, "in the quiet cluster"}};
