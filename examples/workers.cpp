@@ -34,7 +34,7 @@ void wait_for_workers(muster::actor_system& system, const receptionist::handle& 
   std::promise<void> enough;
   const auto waiting =
       system.spawn<muster::listing<job>>("waiting", [&enough, wanted](auto& self, const muster::listing<job>& listing) {
-        say("{} of {} workers are there", listing.refs.size(), wanted);
+        say("{} of {} workers are available", listing.refs.size(), wanted);
         if (listing.refs.size() < wanted) return;
         self.stop();  // this also unsubscribes it
         enough.set_value();
@@ -71,7 +71,7 @@ class boss : public muster::actor<assignment> {
         1s,
         [this, todo, self_ref = self.self()](const muster::result<square>& answer) {
           if (answer) return finish(todo, *answer, self_ref);
-          say("job {} again: {}", todo.number, answer.error().message);
+          say("retrying job {}: {}", todo.number, answer.error().message);
           self_ref.tell(todo);
         });
   }

@@ -71,7 +71,7 @@ class WorkersTest(ExampleTest):
         anna = self.start("workers", "work", name="anna")
         others = [self.start("workers", "work", name=name, seed=anna.address) for name in ("bert", "carl")]
         boss = self.start("workers", "boss", "3", "30", name="dora", seed=anna.address)
-        boss.wait_line("^3 of 3 workers are there$")
+        boss.wait_line("^3 of 3 workers are available$")
         boss.wait_line("^all jobs are done, by 3 workers$")
         self.assertEqual(boss.wait_end(), 0)
         results = sorted(line.split(" by ")[0] for line in boss.lines if " by " in line and line.startswith("job"))
