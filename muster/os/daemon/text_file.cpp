@@ -11,7 +11,8 @@ result<std::string> read_text_file(const std::filesystem::path& file, std::size_
   if (!content) return fail(content.error());
   std::string text{content->begin(), content->end()};
   if (text.find('\0') != std::string::npos) {
-    return fail(errc::invalid_argument, "'{}' has zero bytes, as text in UTF-16 does: save it as UTF-8", file.string());
+    return fail(errc::invalid_argument, "'{}' contains NUL bytes, so it may be UTF-16: save it as UTF-8",
+                file.string());
   }
   if (text.find('\n') == std::string::npos && text.find('\r') < text.find_last_not_of(" \t\r") + 1) {
     return fail(errc::invalid_argument, "the lines of '{}' end with CR alone: save it with LF or CR LF", file.string());
