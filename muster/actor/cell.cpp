@@ -245,7 +245,7 @@ void cell::guard(std::string_view doing, Function&& function) noexcept {
   } catch (const std::exception& thrown) {
     fail(doing, thrown.what());
   } catch (...) {
-    fail(doing, "an exception that is no std::exception");
+    fail(doing, "an exception that is not a std::exception");
   }
 }
 

@@ -41,7 +41,7 @@ result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
   auto added = directory_.with([&](directory& locked) -> result<void> {
     const bool accepts_top_level = locked.current_phase == phase::running || locked.current_phase == phase::leaving;
     if (locked.current_phase == phase::stopped || (!accepts_top_level && added_cell->at() != cell::level::child)) {
-      return fail(errc::unavailable, "the actor system '{}' is stopping and takes no more actors", options_.name);
+      return fail(errc::unavailable, "the actor system '{}' is stopping and accepts no new actors", options_.name);
     }
     if (!locked.by_path.emplace(added_cell->path(), added_cell).second) {
       return fail(errc::already_exists, "an actor already exists at {}", added_cell->path());

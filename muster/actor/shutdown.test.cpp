@@ -55,7 +55,7 @@ TEST(shutdown, refuses_new_top_level_actors_but_allows_children) {
   const auto late = t.system.try_spawn<int>("late", [](int) {});
   ASSERT_FALSE(late);
   EXPECT_EQ(late.error().code, errc::unavailable);
-  EXPECT_EQ(late.error().message, "the actor system 'test' is stopping and takes no more actors");
+  EXPECT_EQ(late.error().message, "the actor system 'test' is stopping and accepts no new actors");
   t.run();
   EXPECT_TRUE(t.system.has_stopped());
   EXPECT_EQ(order, (std::vector<std::string>{"made", "/user/parent/child"}));

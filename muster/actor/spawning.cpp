@@ -64,7 +64,7 @@ result<cell::init_args> prepare(const place& where, const spawn_options& options
 
 result<void> enroll(const boost::intrusive_ptr<cell>& made, cell* parent) {
   if (parent != nullptr && !parent->takes_children()) {
-    return fail(errc::unavailable, "{} is stopping and takes no more children", parent->path());
+    return fail(errc::unavailable, "{} is stopping and cannot spawn new children", parent->path());
   }
   auto& executor = made->shared_kernel()->executor();
   const bool has_thread = made->turns() == turn_kind::own_thread;

@@ -85,7 +85,8 @@ TEST(supervision, treats_any_thrown_type_as_a_failure) {
   ref.tell(1);
   t.run();
   EXPECT_TRUE(ref.is_stopped());
-  EXPECT_EQ(t.log.values("actor_failed", "cause"), std::vector<std::string>{"an exception that is no std::exception"});
+  EXPECT_EQ(t.log.values("actor_failed", "cause"),
+            std::vector<std::string>{"an exception that is not a std::exception"});
 }
 
 TEST(supervision, restart_keeps_the_ref_and_the_queued_messages) {

@@ -43,12 +43,12 @@ result<frame_view> decode_frame(byte_view frame) {
   out.header.incarnation = from.size();
   if (from.failed()) return fail(errc::corrupt, "a frame of {} bytes ends within its header", frame.size());
   if (layer > static_cast<std::uint8_t>(channel::actors)) {
-    return fail(errc::incompatible, "a frame is about {}, which this build does not know", layer);
+    return fail(errc::incompatible, "a frame is for layer {}, which this build does not know", layer);
   }
   if (out.header.name.empty() || out.header.name.size() > membership::name_bytes_max || out.header.incarnation == 0) {
     return fail(errc::corrupt,
-                "a frame names its sender with {} bytes and incarnation {}; allowed are 1 to {} bytes, "
-                "and not 0",
+                "the sender of a frame has a name of {} bytes and incarnation {}; the name must have 1 to {} bytes, "
+                "and the incarnation must not be 0",
                 out.header.name.size(), out.header.incarnation, membership::name_bytes_max);
   }
   out.payload = from.rest();

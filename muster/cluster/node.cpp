@@ -102,18 +102,17 @@ result<void> node::set_gossip_interval(duration wanted) const {
   const auto ms = [](duration time) { return std::chrono::duration_cast<std::chrono::milliseconds>(time).count(); };
   const duration given = state()->bounds.gossip_interval;
   if (given != wanted && given != gossip::options{}.gossip_interval) {
-    return fail(
-        errc::conflict,
-        "the gossip interval is to be {} ms, but the node '{}' was given {} ms when it joined: set the interval "
-        "in only one place",
-        ms(wanted), self().name, ms(given));
+    return fail(errc::conflict,
+                "a gossip interval of {} ms was requested, but the node '{}' was given {} ms when it joined: set the "
+                "interval in only one place",
+                ms(wanted), self().name, ms(given));
   }
   // Gossip may refuse a removed incarnation for ten intervals. With too long an interval, it would still refuse an
   // incarnation that the membership protocol already accepts again.
   if (wanted > state()->gossip_interval_max) {
     return fail(errc::invalid_argument,
-                "cluster.receptionist.gossip-interval is {}; allowed is 1ms to {} (a twelfth of "
-                "cluster.removed-horizon, or 1s where that is more)",
+                "cluster.receptionist.gossip-interval is {}; it must be from 1ms to {} (a twelfth of "
+                "cluster.removed-horizon, or 1s if that is longer)",
                 to_duration_text(wanted), to_duration_text(state()->gossip_interval_max));
   }
   gossip::options checked = state()->bounds;

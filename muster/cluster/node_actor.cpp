@@ -68,7 +68,7 @@ bool node_actor::guard(context& self, std::string_view doing, Function&& functio
   } catch (const std::exception& thrown) {
     return failed(thrown.what());
   } catch (...) {
-    return failed("an exception that is no std::exception");
+    return failed("an exception that is not a std::exception");
   }
 }
 

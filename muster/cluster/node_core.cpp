@@ -101,7 +101,7 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
   if (from.cluster != cluster_key_) {
     ++counted_.other_cluster;
     log_offence("frame_of_other_cluster", from.name,
-                fmt::format("it does not belong to the cluster '{}'; give it other seeds, or the same cluster",
+                fmt::format("it does not belong to the cluster '{}'; give it other seeds, or the same cluster name",
                             options_.cluster));
     // Let membership answer with a refusal; its handshake works across clusters.
     if (from.layer != channel::membership) return;

@@ -137,7 +137,8 @@ bool node_core::take_gossip(instant now) {
   const known_node* const known = peers_.find(refused.told_by.node.view());
   const std::string invited_by = known == nullptr ? std::string{} : known->address();
   rejoin(refused_above_, std::move(seeds), invited_by,
-         fmt::format("'{}' says that this incarnation is {}", refused.told_by.node, gossip::to_string(refused.reason)),
+         fmt::format("'{}' rejects this incarnation (reason: {})", refused.told_by.node,
+                     gossip::to_string(refused.reason)),
          now);
   return true;
 }
@@ -327,7 +328,7 @@ void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std:
   auto taken = start_participant(next, seeds, invited_by, now);
   if (taken) taken = gossip_->reincarnate(gossip::incarnation{next.value()});
   if (!taken) {
-    end(fmt::format("this node could not come back: {}", taken.error().message), now);
+    end(fmt::format("this node could not rejoin the cluster: {}", taken.error().message), now);
     return;
   }
   ++counted_.come_backs;

@@ -8,12 +8,12 @@ namespace {
 
 result<void> check(bool fits, std::string_view name, std::size_t value, std::string_view allowed) {
   if (fits) return {};
-  return fail(errc::invalid_argument, "the cluster option {} is {}; allowed is {}", name, value, allowed);
+  return fail(errc::invalid_argument, "the cluster option {} is {}; it must be {}", name, value, allowed);
 }
 
 result<void> check_time(duration value, std::string_view name) {
   if (value > duration{0}) return {};
-  return fail(errc::invalid_argument, "the cluster option {} is {} ms; allowed is anything above 0", name,
+  return fail(errc::invalid_argument, "the cluster option {} is {} ms; it must be above 0", name,
               std::chrono::duration_cast<std::chrono::milliseconds>(value).count());
 }
 
@@ -26,7 +26,7 @@ result<void> validate(const options& options) {
   for (const auto& checked : {
            check_roles({options.meta, options.roles}),
            check(options.frame_bytes_max >= frame_bytes_least && options.frame_bytes_max <= frame_bytes_most,
-                 "frame_bytes_max", options.frame_bytes_max, "4096 to 268435456"),
+                 "frame_bytes_max", options.frame_bytes_max, "from 4096 to 268435456"),
            check(options.waiting_bytes_max >= options.frame_bytes_max, "waiting_bytes_max", options.waiting_bytes_max,
                  "frame_bytes_max or more"),
            check(options.arrived_bytes_max >= options.frame_bytes_max, "arrived_bytes_max", options.arrived_bytes_max,

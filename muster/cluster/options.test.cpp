@@ -15,7 +15,7 @@ TEST(join, rejects_invalid_options_and_explains_why) {
   };
   EXPECT_EQ(join_with([](options& o) { o.name = "no/slash"; }).error().code, errc::invalid_argument);
   const auto zero = join_with([](options& o) { o.watch_retry = duration{0}; });
-  EXPECT_EQ(zero.error().message, "the cluster option watch_retry is 0 ms; allowed is anything above 0");
+  EXPECT_EQ(zero.error().message, "the cluster option watch_retry is 0 ms; it must be above 0");
   EXPECT_FALSE(join_with([](options& o) { o.gossip.forgotten_horizon = duration{0}; }));
   EXPECT_FALSE(join_with([](options& o) { o.membership.probe_interval = duration{0}; }));
   EXPECT_FALSE(try_join(t.system, {}, {})) << "without a transport";

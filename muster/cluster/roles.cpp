@@ -31,7 +31,7 @@ result<void> check_roles(const meta_and_roles& own) {
     }
   }
   if (const std::size_t size = pack_roles(own).size(); !own.roles.empty() && size > membership::meta_bytes_max) {
-    return fail(errc::invalid_argument, "cluster.roles and the node's meta take {} bytes together; allowed is up to {}",
+    return fail(errc::invalid_argument, "cluster.roles and the node's meta take {} bytes together; the limit is {}",
                 size, membership::meta_bytes_max);
   }
   return {};

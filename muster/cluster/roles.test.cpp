@@ -47,7 +47,7 @@ TEST(roles, are_refused_if_they_are_invalid_names_or_too_long) {
   EXPECT_TRUE(validate(given));
   given.meta.resize(246);
   EXPECT_EQ(validate(given).error().message,
-            "cluster.roles and the node's meta take 257 bytes together; allowed is up to 256");
+            "cluster.roles and the node's meta take 257 bytes together; the limit is 256");
 }
 
 }  // namespace

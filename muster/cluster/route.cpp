@@ -22,7 +22,7 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
     if (found == routes.end() || found->second.incarnation != to.node.incarnation) return std::nullopt;
     return found->second;
   });
-  if (!peer) return fail(errc::unavailable, "{} lives on a node that is no member of the cluster", to);
+  if (!peer) return fail(errc::unavailable, "{} lives on a node that is not a member of the cluster", to);
   if (!peer->is_reachable) return fail(errc::unavailable, "the node of {} cannot be reached now", to);
   byte_writer into;
   message.write(into);

@@ -25,7 +25,7 @@ TEST(a_posted_function, that_throws_fails_its_future_and_the_node_keeps_running)
   EXPECT_THROW(inspected.get(), int);
   EXPECT_NO_THROW(valid.get());
   EXPECT_EQ(c.at("A").log.values("function_of_user_failed", "cause"),
-            (std::vector<std::string>{"oops", "an exception that is no std::exception"}));
+            (std::vector<std::string>{"oops", "an exception that is not a std::exception"}));
   expect_alive(c);
 }
 

@@ -34,7 +34,7 @@ void replicator::state::check_own_identity(const origin_id& from, const origin_i
   refused_above_ = mentioned.incarnation;
   forgotten_self_ = gossip::forgotten_self{*reason, from, refused_above_};
   events_.push_back({event_kind::forgotten_self, self_,
-                     fmt::format("{} says that {} is {}: this node needs an incarnation above {}", from, mentioned,
+                     fmt::format("{} rejects {} (reason: {}): this node needs an incarnation above {}", from, mentioned,
                                  to_string(*reason), refused_above_)});
 }
 

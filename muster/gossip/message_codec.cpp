@@ -308,7 +308,7 @@ result<message> decode(byte_view input) {
   }
   message out;
   if (!get_alternative(in, kind, out, [](byte_reader& from, auto& alternative) { get(from, alternative); })) {
-    return fail(errc::incompatible, "a gossip message of kind {} is not known here", kind);
+    return fail(errc::incompatible, "a gossip message has the unknown kind {}", kind);
   }
   if (in.failed() || !in.at_end()) {
     return fail(errc::corrupt, "a gossip message of kind {} and {} bytes is malformed", kind, input.size());

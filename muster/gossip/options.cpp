@@ -49,7 +49,7 @@ result<void> options::check() const {
   };
   for (const bound& bound : bounds) {
     if (bound.value < bound.least || bound.value > bound.most) {
-      return fail(errc::invalid_argument, "{} is {}; {} to {} are allowed", bound.name, bound.value, bound.least,
+      return fail(errc::invalid_argument, "{} is {}; it must be from {} to {}", bound.name, bound.value, bound.least,
                   bound.most);
     }
   }
@@ -63,8 +63,8 @@ result<void> options::check() const {
   for (const duration_bound& bound : spans) {
     if (bound.value < bound.least || bound.value > std::chrono::hours{24 * 365}) {
       const auto shown = [](duration value) { return std::chrono::duration_cast<milliseconds>(value).count(); };
-      return fail(errc::invalid_argument, "{} is {} ms; {} ms to a year are allowed", bound.name, shown(bound.value),
-                  shown(bound.least));
+      return fail(errc::invalid_argument, "{} is {} ms; it must be from {} ms to one year", bound.name,
+                  shown(bound.value), shown(bound.least));
     }
   }
   return {};

@@ -66,7 +66,7 @@ void origin_table::toggle_digest(const origin_record& origin) {
 }
 
 void origin_table::move_to(origin_record& origin, const mark& at) {
-  MUSTER_INVARIANT(at.at >= origin.current.at, "the version of an origin never falls");
+  MUSTER_INVARIANT(at.at >= origin.current.at, "the version of an origin never decreases");
   toggle_digest(origin);
   origin.current = at;
   toggle_digest(origin);

@@ -247,7 +247,7 @@ result<std::unique_ptr<replicator>> replicator::make(const options& options, ori
                                                      instant now) {
   if (auto valid = options.check(); !valid) return fail(std::move(valid).error());
   if (self.node.value().empty() || self.node.value().size() > options.node_bytes_max) {
-    return fail(errc::invalid_argument, "the node's name has {} bytes; 1 to {} are allowed", self.node.value().size(),
+    return fail(errc::invalid_argument, "the node's name has {} bytes; it must have 1 to {}", self.node.value().size(),
                 options.node_bytes_max);
   }
   if (self.incarnation == incarnation{0}) {

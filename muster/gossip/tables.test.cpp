@@ -279,10 +279,10 @@ TEST(gossip_options, errors_name_the_option_its_value_and_the_allowed_range) {
   EXPECT_TRUE(options{}.check());
   options settings;
   settings.message_bytes_max = 100;
-  EXPECT_EQ(settings.check().error().message, "message_bytes_max is 100; 8192 to 67108864 are allowed");
+  EXPECT_EQ(settings.check().error().message, "message_bytes_max is 100; it must be from 8192 to 67108864");
   settings = {};
   settings.gossip_interval = duration{0};
-  EXPECT_EQ(settings.check().error().message, "gossip_interval is 0 ms; 1 ms to a year are allowed");
+  EXPECT_EQ(settings.check().error().message, "gossip_interval is 0 ms; it must be from 1 ms to one year");
   settings = {};
   settings.forgotten_horizon = std::chrono::seconds{5};
   EXPECT_NE(settings.check().error().message.find("forgotten_horizon is 5000 ms"), std::string::npos);

@@ -175,7 +175,7 @@ bool participant::protocol::replace_holder(slot holder, const claim& to) {
   }
   if (to.name == self_->name && to.address != self_->address) {
     out_.replaced = fmt::format(
-        "another process named '{}' has joined the cluster '{}' from {}, later than this one at {}: names must be "
+        "another process named '{}' has joined the cluster '{}' from {}, after this one at {}: names must be "
         "unique; give one of the two another name",
         self_->name, options_.cluster, to.address, self_->address);
     end();

@@ -68,8 +68,8 @@ void participant::protocol::handle_removed_notice(const message& from, const rem
                       self_->name, notice.successor_address));
     } else if (notice.successor_name == self_->name && notice.successor_address != self_->address) {
       out_.replaced = fmt::format(
-          "another process named '{}' is a member of the cluster '{}' at {}, later than this one at {}: names must be "
-          "unique; give one of the two another name",
+          "another process named '{}' is a member of the cluster '{}' at {} and is newer than this one at {}: names "
+          "must be unique; give one of the two another name",
           self_->name, options_.cluster, notice.successor_address, self_->address);
       end();
     } else {

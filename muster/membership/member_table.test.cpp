@@ -352,21 +352,21 @@ TEST(options, that_make_no_sense_are_refused_in_one_sentence) {
     const auto outcome = validate(bad);
     return outcome ? std::string{} : outcome.error().message;
   };
-  EXPECT_EQ(refusal_of([](options& settings) { settings.name.clear(); }), "name '' has 0 bytes; 1 to 128 are allowed");
+  EXPECT_EQ(refusal_of([](options& settings) { settings.name.clear(); }), "name '' has 0 bytes; it must have 1 to 128");
   EXPECT_EQ(refusal_of([](options& options) { options.probe_interval = {}; }),
-            "probe_interval is 0 ms; 1 to 86400000 ms are allowed");
+            "probe_interval is 0 ms; it must be from 1 to 86400000 ms");
   EXPECT_EQ(refusal_of([](options& changed) { changed.message_bytes_max = 100; }),
-            "message_bytes_max is 100; 1024 to 65536 are allowed");
+            "message_bytes_max is 100; it must be from 1024 to 65536");
   EXPECT_EQ(refusal_of([](options& changed) { changed.incarnation = incarnation{0}; }),
-            "incarnation is 0; any other number is allowed, see make_incarnation");
+            "incarnation is 0; it must be at least 1 (see make_incarnation)");
   EXPECT_EQ(refusal_of([](options& changed) { changed.suspicion_max_factor = 0.5; }),
-            "suspicion_max_factor is 0.5; 1 to 100 are allowed");
+            "suspicion_max_factor is 0.5; it must be from 1 to 100");
   EXPECT_EQ(refusal_of([](options& changed) {
               changed.keep_majority = true;
               changed.majority_delay = std::chrono::minutes{2};
             }),
-            "majority_delay is not shorter than removal_timeout; with keep_majority it must be, because the members "
-            "before a split are counted");
+            "with keep_majority, majority_delay must be shorter than removal_timeout, because the majority is "
+            "counted among the members from before a partition");
   EXPECT_EQ(refusal_of([](options& changed) { changed.seeds.assign(65, "x"); }),
             "seeds has 65 addresses; up to 64 are allowed");
 }

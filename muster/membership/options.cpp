@@ -14,7 +14,7 @@ using std::chrono::milliseconds;
 
 result<void> text_within(std::string_view option, std::string_view value, std::size_t bytes_max) {
   if (value.empty() || value.size() > bytes_max) {
-    return fail(errc::invalid_argument, "{} '{}' has {} bytes; 1 to {} are allowed", option, value.substr(0, 64),
+    return fail(errc::invalid_argument, "{} '{}' has {} bytes; it must have 1 to {}", option, value.substr(0, 64),
                 value.size(), bytes_max);
   }
   return {};
@@ -22,7 +22,7 @@ result<void> text_within(std::string_view option, std::string_view value, std::s
 
 result<void> time_within(std::string_view option, duration value, duration min, duration max) {
   if (value < min || value > max) {
-    return fail(errc::invalid_argument, "{} is {} ms; {} to {} ms are allowed", option,
+    return fail(errc::invalid_argument, "{} is {} ms; it must be from {} to {} ms", option,
                 duration_cast<milliseconds>(value).count(), duration_cast<milliseconds>(min).count(),
                 duration_cast<milliseconds>(max).count());
   }
@@ -31,7 +31,7 @@ result<void> time_within(std::string_view option, duration value, duration min, 
 
 result<void> number_within(std::string_view option, std::size_t value, std::size_t min, std::size_t max) {
   if (value < min || value > max) {
-    return fail(errc::invalid_argument, "{} is {}; {} to {} are allowed", option, value, min, max);
+    return fail(errc::invalid_argument, "{} is {}; it must be from {} to {}", option, value, min, max);
   }
   return {};
 }
@@ -44,7 +44,7 @@ result<void> validate_identity(const options& options) {
     return fail(errc::invalid_argument, "meta has {} bytes; up to {} are allowed", options.meta.size(), meta_bytes_max);
   }
   if (options.incarnation.value() == 0) {
-    return fail(errc::invalid_argument, "incarnation is 0; any other number is allowed, see make_incarnation");
+    return fail(errc::invalid_argument, "incarnation is 0; it must be at least 1 (see make_incarnation)");
   }
   if (options.seeds.size() > options.seeds_max) {
     return fail(errc::invalid_argument, "seeds has {} addresses; up to {} are allowed", options.seeds.size(),
@@ -90,11 +90,11 @@ result<void> validate(const options& options) {
   }
   if (options.keep_majority && options.majority_delay >= options.removal_timeout) {
     return fail(errc::invalid_argument,
-                "majority_delay is not shorter than removal_timeout; with keep_majority it must be, because the "
-                "members before a split are counted");
+                "with keep_majority, majority_delay must be shorter than removal_timeout, because the majority is "
+                "counted among the members from before a partition");
   }
   if (!(options.suspicion_max_factor >= 1.0 && options.suspicion_max_factor <= 100.0)) {
-    return fail(errc::invalid_argument, "suspicion_max_factor is {}; 1 to 100 are allowed",
+    return fail(errc::invalid_argument, "suspicion_max_factor is {}; it must be from 1 to 100",
                 options.suspicion_max_factor);
   }
 

@@ -59,7 +59,7 @@ void participant::protocol::advance(instant now) {
     if (late >= options_.removed_horizon) {
       // The other members may have removed this incarnation and already forgotten the removal. Then no removal notice
       // would ever arrive. So this process rejoins as a new incarnation, without waiting for a notice.
-      request_rejoin(self_->incarnation, {}, "this process was stopped for longer than removed members are remembered");
+      request_rejoin(self_->incarnation, {}, "this process was paused for longer than removed members are remembered");
     }
   }
   driver_now_ = now;

@@ -19,7 +19,8 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& joine
                placement_options options, key_endpoint::acceptor_finder find_acceptor)
     : is_host_{std::make_shared<std::atomic<bool>>(false)} {
   const bool is_singleton = kind == layout::singleton;
-  throw_if_failed(actor_kernel::check_name(is_singleton ? "the key of a singleton" : "the name of entities", name));
+  throw_if_failed(
+      actor_kernel::check_name(is_singleton ? "the key of a singleton" : "the name of an entity type", name));
   throw_if_failed(validate(options));
   options.actors.name = name;  // for the error message
   throw_if_failed(actor_kernel::prepare(system.here(), options.actors, {}, true));

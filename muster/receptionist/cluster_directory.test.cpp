@@ -439,8 +439,8 @@ TEST(the_gossip_interval, that_differs_from_the_one_given_to_the_node_is_refused
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::conflict);
   EXPECT_EQ(refused.error().message,
-            "the gossip interval is to be 2000 ms, but the node 'A' was given 250 ms when it joined: set the interval "
-            "in only one place");
+            "a gossip interval of 2000 ms was requested, but the node 'A' was given 250 ms when it joined: set "
+            "the interval in only one place");
   const auto silent = try_start(c.system("A"), c.at("A").handle);
   ASSERT_TRUE(silent);
   EXPECT_EQ(silent->settings().gossip_interval, milliseconds{250}) << "the default is the node's interval";
@@ -453,8 +453,8 @@ TEST(the_gossip_interval, that_is_too_long_for_the_removed_horizon_is_refused) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::invalid_argument);
   EXPECT_EQ(refused.error().message,
-            "cluster.receptionist.gossip-interval is 10m; allowed is 1ms to 5m (a twelfth of cluster.removed-horizon, "
-            "or 1s where that is more)");
+            "cluster.receptionist.gossip-interval is 10m; it must be from 1ms to 5m (a twelfth of "
+            "cluster.removed-horizon, or 1s if that is longer)");
 }
 
 TEST(the_gossip_interval, may_be_as_long_as_the_settings_page_says) {

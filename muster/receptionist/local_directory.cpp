@@ -7,7 +7,7 @@ namespace muster::receptionist {
 result<std::unique_ptr<local_directory>> local_directory::make(const gossip::options& bounds, std::string_view name) {
   if (auto valid = bounds.check(); !valid) return fail(std::move(valid).error());
   if (name.empty() || name.size() > bounds.node_bytes_max) {
-    return fail(errc::invalid_argument, "the node's name has {} bytes; allowed are 1 to {}", name.size(),
+    return fail(errc::invalid_argument, "the node's name has {} bytes; it must have 1 to {}", name.size(),
                 bounds.node_bytes_max);
   }
   return std::unique_ptr<local_directory>{new local_directory{bounds, gossip::node_id{name}}};

@@ -27,7 +27,7 @@ TEST(local_directory, enforces_the_limits_that_a_node_has_in_a_cluster) {
 
 TEST(local_directory, refuses_a_name_that_no_node_may_have) {
   EXPECT_EQ(local_directory::make({}, std::string(300, 'n')).error().message,
-            "the node's name has 300 bytes; allowed are 1 to 255");
+            "the node's name has 300 bytes; it must have 1 to 255");
 }
 
 }  // namespace

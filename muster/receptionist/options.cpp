@@ -70,8 +70,8 @@ class reader {
          ++property) {
       if (known_.contains(property->first) || property->second.empty()) continue;
       reject(property->first, property->second,
-             "only max-subscribers-per-key, max-subscribers-total, gossip-interval and watch-registered below "
-             "cluster.receptionist");
+             "a known property name; the names after 'cluster.receptionist.' are max-subscribers-per-key, "
+             "max-subscribers-total, gossip-interval and watch-registered");
     }
   }
 
@@ -85,7 +85,7 @@ class reader {
     return {std::move(name), found == all_.end() ? std::string{} : found->second};
   }
   void reject(std::string_view name, std::string_view value, std::string_view allowed) {
-    if (outcome_) outcome_ = fail(errc::invalid_argument, "{} is '{}'; allowed is {}", name, value, allowed);
+    if (outcome_) outcome_ = fail(errc::invalid_argument, "{} is '{}'; expected {}", name, value, allowed);
   }
 
   const property_map& all_;

@@ -61,15 +61,15 @@ TEST(receptionist_options, take_durations_with_their_units) {
 
 TEST(receptionist_options, an_error_names_the_setting_and_the_allowed_values) {
   EXPECT_EQ(options{}.max_subscribers_per_key(0).resolve().error().message,
-            "cluster.receptionist.max-subscribers-per-key is '0'; allowed is a number from 1 to 1000000000");
+            "cluster.receptionist.max-subscribers-per-key is '0'; expected a number from 1 to 1000000000");
   EXPECT_EQ(options{}.max_subscribers_total(-3).resolve().error().message,
-            "cluster.receptionist.max-subscribers-total is '-3'; allowed is a number from 1 to 1000000000");
+            "cluster.receptionist.max-subscribers-total is '-3'; expected a number from 1 to 1000000000");
   EXPECT_EQ(options{}.configuration({{"cluster.receptionist.max-subscribers-total", "many"}}).resolve().error().message,
-            "cluster.receptionist.max-subscribers-total is 'many'; allowed is a number from 1 to 1000000000");
+            "cluster.receptionist.max-subscribers-total is 'many'; expected a number from 1 to 1000000000");
   EXPECT_EQ(options{}.configuration({{"cluster.receptionist.watch-registered", "maybe"}}).resolve().error().message,
-            "cluster.receptionist.watch-registered is 'maybe'; allowed is true or false");
+            "cluster.receptionist.watch-registered is 'maybe'; expected true or false");
   EXPECT_EQ(options{}.gossip_interval(0s).resolve().error().message,
-            "cluster.receptionist.gossip-interval is '0ns'; allowed is a duration from 1ms to 1h");
+            "cluster.receptionist.gossip-interval is '0ns'; expected a duration from 1ms to 1h");
 }
 
 TEST(receptionist_options, refuse_a_misspelled_property) {

@@ -40,7 +40,7 @@ void receptionist_actor::guard(context& self, std::string_view doing, Function&&
   } catch (const std::exception& thrown) {
     failed(thrown.what());
   } catch (...) {
-    failed("an exception that is no std::exception");
+    failed("an exception that is not a std::exception");
   }
 }
 

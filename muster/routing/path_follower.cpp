@@ -100,7 +100,7 @@ result<void> check_routee_path(std::string_view path) {
   constexpr std::string_view root = "/user/";
   constexpr std::size_t bytes_max = 1024;
   if (!path.starts_with(root) || path.size() > bytes_max) {
-    return fail(errc::invalid_argument, "the path '{}' of a router must begin with {} and have up to {} bytes",
+    return fail(errc::invalid_argument, "the path '{}' of a router must begin with {} and have at most {} bytes",
                 path.substr(0, bytes_max), root, bytes_max);
   }
   const std::string subject = fmt::format("in the path '{}' of a router, the name", path);

@@ -90,7 +90,7 @@ std::string receptionist_settings_of(const config::property_map& properties) {
 
 TEST(configuration_page, has_a_row_for_each_setting_and_for_nothing_else) {
   auto known = names_in_error(settings_of({{"cluster.no-such", "1"}}), "' are ", "cluster.");
-  known.merge(names_in_error(receptionist_settings_of({{"cluster.receptionist.no-such", "1"}}), "only ",
+  known.merge(names_in_error(receptionist_settings_of({{"cluster.receptionist.no-such", "1"}}), "' are ",
                              "cluster.receptionist."));
   std::set<std::string> rows;
   for (const auto& [name, documented_row] : documented()) rows.insert(name);

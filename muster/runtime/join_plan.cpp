@@ -64,8 +64,8 @@ result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& to)
   const auto read = ice::parse_cluster_address(seed);
   if (!read) return fail(errc::invalid_argument, "the seed {}", read.error().message);
   if (read->is_encrypted != is_encrypted) {
-    return fail(errc::invalid_argument, "the seed '{}' does not match this node, which listens {} TLS; allowed is {}",
-                seed, is_encrypted ? "with" : "without", is_encrypted ? "ssl or wss" : "tcp or ws");
+    return fail(errc::invalid_argument, "the seed '{}' does not match this node, which listens {} TLS; use {}", seed,
+                is_encrypted ? "with" : "without", is_encrypted ? "ssl or wss" : "tcp or ws");
   }
   const auto endpoints = config::parse_endpoints(read->text);
   for (const auto& endpoint : *endpoints) {
@@ -151,11 +151,11 @@ result<void> check_together(const options& node) {
     return named;
   }
   if (node.cluster.size() > membership::cluster_bytes_max) {
-    return fail(errc::invalid_argument, "cluster.name is '{}', {} bytes; allowed is 1 to {} bytes", node.cluster,
+    return fail(errc::invalid_argument, "cluster.name is '{}', which has {} bytes; it must have 1 to {}", node.cluster,
                 node.cluster.size(), membership::cluster_bytes_max);
   }
   if (node.seeds.size() > membership.seeds_max) {
-    return fail(errc::invalid_argument, "cluster.seeds and cluster.seeds-file give {} addresses; allowed is up to {}",
+    return fail(errc::invalid_argument, "cluster.seeds and cluster.seeds-file give {} addresses; the limit is {}",
                 node.seeds.size(), membership.seeds_max);
   }
   if (membership.join_retry_max < membership.join_retry_min) {

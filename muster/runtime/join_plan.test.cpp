@@ -85,7 +85,7 @@ TEST(join_plan, accepts_registrations_only_from_their_own_node_if_configured_and
   EXPECT_EQ(taken_from(plain, "true", false), news_source::any_member);
   EXPECT_EQ(taken_from(plain, "", {}, news_source::origin_only), news_source::origin_only);
   EXPECT_EQ(error_for({.properties = {{"cluster.only-from-origin", "perhaps"}}}),
-            "cluster.only-from-origin is 'perhaps'; allowed is true or false");
+            "cluster.only-from-origin is 'perhaps'; expected true or false");
 }
 
 TEST(join_plan, uses_the_node_name_of_the_actor_system) {
@@ -126,10 +126,9 @@ TEST(join_plan, names_both_properties_when_two_settings_conflict) {
   EXPECT_EQ(error_for({.properties = {{"cluster.keep-majority", "yes"}, {"cluster.majority-delay", "1m"}}}),
             "cluster.majority-delay is 1m; with cluster.keep-majority it must be less than cluster.removal-timeout, "
             "which is 1m, because the majority is counted among the members from before a partition");
-  EXPECT_EQ(
-      error_for({.properties = {{"cluster.in-flight-bytes-max", "2000000"}}}),
-      "cluster.in-flight-bytes-max is '2000000'; allowed is a number of bytes of at least 2097452, enough for two "
-      "frames (cluster.frame-bytes-max)");
+  EXPECT_EQ(error_for({.properties = {{"cluster.in-flight-bytes-max", "2000000"}}}),
+            "cluster.in-flight-bytes-max is '2000000'; expected a number of bytes of at least 2097452, enough for two "
+            "frames (cluster.frame-bytes-max)");
 }
 
 TEST(join_plan, limits_the_length_of_names_and_the_number_of_seeds) {
@@ -141,10 +140,10 @@ TEST(join_plan, limits_the_length_of_names_and_the_number_of_seeds) {
   named.name = "a b";
   EXPECT_EQ(validate(named).error().message, "the name of a node 'a b" + sentence);
   EXPECT_EQ(error_for({.properties = {{"cluster.name", std::string(65, 'x')}}}),
-            "cluster.name is '" + std::string(65, 'x') + "', 65 bytes; allowed is 1 to 64 bytes");
+            "cluster.name is '" + std::string(65, 'x') + "', which has 65 bytes; it must have 1 to 64");
   join_options crowded;
   for (int i = 1; i <= 65; ++i) crowded.seeds.push_back(fmt::format("tcp -h 10.0.0.1 -p {}", i));
-  EXPECT_EQ(error_for(crowded), "cluster.seeds and cluster.seeds-file give 65 addresses; allowed is up to 64");
+  EXPECT_EQ(error_for(crowded), "cluster.seeds and cluster.seeds-file give 65 addresses; the limit is 64");
 }
 
 TEST(join_plan, takes_roles_from_the_option_or_else_the_property) {
@@ -156,13 +155,13 @@ TEST(join_plan, takes_roles_from_the_option_or_else_the_property) {
 
 TEST(join_plan, names_the_invalid_setting) {
   EXPECT_EQ(error_for({.properties = {{"cluster.probe-interval", "soon"}}}),
-            "cluster.probe-interval is 'soon'; allowed is a duration from 1ms to 24h, such as 500ms or 3s");
+            "cluster.probe-interval is 'soon'; expected a duration from 1ms to 24h, such as 500ms or 3s");
   EXPECT_EQ(error_for({.properties = {{"cluster.keep-majority", "maybe"}}}),
-            "cluster.keep-majority is 'maybe'; allowed is true or false");
+            "cluster.keep-majority is 'maybe'; expected true or false");
   EXPECT_EQ(error_for({.properties = {{"cluster.frame-bytes-max", "1M"}}}),
-            "cluster.frame-bytes-max is '1M'; allowed is a number of bytes from 4096 to 268435456");
+            "cluster.frame-bytes-max is '1M'; expected a number of bytes from 4096 to 268435456");
   EXPECT_NE(error_for({.properties = {{"cluster.lisen", "tcp"}}})
-                .find("cluster.lisen is 'tcp'; allowed is only a known property; "
+                .find("cluster.lisen is 'tcp'; expected a known property name; "
                       "the names after 'cluster.' are receptionist.* and"),
             std::string::npos);
   EXPECT_EQ(error_for({.listen = "carrier-pigeon"}),
@@ -171,7 +170,7 @@ TEST(join_plan, names_the_invalid_setting) {
             "the seed 'udp -h 10.0.0.1 -p 1' is not a valid address: udp cannot be used here; use tcp, ssl, ws or wss");
   EXPECT_NE(error_for({.seeds = {"tcp -h 10.0.0.1"}}).find("the seed 'tcp -h 10.0.0.1' names no port"),
             std::string::npos);
-  EXPECT_NE(error_for({.seeds = {"ssl -h 10.0.0.1 -p 1"}}).find("which listens without TLS; allowed is tcp or ws"),
+  EXPECT_NE(error_for({.seeds = {"ssl -h 10.0.0.1 -p 1"}}).find("which listens without TLS; use tcp or ws"),
             std::string::npos);
   EXPECT_NE(error_for({.listen = "ssl -p 4070"}).find("cluster.node-name is not set"), std::string::npos);
   const auto missing = plan_join({.seeds_file = "/nowhere/seeds"}, shop);

@@ -71,7 +71,7 @@ void property_reader::refuse_unknown() {
       known += fmt::format("{}{}", known.empty() ? "" : ", ", name.substr(prefix.size()));
     }
     reject(entry->first, entry->second,
-           fmt::format("only a known property; the names after 'cluster.' are receptionist.* and {}", known));
+           fmt::format("a known property name; the names after 'cluster.' are receptionist.* and {}", known));
   }
 }
 
@@ -84,7 +84,7 @@ const std::string* property_reader::find(std::string_view leaf) {
 }
 
 void property_reader::reject(std::string_view name, std::string_view value, std::string_view allowed) {
-  if (outcome_) outcome_ = fail(errc::invalid_argument, "{} is '{}'; allowed is {}", name, value, allowed);
+  if (outcome_) outcome_ = fail(errc::invalid_argument, "{} is '{}'; expected {}", name, value, allowed);
 }
 
 }  // namespace muster::cluster

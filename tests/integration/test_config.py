@@ -155,7 +155,7 @@ class BadValuesTest(DirectoryTest):
             with self.subTest(f"{name}={value}"):
                 properties = {**mine, **more, name: value}
                 done = run(*self.settings(**properties))
-                self.assert_refused(done, f"{name}={value}", "allowed is", *more.keys())
+                self.assert_refused(done, f"{name}={value}", "; expected ", *more.keys())
                 self.assertNotIn("a wrong one", done.stderr)
                 self.assertFalse(os.path.exists(self.path("db")), "the database was opened too early")
         self.refused("IceSSL.VerifyPeer", "7", "7")

@@ -403,7 +403,7 @@ class StartTest(unittest.TestCase):
                 (("--name", "A", "--cluster.probe-intervall=1s"), "cluster.probe-intervall"),
                 (("--name", "A", "--cluster.probe-interval=soon"), "cluster.probe-interval"),
                 (("--name", "A", "--cluster.receptionist.max-subscribers-total=0"),
-                 "cluster.receptionist.max-subscribers-total is '0'; allowed is a number from 1"),
+                 "cluster.receptionist.max-subscribers-total is '0'; expected a number from 1"),
                 (("--name", "A", "--listen", "tcp -h"), "-h"),
                 (("--name", "A", "--seed", "nonsense"),
                  "the seed 'nonsense' is not a valid address: nonsense is not a transport; use tcp, ssl, ws or wss"),

@@ -11,7 +11,7 @@ result<std::shared_ptr<Ice::ObjectPrx>> to_proxy(const Ice::CommunicatorPtr& com
     in.read(proxy);
     return proxy;
   } catch (const Ice::Exception& refused) {
-    return fail(errc::corrupt, "Ice refuses a stored proxy: {}", refused.what());
+    return fail(errc::corrupt, "Ice cannot read a stored proxy: {}", refused.what());
   }
 }
 

@@ -81,7 +81,7 @@ std::string start_refusal(const config::property_map& properties, const std::exc
     const auto cause = std::ranges::find_if(
         tls_causes, [&](const tls_cause& candidate) { return why.find(candidate.phrase) != std::string_view::npos; });
     if (cause != tls_causes.end()) {
-      return fmt::format("{}: {}; allowed is {}", fmt::join(set_among(properties, cause->properties), ", "), why,
+      return fmt::format("{}: {}; expected {}", fmt::join(set_among(properties, cause->properties), ", "), why,
                          cause->allowed);
     }
   }
@@ -96,8 +96,8 @@ std::string start_refusal(const config::property_map& properties, const std::exc
       !user.empty() && text.find(std::strerror(EPERM)) != std::string::npos) {
     return fmt::format("Ice.ChangeUser={}: only root can change its user; start as root, or remove the property", user);
   }
-  if (named.empty()) return fmt::format("Ice does not start with these properties: {}", text);
-  return fmt::format("{}: Ice does not start with this configuration: {}", fmt::join(named, ", "), text);
+  if (named.empty()) return fmt::format("Ice cannot start with these properties: {}", text);
+  return fmt::format("{}: Ice cannot start with this configuration: {}", fmt::join(named, ", "), text);
 }
 
 }  // namespace muster::ice

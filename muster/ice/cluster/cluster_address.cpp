@@ -28,16 +28,18 @@ result<cluster_address> parse_cluster_address(std::string_view endpoints, std::s
   out.is_encrypted = parsed->front().is_encrypted();
   for (const auto& endpoint : *parsed) {
     if (endpoint.is_encrypted() != out.is_encrypted) {
-      return fail(errc::invalid_argument, "'{}' is in part without TLS; use TLS on all endpoints or on none",
-                  endpoints);
+      return fail(errc::invalid_argument,
+                  "'{}' mixes endpoints with and without TLS; use TLS on all endpoints or on none", endpoints);
     }
     if (!endpoint.host || endpoint.host->empty() || *endpoint.host == "*" || *endpoint.host == "0.0.0.0" ||
         *endpoint.host == "::") {
-      return fail(errc::invalid_argument, "'{}' names no host; an address is like tcp -h 10.0.0.1 -p 4070", endpoints);
+      return fail(errc::invalid_argument, "'{}' names no host; expected an address such as tcp -h 10.0.0.1 -p 4070",
+                  endpoints);
     }
     const bool has_port = !endpoint.port.empty() && endpoint.port.find_first_not_of('0') != std::string::npos;
     if (!has_port && default_port.empty()) {
-      return fail(errc::invalid_argument, "'{}' names no port; an address is like tcp -h 10.0.0.1 -p 4070", endpoints);
+      return fail(errc::invalid_argument, "'{}' names no port; expected an address such as tcp -h 10.0.0.1 -p 4070",
+                  endpoints);
     }
     std::string host = *endpoint.host;
     std::ranges::transform(host, host.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });

@@ -34,18 +34,20 @@ constexpr std::array<std::string_view, 14> inherited_by_transport{"Ice.Default.H
 result<void> check_trust(const config::property_map& all) {
   const auto verify = config::value_of(all, "IceSSL.VerifyPeer");
   if (!verify.empty() && verify != "2") {
-    return fail(errc::invalid_argument,
-                "IceSSL.VerifyPeer is '{}'; allowed is 2: nodes of a cluster show a certificate to each other", verify);
+    return fail(
+        errc::invalid_argument,
+        "IceSSL.VerifyPeer is '{}'; it must be 2, because the nodes of a cluster verify each other's certificates",
+        verify);
   }
   if (config::value_of(all, "IceSSL.CertFile").empty() && config::value_of(all, "IceSSL.FindCert").empty()) {
     return fail(errc::invalid_argument,
-                "IceSSL.CertFile is not set; allowed is the file of this node's certificate: nodes of a cluster show "
-                "one to each other");
+                "IceSSL.CertFile is not set; set it to this node's certificate file, because the nodes of a cluster "
+                "verify each other's certificates");
   }
   const auto platform = config::value_of(all, "IceSSL.UsePlatformCAs");
   if (config::value_of(all, "IceSSL.CAs").empty() && (platform.empty() || platform == "0")) {
     return fail(errc::invalid_argument,
-                "IceSSL.CAs is not set; allowed is the file of the authority that issued the cluster's certificates");
+                "IceSSL.CAs is not set; set it to the file of the CA that issued the cluster's certificates");
   }
   return {};
 }
@@ -53,19 +55,19 @@ result<void> check_trust(const config::property_map& all) {
 result<void> check_bounds(const cluster_transport_options& options) {
   constexpr std::size_t frame_bytes_limit = std::size_t{512} * 1024 * 1024;
   if (options.frame_bytes_max < 1024 || options.frame_bytes_max > frame_bytes_limit) {
-    return fail(errc::invalid_argument, "the transport's frame_bytes_max is {}; allowed is 1024 to {}",
+    return fail(errc::invalid_argument, "the transport's frame_bytes_max is {}; it must be from 1024 to {}",
                 options.frame_bytes_max, frame_bytes_limit);
   }
   if (options.in_flight_bytes_max < 2 * options.frame_bytes_max) {
-    return fail(errc::invalid_argument, "the transport's in_flight_bytes_max is {}; allowed is {} (two frames) or more",
+    return fail(errc::invalid_argument, "the transport's in_flight_bytes_max is {}; it must be {} (two frames) or more",
                 options.in_flight_bytes_max, 2 * options.frame_bytes_max);
   }
   if (options.connect_timeout <= std::chrono::milliseconds{0} || options.stop_timeout <= std::chrono::milliseconds{0}) {
-    return fail(errc::invalid_argument, "the transport's timeouts are {} ms and {} ms; allowed is anything above 0",
+    return fail(errc::invalid_argument, "the transport's timeouts are {} ms and {} ms; both must be above 0",
                 options.connect_timeout.count(), options.stop_timeout.count());
   }
   if (options.silence_timeout < std::chrono::seconds{1}) {
-    return fail(errc::invalid_argument, "the transport's silence_timeout is {} s; allowed is 1 s or more",
+    return fail(errc::invalid_argument, "the transport's silence_timeout is {} s; it must be 1 s or more",
                 options.silence_timeout.count());
   }
   return {};
@@ -83,7 +85,8 @@ result<config::property_map> cluster_properties(const cluster_transport_options&
   for (const auto& endpoint : *endpoints) {
     if (endpoint.is_encrypted() != is_encrypted) {
       return fail(errc::invalid_argument,
-                  "a node cannot listen at '{}', in part without TLS; use TLS on all endpoints or on none",
+                  "a node cannot listen at '{}', which mixes endpoints with and without TLS; use TLS on all "
+                  "endpoints or on none",
                   options.listen);
     }
   }

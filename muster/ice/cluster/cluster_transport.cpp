@@ -32,7 +32,7 @@ result<Ice::CommunicatorPtr> make_communicator(const config::property_map& prope
     for (const auto& [name, value] : properties) start.properties->setProperty(name, value);
     return Ice::initialize(start);
   } catch (const Ice::Exception&) {
-    return fail(errc::invalid_argument, "Ice does not start with these properties: {}",
+    return fail(errc::invalid_argument, "Ice cannot start with these properties: {}",
                 to_text(std::current_exception()));
   }
 }
@@ -90,7 +90,7 @@ class cluster_transport::parts {
   }
 
   [[nodiscard]] result<std::string> start(std::shared_ptr<cluster::transport_receiver> to) {
-    if (adapter_) return fail(errc::already_exists, "the transport listens at {} already", address_);
+    if (adapter_) return fail(errc::already_exists, "the transport is already listening at {}", address_);
     auto address = listen();
     if (!address) return address;
     address_ = *address;
@@ -169,13 +169,12 @@ class cluster_transport::parts {
     if (!address) return fail(address.error());
     if (address->is_encrypted != context_->is_secure) {
       return fail(errc::invalid_argument,
-                  "'{}' is published for a node that listens at '{}'; allowed is TLS for both, "
-                  "or for none",
+                  "'{}' is published for a node that listens at '{}'; use TLS for both or for neither",
                   options_.published, options_.listen);
     }
     if (address->text.size() > address_bytes_max) {
       return fail(errc::invalid_argument,
-                  "'{}' makes an address of {} bytes, '{}'; allowed are {}: publish only the endpoint that peers use "
+                  "'{}' makes an address of {} bytes, '{}'; the limit is {}: publish only the endpoint that peers use "
                   "to reach this node",
                   options_.listen, address->text.size(), address->text, address_bytes_max);
     }

@@ -302,10 +302,11 @@ TEST(cluster_transport, explains_invalid_options) {
   EXPECT_EQ(why_not({.listen = "udp -p 1"}),
             "a node cannot listen at 'udp -p 1': udp cannot be used here; use tcp, ssl, ws or wss");
   EXPECT_NE(why_not({.listen = "tcp -p 70000"}).find("the port must be from 0"), std::string::npos);
-  EXPECT_NE(why_not({.listen = "tcp -h 127.0.0.1:ssl -h 127.0.0.1"}).find("in part without TLS"), std::string::npos);
+  EXPECT_NE(why_not({.listen = "tcp -h 127.0.0.1:ssl -h 127.0.0.1"}).find("mixes endpoints with and without TLS"),
+            std::string::npos);
   EXPECT_NE(why_not({.listen = "tcp -h nowhere.invalid"}).find("this node cannot listen at"), std::string::npos);
-  EXPECT_NE(why_not({.frame_bytes_max = 1}).find("frame_bytes_max is 1; allowed is 1024"), std::string::npos);
-  EXPECT_NE(why_not({.silence_timeout = 0s}).find("silence_timeout is 0 s; allowed is 1 s"), std::string::npos);
+  EXPECT_NE(why_not({.frame_bytes_max = 1}).find("frame_bytes_max is 1; it must be from 1024"), std::string::npos);
+  EXPECT_NE(why_not({.silence_timeout = 0s}).find("silence_timeout is 0 s; it must be 1 s"), std::string::npos);
 }
 
 TEST(cluster_address, has_a_canonical_form) {

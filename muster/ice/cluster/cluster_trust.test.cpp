@@ -135,7 +135,7 @@ TEST_F(cluster_trust, missing_tls_properties_are_named) {
   auto trusting = whole;
   trusting["IceSSL.VerifyPeer"] = "0";
   EXPECT_EQ(why_not(trusting),
-            "IceSSL.VerifyPeer is '0'; allowed is 2: nodes of a cluster show a certificate to each other");
+            "IceSSL.VerifyPeer is '0'; it must be 2, because the nodes of a cluster verify each other's certificates");
   auto wrong = whole;
   wrong["IceSSL.CertFile"] = "/nowhere.pem";
   EXPECT_NE(why_not(wrong).find("/nowhere.pem"), std::string::npos) << why_not(wrong);

@@ -71,13 +71,12 @@ TEST(communicator, names_the_unusable_property_of_tls_but_shows_no_password) {
   };
   EXPECT_EQ(refusal({{"IceSSL.CertFile", "/nowhere.pem"}, {"IceSSL.Password", "secret"}}),
             "IceSSL.CertFile=/nowhere.pem, IceSSL.Password (set, and not shown): certificate file not found: "
-            "/nowhere.pem; allowed is the file of a certificate (PEM or PKCS12); relative paths start at "
+            "/nowhere.pem; expected the file of a certificate (PEM or PKCS12); relative paths start at "
             "IceSSL.DefaultDir");
-  EXPECT_EQ(
-      refusal({{"IceSSL.CAs", "authorities"}, {"IceSSL.DefaultDir", "/nowhere"}}),
-      "IceSSL.CAs=authorities, IceSSL.DefaultDir=/nowhere: CA certificate path not found: authorities; allowed is "
-      "a file of CA certificates (PEM), or a directory of such files; relative paths start at "
-      "IceSSL.DefaultDir");
+  EXPECT_EQ(refusal({{"IceSSL.CAs", "authorities"}, {"IceSSL.DefaultDir", "/nowhere"}}),
+            "IceSSL.CAs=authorities, IceSSL.DefaultDir=/nowhere: CA certificate path not found: authorities; expected "
+            "a file of CA certificates (PEM), or a directory of such files; relative paths start at "
+            "IceSSL.DefaultDir");
 }
 
 TEST(communicator, logs_the_messages_of_the_run_time_as_events) {

@@ -52,14 +52,15 @@ struct actor_pool::parts {
 
 result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
   if (settings.threads > threads_most) {
-    return fail(errc::invalid_argument, "an actor pool has at most {} threads, not {}", threads_most, settings.threads);
+    return fail(errc::invalid_argument, "an actor pool can have at most {} threads, not {}", threads_most,
+                settings.threads);
   }
   if (settings.blocking_threads == 0 || settings.blocking_threads > threads_most) {
-    return fail(errc::invalid_argument, "an actor pool has 1 to {} threads for blocking work, not {}", threads_most,
-                settings.blocking_threads);
+    return fail(errc::invalid_argument, "an actor pool must have 1 to {} threads for blocking work, not {}",
+                threads_most, settings.blocking_threads);
   }
   if (settings.spin < duration{0} || settings.spin > spin_most) {
-    return fail(errc::invalid_argument, "an actor pool's spin is 0 to {} microseconds, not {}", spin_most.count(),
+    return fail(errc::invalid_argument, "an actor pool's spin must be 0 to {} microseconds, not {}", spin_most.count(),
                 std::chrono::floor<std::chrono::microseconds>(settings.spin).count());
   }
   const std::size_t processors = std::max<std::size_t>(1, std::thread::hardware_concurrency());

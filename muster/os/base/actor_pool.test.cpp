@@ -23,15 +23,15 @@ using namespace std::chrono_literals;
 TEST(actor_pool, refuses_more_than_1024_threads) {
   const auto made = actor_pool::make({.threads = 5000});
   ASSERT_FALSE(made);
-  EXPECT_EQ(made.error().message, "an actor pool has at most 1024 threads, not 5000");
+  EXPECT_EQ(made.error().message, "an actor pool can have at most 1024 threads, not 5000");
   EXPECT_GE(actor_pool::make({}).value()->threads(), 1U);
 }
 
 TEST(actor_pool, refuses_a_spin_that_is_negative_or_longer_than_a_second) {
   EXPECT_EQ(actor_pool::make({.spin = -1ns}).error().message,
-            "an actor pool's spin is 0 to 1000000 microseconds, not -1");
+            "an actor pool's spin must be 0 to 1000000 microseconds, not -1");
   EXPECT_EQ(actor_pool::make({.spin = 2s}).error().message,
-            "an actor pool's spin is 0 to 1000000 microseconds, not 2000000");
+            "an actor pool's spin must be 0 to 1000000 microseconds, not 2000000");
 }
 
 TEST(actor_pool, answers_an_ask_from_outside) {

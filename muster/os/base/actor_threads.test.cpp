@@ -108,9 +108,9 @@ TEST(actor_threads, blocking_turns_run_in_parallel_up_to_the_pools_limit) {
 
 TEST(actor_threads, invalid_settings_are_refused) {
   EXPECT_EQ(actor_pool::make({.blocking_threads = 0}).error().message,
-            "an actor pool has 1 to 1024 threads for blocking work, not 0");
+            "an actor pool must have 1 to 1024 threads for blocking work, not 0");
   EXPECT_EQ(actor_pool::make({.blocking_threads = 5000}).error().message,
-            "an actor pool has 1 to 1024 threads for blocking work, not 5000");
+            "an actor pool must have 1 to 1024 threads for blocking work, not 5000");
   testing::test_system t;
   EXPECT_EQ(t.system.try_spawn<int>({.name = "db", .is_brief = true, .threads = actor_threads::own}, [](int) {})
                 .error()

@@ -18,7 +18,7 @@ namespace muster::os {
 
 result<std::unique_ptr<line_reader>> line_reader::start(options settings) {
   file_descriptor stop{::eventfd(0, EFD_CLOEXEC)};
-  if (!stop) return fail(errc::io_error, "cannot make an eventfd: {}", system_message(errno));
+  if (!stop) return fail(errc::io_error, "cannot create an eventfd: {}", system_message(errno));
   return std::unique_ptr<line_reader>{new line_reader{std::move(settings), std::move(stop)}};
 }
 

@@ -21,7 +21,7 @@ namespace muster::os {
 
 result<std::unique_ptr<line_writer>> line_writer::start(options settings) {
   file_descriptor stop{::eventfd(0, EFD_CLOEXEC)};
-  if (!stop) return fail(errc::io_error, "cannot make an eventfd: {}", system_message(errno));
+  if (!stop) return fail(errc::io_error, "cannot create an eventfd: {}", system_message(errno));
   return std::unique_ptr<line_writer>{new line_writer{std::move(settings), std::move(stop)}};
 }
 

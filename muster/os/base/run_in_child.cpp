@@ -51,12 +51,12 @@ bytes read_all(int fd) {
 result<void> run_in_child(std::string_view description, const std::function<result<void>()>& work) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-    return fail(errc::io_error, "cannot make a pipe: {}", system_message(errno));
+    return fail(errc::io_error, "cannot create a pipe: {}", system_message(errno));
   }
   const file_descriptor from{ends[0]};
   file_descriptor to{ends[1]};
   const pid_t child = ::fork();
-  if (child < 0) return fail(errc::io_error, "cannot make a process: {}", system_message(errno));
+  if (child < 0) return fail(errc::io_error, "cannot create a process: {}", system_message(errno));
   if (child == 0) {
     const bytes answer = encode(work());
     const bool is_written = ::write(to.get(), answer.data(), answer.size()) == static_cast<ssize_t>(answer.size());

@@ -47,8 +47,8 @@ result<void> strand::try_post(task function) {
   bool full = false;
   if (push(function, true, full)) return {};
   if (full) {
-    return fail(errc::limit_exceeded, "{} requests wait for '{}' already, which is the limit", options_.queue_max,
-                options_.name);
+    return fail(errc::limit_exceeded, "{} requests are already waiting for '{}', which is the limit",
+                options_.queue_max, options_.name);
   }
   return fail(errc::unavailable, "'{}' is stopping", options_.name);
 }

@@ -142,7 +142,7 @@ TEST(strand, refuses_input_when_its_queue_is_full_and_runs_the_accepted_function
   const auto refused = on.try_post([&ran] { ran += 1000; });
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::limit_exceeded);
-  EXPECT_EQ(refused.error().message, "3 requests wait for 'full' already, which is the limit");
+  EXPECT_EQ(refused.error().message, "3 requests are already waiting for 'full', which is the limit");
   EXPECT_TRUE(on.post([&ran] { ++ran; })) << "post ignores queue_max";
   EXPECT_EQ(on.measure().depth, 4U);
   EXPECT_EQ(on.measure().depth_max_seen, 4U);
