@@ -474,6 +474,19 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
   EXPECT_TRUE(c.all_met());
 }
 
+TEST(node, does_not_drop_incoming_frames_silently) {
+  test_cluster c;
+  c.settings.arrived_bytes_max = c.settings.frame_bytes_max;
+  c.start_all(2);
+  for (int burst = 0; burst < 3; ++burst) {
+    for (int i = 0; i < 2; ++i) c.network.inject("at-A", bytes(2 * c.settings.arrived_bytes_max), "B");
+    c.run(seconds{1});
+  }
+  EXPECT_EQ(c.at("A").log.values("frames_dropped", "count"), (std::vector<std::string>{"2"}));
+  c.run(seconds{30});
+  EXPECT_EQ(c.at("A").log.values("frames_dropped", "count"), (std::vector<std::string>{"2", "4"}));
+}
+
 TEST(node, sends_a_late_observer_all_registrations_in_one_notification) {
   test_cluster c;
   c.start_all(2);

@@ -1,6 +1,7 @@
 #include "muster/cluster/node_actor.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <exception>
 #include <functional>
 #include <optional>
@@ -267,6 +268,7 @@ void node_actor::settle(context& self) {
     take(self, std::move(effects));
   }
   add_new_observers(self);
+  report_dropped_frames(self);
   arm(self);
 }
 
@@ -459,6 +461,15 @@ void node_actor::lose(const lost_letter& letter) const {
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), letter.to}};
   const actor_kernel::message_type type{interned_name(letter.name), {}};
   system_.dead_letters().publish(actor_kernel::refs::any(to), type, letter.why);
+}
+
+void node_actor::report_dropped_frames(context& self) {
+  constexpr std::chrono::seconds report_interval{10};
+  if (state_->dropped_frames.load(std::memory_order_relaxed) == 0 || self.now() < next_drop_report_) return;
+  next_drop_report_ = self.now() + report_interval;
+  self.write(event{severity::warning, "frames_dropped"}
+                 .with("node", core_->self().name)
+                 .with("count", state_->dropped_frames.exchange(0, std::memory_order_relaxed)));
 }
 
 void node_actor::arm(context& self) {

@@ -94,6 +94,8 @@ class node_actor final : public actor<node_message>, private registrations {
   void subscribe(context& self, const actor_ref<member_news>& subscriber);
   void update_routes(const member_snapshot& now);
   void lose(const lost_letter& letter) const;
+  /// Logs how many incoming frames were dropped since the last report. Does nothing if that report is recent.
+  void report_dropped_frames(context& self);
   void arm(context& self);
 
   // registrations
@@ -135,6 +137,7 @@ class node_actor final : public actor<node_message>, private registrations {
   bool has_left_{false};
   timer_id timer_;
   instant armed_for_{instant_never};
+  instant next_drop_report_{instant::min()};
 };
 
 }  // namespace muster::cluster

@@ -42,8 +42,8 @@ struct options {
   std::size_t frame_bytes_max{std::size_t{1024} * 1024};  ///< the limit for one encoded actor message
   /// Limits the queued messages to one node. Above the limit, `try_tell` fails with `limit_exceeded`.
   std::size_t waiting_bytes_max{std::size_t{8} * 1024 * 1024};
-  /// Limits the queued incoming frames. Above the limit, frames are dropped and counted. A part of the limit is
-  /// reserved for membership frames.
+  /// Limits the queued incoming frames. Above the limit, frames are dropped, and the event `frames_dropped` gives
+  /// their number. A part of the limit is reserved for membership frames.
   std::size_t arrived_bytes_max{std::size_t{64} * 1024 * 1024};
   std::size_t watches_per_node_max{100'000};             ///< between this node and one other, in each direction
   duration gap_timeout{std::chrono::milliseconds{200}};  ///< how long a message waits for a missing earlier one
