@@ -226,7 +226,10 @@ bool is_loopback_host(std::string_view host) {
   std::string lower{host};
   std::transform(lower.begin(), lower.end(), lower.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return lower == "localhost" || lower == "::1" || lower == "ip6-localhost" || lower.starts_with("127.");
+  // A name such as 127.example.com can lead to any address.
+  const bool is_numeric = lower.find_first_not_of("0123456789.") == std::string::npos;
+  return lower == "localhost" || lower == "::1" || lower == "ip6-localhost" ||
+         (is_numeric && lower.starts_with("127."));
 }
 
 }  // namespace

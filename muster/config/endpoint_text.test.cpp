@@ -26,6 +26,15 @@ TEST(endpoint_text, is_split_at_colons_outside_of_quotes) {
   EXPECT_EQ((*endpoints)[2].host, std::nullopt);
 }
 
+TEST(endpoint_text, a_host_name_that_starts_with_127_is_not_loopback) {
+  for (const char* host : {"127.example.com", "127.0.0.1.example.com", "128.0.0.1"}) {
+    EXPECT_FALSE((endpoint_text{"tcp", host, {}}.is_loopback())) << host;
+  }
+  for (const char* host : {"127.0.0.1", "127.8.9.10", "127.1", "LocalHost"}) {
+    EXPECT_TRUE((endpoint_text{"tcp", host, {}}.is_loopback())) << host;
+  }
+}
+
 TEST(endpoint_text, errors_name_the_invalid_part) {
   EXPECT_THAT(refusal_of(""), HasSubstr("an endpoint is empty"));
   EXPECT_THAT(refusal_of("tcp -h ::1 -p 1"), HasSubstr("put IPv6 addresses in quotes"));
