@@ -115,7 +115,7 @@ result<void> take_option(endpoint_text& out, std::string_view option, const std:
     if (!number || *number < 0 || *number > 65535) {
       return fail(errc::invalid_argument, "-p {}: the port must be from 0 (any free port) to 65535", *value);
     }
-    out.port = *value;
+    out.port = std::to_string(*number);
   } else if (option == "-t") {
     return check_timeout(*value);
   } else if (option == "--ttl") {

@@ -16,7 +16,7 @@ namespace muster::config {
 struct endpoint_text {
   std::string transport;            ///< tcp, ssl, ws, wss, udp, bt, bts or default
   std::optional<std::string> host;  ///< -h; the default is Ice.Default.Host, or else all interfaces
-  std::string port;                 ///< -p, as digits; empty if not given
+  std::string port;                 ///< -p, as digits without sign or leading zeros; empty if not given
 
   /// Whether the host is a name or address of the loopback interface.
   [[nodiscard]] bool is_loopback() const;

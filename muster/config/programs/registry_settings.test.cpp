@@ -394,6 +394,17 @@ TEST(registry_settings, refuse_one_port_for_two_endpoints) {
             "tcp -h b -p 4061");
 }
 
+TEST(registry_settings, refuse_one_port_that_is_written_in_two_ways) {
+  EXPECT_THAT(refusal_of(master_with("IceGrid.Registry.Client.Endpoints=tcp -p 4061\n"
+                                     "IceGrid.Registry.Server.Endpoints=tcp -p 04061")),
+              HasSubstr("port 4061 is taken by"));
+  EXPECT_EQ(settings_of(master_with("IceGrid.Registry.Server.Endpoints=tcp -p 00\n"
+                                    "IceGrid.Registry.Internal.Endpoints=tcp -p 00"))
+                .endpoints.server,
+            "tcp -p 00")
+      << "port 0 means any free port";
+}
+
 TEST(registry_settings, warn_about_a_null_verifier_of_another_instance) {
   EXPECT_THAT(warnings_of(master_with("IceGrid.InstanceName=H\n"
                                       "IceGrid.Registry.AdminPermissionsVerifier=Foo/NullPermissionsVerifier")),

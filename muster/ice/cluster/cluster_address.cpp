@@ -36,7 +36,7 @@ result<cluster_address> parse_cluster_address(std::string_view endpoints, std::s
       return fail(errc::invalid_argument, "'{}' names no host; expected an address such as tcp -h 10.0.0.1 -p 4070",
                   endpoints);
     }
-    const bool has_port = !endpoint.port.empty() && endpoint.port.find_first_not_of('0') != std::string::npos;
+    const bool has_port = !endpoint.port.empty() && endpoint.port != "0";
     if (!has_port && default_port.empty()) {
       return fail(errc::invalid_argument, "'{}' names no port; expected an address such as tcp -h 10.0.0.1 -p 4070",
                   endpoints);
@@ -46,8 +46,7 @@ result<cluster_address> parse_cluster_address(std::string_view endpoints, std::s
     if (host.find('"') != std::string::npos) {
       return fail(errc::invalid_argument, "'{}' has a host with a quote in it", endpoints);
     }
-    std::string port{has_port ? std::string_view{endpoint.port} : default_port};
-    port.erase(0, port.find_first_not_of('0'));
+    const std::string_view port = has_port ? std::string_view{endpoint.port} : default_port;
     if (!out.text.empty()) out.text += ':';
     out.text += with_host(endpoint.transport, host, port);
   }

@@ -309,6 +309,11 @@ TEST(cluster_transport, explains_invalid_options) {
   EXPECT_NE(why_not({.silence_timeout = 0s}).find("silence_timeout is 0 s; it must be 1 s"), std::string::npos);
 }
 
+TEST(cluster_address, a_sign_before_the_port_does_not_make_another_address) {
+  EXPECT_EQ(parse_cluster_address("tcp -h a -p +4070")->text, "tcp -h a -p 4070");
+  EXPECT_FALSE(parse_cluster_address("tcp -h a -p +0"));
+}
+
 TEST(cluster_address, has_a_canonical_form) {
   EXPECT_EQ(parse_cluster_address("tcp  -p 4070 -h  10.0.0.1 -t 60000 -z")->text, "tcp -h 10.0.0.1 -p 4070");
   EXPECT_EQ(parse_cluster_address("ssl -h Node.Example -p 04070")->text, "ssl -h node.example -p 4070");
