@@ -267,11 +267,13 @@ class Grid:
                 member.process.kill()
                 member.process.wait()
                 member.process = None
-        last_logs = self.last_logs()
+        logs = {member.name: member.log() for member in self.members() if os.path.exists(member.log_file)}
         shutil.rmtree(self.directory, ignore_errors=True)
         # A test that restarts a replica might not notice its crash, so the logs are checked here.
-        for crash in CRASHES:
-            assert crash not in last_logs, last_logs
+        for name, log in logs.items():
+            for crash in CRASHES:
+                at = log.find(crash)
+                assert at < 0, f"{name} has crashed:\n{log[max(0, at - 2000):at + 6000]}"
 
     def __enter__(self):
         return self
