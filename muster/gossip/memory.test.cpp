@@ -13,7 +13,7 @@
 #include "muster/gossip/test_network.hpp"
 #include "tests/support/sanitized.hpp"
 
-#ifndef MUSTER_THREADS_SANITIZED
+#if !defined(MUSTER_THREADS_SANITIZED) || !defined(__clang__)
 
 namespace {
 

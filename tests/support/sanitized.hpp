@@ -8,6 +8,9 @@
 #endif
 #elif defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define MUSTER_SANITIZED true
+#ifdef __SANITIZE_THREAD__
+#define MUSTER_THREADS_SANITIZED
+#endif
 #else
 #define MUSTER_SANITIZED false
 #endif
