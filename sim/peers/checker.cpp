@@ -355,8 +355,8 @@ void checker::check_origins(view& state, const cluster::node_core& core) {
       ++item;
       continue;
     }
-    require(item->second.shown.empty(), state, "{} registrations of {} are visible, but that origin is unknown", shown,
-            item->first);
+    require(item->second.shown.empty(), state, "{} registrations of {} are visible, but that origin is unknown",
+            item->second.shown.size(), item->first);
     item = state.origins.erase(item);
   }
   require(visible == shown, state, "{} registrations are visible but its news implies {}", visible, shown);
