@@ -5,9 +5,12 @@
 #include <limits>
 #include <memory>
 #include <string>
+#include <utility>
+#include <variant>
 
 #include <fmt/ranges.h>
 
+#include "muster/actor/departed.hpp"
 #include "muster/receptionist/test_receptionist.hpp"
 #include "tests/support/sanitized.hpp"
 
@@ -65,37 +68,50 @@ TEST_F(registering, is_not_acknowledged_before_lookup_shows_the_actor) {
   EXPECT_EQ(seen, 1U);
 }
 
-/// Calls `look` each time that a dead letter is logged.
-class letters_seen final : public event_log {
+using acknowledgement = std::variant<registered, deregistered>;
+
+/// A `reply_to` that calls `look` inside each `tell`. An actor would look in a later turn, when the receptionist has
+/// finished its work in any case.
+class looking_endpoint final : public actor_kernel::departed_target {
  public:
-  [[nodiscard]] bool wants(severity) const noexcept override { return true; }
-  void write(const event& entry) override {
-    if (entry.name == "dead_letter") look();
+  looking_endpoint(const actor_system& owner, std::function<void()> look)
+      : departed_target{owner.kernel(), {owner.node(), "/user/looking", actor_incarnation{1'000'000}}},
+        look_{std::move(look)} {}
+
+  template <typename A>
+  static actor_kernel::tell_outcome accept(actor_kernel::endpoint& to, A&&, actor_kernel::on_refusal) {
+    static_cast<looking_endpoint&>(to).look_();
+    return actor_kernel::tell_outcome::accepted;
   }
-  std::function<void()> look;
+  [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
+      const actor_kernel::message_type& wanted) const noexcept override {
+    return actor_kernel::acceptor_among<acknowledgement, looking_endpoint>(wanted);
+  }
+
+ private:
+  const std::function<void()> look_;
 };
 
 TEST(an_acknowledgement, is_sent_only_after_the_change_is_committed_and_published) {
-  letters_seen letters;
   const auto executor = std::make_shared<muster::testing::manual_executor>();
   const auto cluster = std::make_shared<fake_directory>();
-  actor_system system{"test", {.runs_on = executor, .log = &letters}};
+  actor_system system{"test", {.runs_on = executor}};
   const auto receptionist = start(system, cluster);
   const auto api = system.spawn<api_message>("api", [](const api_message&) {});
-  const auto gone = system.spawn<std::variant<registered, deregistered>>("gone", [](const auto&) {});
-  system.stop(gone);
   executor->run();
   paths seen;
-  letters.look = [&] {
+  const auto look = [&] {
     const auto rows = receptionist.lookup(api_key).refs.size();
     seen.push_back(fmt::format("{}, and {} in the lookup", fmt::join(cluster->log, ", "), rows));
   };
-  receptionist.tell(register_{api_key, api, gone});
+  const auto reply_to = actor_kernel::refs::typed<acknowledgement>(
+      actor_kernel::endpoint_ptr{new looking_endpoint{system, look}}, &looking_endpoint::accept<acknowledgement>);
+  receptionist.tell(register_{api_key, api, reply_to});
   executor->run();
   EXPECT_EQ(seen, paths{"add api-service /user/api, commit, and 1 in the lookup"});
   seen.clear();
   cluster->log.clear();
-  receptionist.tell(deregister{api_key, api, gone});
+  receptionist.tell(deregister{api_key, api, reply_to});
   executor->run();
   EXPECT_EQ(seen, paths{"remove api-service /user/api, commit, and 0 in the lookup"});
 }
