@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import pathlib
 import pty
 import re
 import signal
@@ -191,6 +192,20 @@ class RefusalTest(DevTest):
         for options in ([], ["--cluster"]):
             done = dev("run", *options, "--data", self.data, "--port", first, MUSTER_BIN=self.data)
             self.assert_one_line(done, 1, f"no program muster in the folder {self.data}", "MUSTER_BIN")
+
+
+class ListsTest(unittest.TestCase):
+    """The lists of names in ./dev. These tests read the script, because running it would build the project."""
+
+    sources = pathlib.Path(SOURCES)
+
+    def words_of_line(self, start):
+        return set(re.search(rf"^ *{start}.*", (self.sources / "dev").read_text("utf-8"), re.MULTILINE)[0].split())
+
+    def test_no_example_of_the_cluster_guide_is_left_unbuilt(self):
+        names = re.findall(r"examples/(\w+)\.cpp", (self.sources / "docs/guide-cluster.md").read_text("utf-8"))
+        self.assertIn("hello", names)
+        self.assertEqual({f"example-{name}" for name in names} - self.words_of_line("programs muster example-"), set())
 
 
 class HelpTest(unittest.TestCase):
