@@ -207,6 +207,12 @@ class ListsTest(unittest.TestCase):
         self.assertIn("hello", names)
         self.assertEqual({f"example-{name}" for name in names} - self.words_of_line("programs muster example-"), set())
 
+    def test_no_shell_script_in_tools_is_left_out_of_shellcheck(self):
+        scripts = {f"tools/{file.name}" for file in (self.sources / "tools").iterdir()
+                   if file.is_file() and re.match(rb"#!.*sh\n", file.read_bytes())}
+        self.assertIn("tools/tidy", scripts)
+        self.assertEqual(scripts - self.words_of_line("shellcheck "), set())
+
 
 class HelpTest(unittest.TestCase):
     def test_each_listed_verb_has_its_own_help(self):
