@@ -7,8 +7,11 @@
 namespace muster::actor_kernel {
 
 /// A value with its mutex. Code under the lock must be short, must not call user code, and must not take another of the
-/// kernel's locks, except through `actor_executor::wake_at`. Destroy elements that were removed from the value only
-/// after the lock is released.
+/// kernel's locks. Destroy elements that were removed from the value only after the lock is released.
+///
+/// Two places do take other locks. `timer_queue` calls `actor_executor::wake_at`. `dead_letters::publish` calls
+/// `kernel_state::node`, and `log_relay::write`, which calls `actor_executor::execute`. None of the called functions
+/// takes the lock of its caller, so they cannot deadlock.
 template <typename T>
 class guarded {
  public:
