@@ -53,6 +53,15 @@ class fetch {
   std::shared_ptr<slot<M>> from_;
 };
 
+/// A dead letter names the message, not its token. If M declares `static constexpr bool is_subscription_update = true`,
+/// it makes no dead letter when its actor stops, because the sender cannot know of the stop in time.
+template <typename M>
+inline constexpr message_type type_of<fetch<M>>{type_of<M>.in_log, type_of<M>.name,
+                                                dies_with_actor<M>() || requires {requires M::is_subscription_update;
+}  // namespace actor_kernel
+, teller_may_handle<M>()
+};  // namespace muster
+
 }  // namespace actor_kernel
 
 /// A ref that delivers only the newest message. A message sent through this object or its copies replaces the previous

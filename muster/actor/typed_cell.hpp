@@ -63,7 +63,7 @@ class fetch_envelope final : public envelope {
  public:
   explicit fetch_envelope(fetch<A>&& token) noexcept : token_{std::move(token)} {}
   void deliver(cell& to) override;
-  [[nodiscard]] const message_type* type() const noexcept override { return &type_of<A>; }
+  [[nodiscard]] const message_type* type() const noexcept override { return &type_of<fetch<A>>; }
 
  private:
   fetch<A> token_;

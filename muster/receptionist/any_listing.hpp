@@ -17,6 +17,8 @@ namespace muster {
 /// cheap to copy, and any thread may use it.
 class any_listing {
  public:
+  static constexpr bool is_subscription_update = true;  ///< see conflated_ref.hpp
+
   struct entry {
     any_ref ref;
     /// The `message_name` of the actor's message type. It is empty for an unnamed type, which cannot be sent to other

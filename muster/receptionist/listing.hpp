@@ -58,6 +58,8 @@ class ref_list {
 /// it.
 template <typename T>
 struct listing {
+  static constexpr bool is_subscription_update = true;  ///< see conflated_ref.hpp
+
   service_key<T> key;
   ref_list<T> refs;      ///< actors on reachable nodes
   ref_list<T> all_refs;  ///< also those on nodes that are unreachable but not yet removed

@@ -189,6 +189,28 @@ TEST_F(subscribing, ends_when_the_subscriber_stops_and_frees_its_slots) {
   EXPECT_EQ(receptionist_.counters().subscriptions_rejected, 0U);
 }
 
+TEST_F(subscribing, makes_no_dead_letter_if_a_listing_races_with_the_stop_of_its_subscriber) {
+  const auto api = spawn("a");
+  // Stop the subscribers at each step between the registration and the delivery of its listings.
+  for (int steps = 0; steps < 4; ++steps) {
+    for (const auto when : {stop_when::drained, stop_when::now}) {
+      const probe<api_news> typed{t_.system};
+      const probe<any_listing> untyped{t_.system};
+      receptionist_.tell(subscribe{api_key, typed.ref()});
+      receptionist_.tell(subscribe{any_key{api_key}, untyped.ref()});
+      t_.run();
+      receptionist_.tell(register_{api_key, api});
+      for (int i = 0; i < steps; ++i) (void)t_.executor->step();
+      t_.system.stop(typed.ref(), when);
+      t_.system.stop(untyped.ref(), when);
+      t_.run();
+      receptionist_.tell(deregister{api_key, api});
+      t_.run();
+    }
+  }
+  EXPECT_EQ(t_.system.dead_letters().count(), 0U);
+}
+
 TEST_F(subscribing, of_a_stopped_actor_does_not_count_towards_the_limit) {
   t_.system.stop(subscriber_.ref());
   t_.run();
