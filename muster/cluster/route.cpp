@@ -14,6 +14,13 @@ constexpr std::size_t small_gossip_bytes = 1024;
 /// Added to the size of each queued urgent input, so that empty inputs count towards the queue's byte limit too.
 constexpr std::size_t urgent_overhead_bytes = sizeof(node_input::urgent);
 
+/// Whether the queue of ordinary frames takes one more. It has seven eighths of `arrived_bytes_max`; the rest is for
+/// urgent inputs. An empty queue takes any frame, because the largest allowed frame may exceed that share.
+bool has_room(const node_state& state, std::size_t frame_bytes) noexcept {
+  const std::size_t queued = state.arrived_bytes->load(std::memory_order_relaxed);
+  return queued == 0 || queued + frame_bytes <= state.arrived_bytes_max / 8 * 7;
+}
+
 }  // namespace
 
 result<void> route::tell(const actor_address& to, const outbound_message& message) {
@@ -90,7 +97,7 @@ void frame_inlet::handle_frame(bytes frame, std::string_view authenticated_name)
   if (is_membership && size <= state_->urgent_frame_bytes_max) {
     is_taken = state_->tell_urgent(node_input::membership_received{std::move(frame), std::string{authenticated_name}},
                                    size + urgent_overhead_bytes);
-  } else if (state_->arrived_bytes->load(std::memory_order_relaxed) + size <= state_->arrived_bytes_max / 8 * 7) {
+  } else if (has_room(*state_, size)) {
     is_taken = true;
     counted_bytes waits{state_->arrived_bytes, size};
     std::string name{authenticated_name};

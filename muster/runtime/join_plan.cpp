@@ -100,7 +100,7 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
              fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
   // The user cannot set these limits by a property, so raise them here until the largest frame fits.
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
-  node.arrived_bytes_max = std::max(node.arrived_bytes_max, node.frame_bytes_max);
+  node.arrived_bytes_max = std::max(node.arrived_bytes_max, 2 * node.frame_bytes_max);
   // The transport must accept the largest frame that the node sends.
   wire.frame_bytes_max =
       std::max({node.frame_bytes_max, node.gossip.message_bytes_max, membership::any_message_bytes_max}) +
