@@ -86,6 +86,12 @@ class InstallTest(unittest.TestCase):
                     if name.startswith("test_") or ".test." in name}
         self.assertEqual(of_tests, FOR_USERS_TESTS)
 
+    def test_programs_keep_the_standard_library_that_they_get_through_muster_hpp(self):
+        self.compile("#include <muster/muster.hpp>\n"
+                     "std::jthread thread; std::promise<int> promise; std::condition_variable condition;\n"
+                     "std::map<int, int> map; std::set<int> set; std::vector<int> vector;\n"
+                     'std::string text = fmt::format("{}", fmt::join(vector, ","));\n')
+
     def test_examples_in_header_comments_compile_against_the_installed_headers(self):
         text = "#include <muster/muster.hpp>\n" + "".join(f"#include <muster/{header}>\n" for header in SHOWN)
         for header, (before, after) in SHOWN.items():
