@@ -63,8 +63,8 @@ void run(const arguments& args) {
   const auto services = muster::receptionist::start(system, cluster);
   say("{} listens: {}", args.name, cluster->address());
 
-  // The coordinator runs only once two nodes have met. Otherwise a node that starts while it is cut off from the others
-  // would run a second coordinator.
+  // The coordinator starts only after two nodes have met. Otherwise a node that starts while it is cut off from the
+  // others would run a second coordinator.
   const muster::cluster::singleton tickets{system, cluster, services, coordinator_key, {.members_min = 2}};
   tickets.host<coordinator>(args.name);
   system.spawn<client>("client", tickets.ref());

@@ -56,7 +56,7 @@ class boss : public muster::actor<assignment> {
     for (std::size_t i = 0; i < in_flight_max; ++i) begin_next(self.self());
   }
   void receive(context& self, assignment todo) override {
-    // The router follows the listing, so it never picks a worker whose node cannot be reached.
+    // The router follows the listing, so it never picks a worker whose node is known to be unreachable.
     const auto worker = workers_.pick(job{});
     if (!worker) {
       self.after(100ms, todo);  // no worker is available; try again later
