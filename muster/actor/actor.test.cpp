@@ -128,7 +128,7 @@ struct counted_moves {
   ~counted_moves() = default;
 };
 
-TEST(actor, gets_a_message_by_moves_and_never_by_a_copy) {
+TEST(actor, receives_a_message_without_copying_it) {
   test_system t;
   counted_moves seen;
   const auto ref = t.system.spawn<counted_moves>("c", [&seen](const counted_moves& message) {

@@ -124,7 +124,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// Starts the shutdown and returns immediately. The steps are:
   /// 1. In a cluster, withdraw registrations and wait for other nodes to stop sending (`drain_timeout` at most).
   /// 2. Stop the actors below /user, each after its queued messages and its children. From this step on, actors can
-  ///    spawn children, but no top-level actor can be spawned.
+  ///    still spawn children, but no top-level actor can be spawned.
   /// 3. Stop the actors below /system, one at a time.
   void begin_shutdown();
   [[nodiscard]] bool has_stopped() const noexcept;

@@ -11,8 +11,8 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// Some actors may run on the sender's thread (the *teller*), inside `tell`; see `spawn_options::is_brief`. This is the
-/// most messages that such an actor handles before `tell` returns.
+/// Some actors may run on the sender's thread (the *teller*), inside `tell`; see `spawn_options::is_brief`. Such an
+/// actor handles at most this many messages before `tell` returns.
 constexpr std::size_t teller_batch_max = 8;
 
 class stop_signal final : public envelope {

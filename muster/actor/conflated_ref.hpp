@@ -54,7 +54,7 @@ class fetch {
 };
 
 /// A dead letter names the message, not its token. If M declares `static constexpr bool is_subscription_update = true`,
-/// it makes no dead letter when its actor stops, because the sender cannot know of the stop in time.
+/// an M sent to a stopped actor makes no dead letter, because the sender cannot know of the stop in time.
 template <typename M>
 inline constexpr message_type type_of<fetch<M>>{type_of<M>.in_log, type_of<M>.name,
                                                 dies_with_actor<M>() || requires {requires M::is_subscription_update;

@@ -10,8 +10,8 @@ namespace muster::actor_kernel {
 /// kernel's locks. Destroy elements that were removed from the value only after the lock is released.
 ///
 /// Two places do take other locks. `timer_queue` calls `actor_executor::wake_at`. `dead_letters::publish` calls
-/// `kernel_state::node`, and `log_relay::write`, which calls `actor_executor::execute`. None of the called functions
-/// takes the lock of its caller, so they cannot deadlock.
+/// `kernel_state::node` and `log_relay::write`; the latter calls `actor_executor::execute`. None of the called
+/// functions takes the lock of its caller, so they cannot deadlock.
 template <typename T>
 class guarded {
  public:

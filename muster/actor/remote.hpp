@@ -74,7 +74,7 @@ class remote_route {
 
 namespace actor_kernel {
 
-/// The path prefix of the `reply_to` refs that `ask` creates for its questions.
+/// The path prefix of the `reply_to` refs that `ask` creates.
 inline constexpr std::string_view questions_path = "/system/ask/";
 /// The name of the empty message that reports a dropped `reply_to`: see `remote_target::expect_answer`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
@@ -92,7 +92,7 @@ class remote_target : public endpoint {
   void handle_sent_away() override { owes_answer_.store(false, std::memory_order_relaxed); }
   ~remote_target() override;
 
-  /// Called for a ref that arrived in a message. If it is the `reply_to` of a question and this process drops it
+  /// Called for a ref that arrived in a message. If it is the `reply_to` of an `ask` and this process drops it
   /// unused, the asker is notified, so that it need not wait for its timeout. If the ref is forwarded to another node,
   /// that node sends the notice instead.
   void expect_answer();
