@@ -52,7 +52,7 @@ class reader {
   [[nodiscard]] std::string_view string() noexcept;
   [[nodiscard]] byte_view raw(std::size_t wanted) noexcept;
 
-  /// Limits the reader to a length-prefixed block. The destructor skips the unread rest, such as fields that a later
+  /// Limits the reader to a length-prefixed block. The destructor skips any unread bytes, such as fields that a later
   /// build of the program has added.
   class block {
    public:

@@ -112,7 +112,7 @@ TEST(slice_struct_in_a_message, may_be_a_member) {
   EXPECT_EQ(read->after, 9);
 }
 
-TEST(type_of_slice, is_sendable) {
+TEST(slice_type, is_sendable) {
   EXPECT_TRUE(sendable<Ice::Identity>);
   EXPECT_TRUE(sendable<IceGrid::AdapterDynamicInfo>) << "it has a proxy";
   EXPECT_TRUE(sendable<IceGrid::NodeDynamicInfo>) << "it has structs that have proxies";
@@ -125,7 +125,7 @@ TEST(type_of_slice, is_sendable) {
 
 struct only_declared;
 
-TEST(type_of_slice, is_not_serialisable_unless_it_is_a_struct_a_proxy_or_a_class_pointer) {
+TEST(slice_type, is_not_serialisable_unless_it_is_a_struct_a_proxy_or_a_class_pointer) {
   EXPECT_FALSE(serialisable<MusterTest::Room>) << "a class instance must be held by a shared pointer";
   EXPECT_FALSE(serialisable<std::shared_ptr<MusterTest::Gate>>) << "a servant";
   EXPECT_FALSE(serialisable<std::shared_ptr<Ice::Identity>>);

@@ -48,7 +48,7 @@ struct bill {
   std::variant<std::int32_t, money> either;
 };
 
-TEST(codec_of_a_user, writes_its_type_as_a_whole_message_and_as_a_member_of_other_types) {
+TEST(user_codec, writes_its_type_as_a_whole_message_and_as_a_member_of_other_types) {
   EXPECT_EQ(hex(content_of(money{5})), "01 0c 05 00 00 00 00 00 00 00 03 45 55 52");
   EXPECT_EQ(message_of<money>(content_of(money{5, "USD"})), (money{5, "USD"}));
   const auto read = message_of<bill>(content_of(bill{{money{1}, money{2}}, money{3}, money{4}}));
@@ -58,12 +58,12 @@ TEST(codec_of_a_user, writes_its_type_as_a_whole_message_and_as_a_member_of_othe
   EXPECT_EQ(std::get<money>(read->either), money{4});
 }
 
-TEST(codec_of_a_user, may_read_less_or_more_than_another_build_writes) {
+TEST(user_codec, may_read_less_or_more_than_another_build_writes) {
   EXPECT_EQ(message_of<money>(from_hex("01 08 05 00 00 00 00 00 00 00")), money{5});
   EXPECT_EQ(message_of<money>(from_hex("01 0d 05 00 00 00 00 00 00 00 03 45 55 52 ff")), money{5});
 }
 
-TEST(codec_of_a_user, that_throws_refuses_the_message) {
+TEST(user_codec, that_throws_refuses_the_message) {
   EXPECT_FALSE(message_of<money>(from_hex("01 08 ff ff ff ff ff ff ff ff")));
 }
 
