@@ -94,7 +94,7 @@ TEST(refs_of_a_remote_listing, can_be_sent_to_and_watched) {
   EXPECT_EQ(r.refs("B"), paths{"A/user/one"}) << "without while_alive(), a stopped actor stays registered";
 }
 
-TEST(refs_of_a_remote_listing, equal_those_that_come_with_a_message) {
+TEST(refs_of_a_remote_listing, equal_those_that_arrive_in_a_message) {
   receptionists r;
   r.start_all(2);
   probe<word>& one = r.add("A", "one");
@@ -153,7 +153,7 @@ TEST(a_node_that_cannot_be_reached, is_listed_only_in_all_refs_until_it_is_reach
   EXPECT_EQ(shown(news[1].refs), paths{"C/user/far"});
 }
 
-TEST(a_link_that_flaps, makes_no_storm_of_listings) {
+TEST(a_link_that_flaps, causes_no_flood_of_listings) {
   receptionists r;
   r.start_all(3);
   r.add("C", "far");
@@ -171,7 +171,7 @@ TEST(a_link_that_flaps, makes_no_storm_of_listings) {
   EXPECT_EQ(r.refs("A"), paths{"C/user/far"});
 }
 
-TEST(a_registration_before_joining, survives) {
+TEST(a_registration_before_joining, is_listed_everywhere_after_the_join) {
   receptionists r;
   r.start("A");
   r.add("A", "one");
@@ -327,7 +327,7 @@ TEST(starting_a_receptionist, twice_with_the_same_node_gives_the_same_one) {
   EXPECT_EQ(*local, again);
 }
 
-TEST(starting_a_receptionist, for_a_node_alone_and_then_with_a_cluster_is_an_error_that_says_so) {
+TEST(starting_a_receptionist, for_a_standalone_node_and_then_with_a_cluster_fails_and_explains_why) {
   test_cluster c;
   c.start("A");
   (void)start(c.system("A"), std::shared_ptr<cluster::node>{});

@@ -107,7 +107,7 @@ class starter : public muster::actor<muster::listing<greeting>> {
   int& begun_;
 };
 
-TEST(the_guide_to_the_receptionist, waits_until_a_service_is_there) {
+TEST(the_guide_to_the_receptionist, waits_until_a_service_is_registered) {
   muster::testing::test_system t;
   auto services = receptionist::start(t.system, nullptr);
   int begun = 0;

@@ -49,7 +49,7 @@ void listing_table::change(const any_key& key, row value, bool vanishes) {
   changes& unpublished = touch(key);
   unpublished.preview = nullptr;
   const auto [place, is_new] = unpublished.edits.try_emplace(std::move(value), vanishes);
-  // This edit cancels the pending opposite one.
+  // If the opposite edit is pending, the two edits cancel out.
   if (!is_new) unpublished.edits.erase(place);
   ++pending_;
 }

@@ -176,7 +176,7 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
     ASSERT_EQ(shown(rows), paths{"n2/a?"});
     put_already += rows == shown_->find(one) ? 1U : 0U;
   }
-  EXPECT_LT(put_already, 10'000U) << "the others are corrected for each reader";
+  EXPECT_LT(put_already, 10'000U) << "most rosters are not rebuilt yet, so each lookup corrects a copy";
   std::size_t turns = 0;
   for (; table_->has_changes(); ++turns) EXPECT_TRUE(poll().empty());
   EXPECT_GT(turns, 4U) << "no turn is long";

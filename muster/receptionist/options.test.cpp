@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(receptionist_options, have_the_defaults_of_the_documentation) {
+TEST(receptionist_options, have_the_documented_defaults) {
   const auto found = options{}.resolve();
   ASSERT_TRUE(found);
   EXPECT_EQ(found->max_subscribers_per_key, 1000U);
@@ -18,7 +18,7 @@ TEST(receptionist_options, have_the_defaults_of_the_documentation) {
   EXPECT_FALSE(found->watch_registered);
 }
 
-TEST(receptionist_options, explicit_beats_configuration_beats_default) {
+TEST(receptionist_options, an_option_overrides_a_property_which_overrides_the_default) {
   const auto found = options{}
                          .configuration({{"cluster.receptionist.max-subscribers-per-key", "5"},
                                          {"cluster.receptionist.max-subscribers-total", "50"},
@@ -34,7 +34,7 @@ TEST(receptionist_options, explicit_beats_configuration_beats_default) {
   EXPECT_TRUE(found->watch_registered);
 }
 
-TEST(receptionist_options, an_explicit_option_beats_even_a_bad_property) {
+TEST(receptionist_options, an_option_overrides_even_an_invalid_property) {
   EXPECT_TRUE(
       options{}.configuration({{"cluster.receptionist.gossip-interval", "soon"}}).gossip_interval(2s).resolve());
 }

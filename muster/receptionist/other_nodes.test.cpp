@@ -292,7 +292,7 @@ TEST_F(other_nodes, are_ignored_after_the_receptionist_has_stopped) {
 
 /// For any messages and any order in which the actors run, the receptionist survives, subscribers end up agreeing with
 /// `lookup`, and no registration is lost.
-RC_GTEST_PROP(receptionist_under_any_orders, loses_nothing, (std::uint64_t seed)) {
+RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t seed)) {
   test_system t{"test", seed};
   prng random{seed};
   const auto cluster = std::make_shared<fake_directory>();

@@ -25,7 +25,7 @@ class published_rosters : public ::testing::Test {
   origin_ptr origin_{new origin_record{gossip::make_origin("n", 1), false, nullptr}};
 };
 
-TEST_F(published_rosters, are_found_by_key_until_they_are_taken_away) {
+TEST_F(published_rosters, are_found_by_key_until_they_are_removed) {
   published all;
   EXPECT_EQ(all.find(any_key{"a"}), nullptr);
   std::vector<roster_ptr> rows;

@@ -41,7 +41,7 @@ class registering : public ::testing::Test {
   }
 };
 
-TEST_F(registering, is_done_by_an_actor_at_its_well_known_path) {
+TEST_F(registering, is_handled_by_a_receptionist_at_a_well_known_path) {
   t_.run();
   EXPECT_EQ(receptionist_.ref().path(), "/system/cluster/receptionist");
   EXPECT_EQ(t_.system.find("/system/cluster/receptionist"), receptionist_.ref());
@@ -289,7 +289,7 @@ TEST_F(registering, while_alive_ends_with_the_actor) {
   EXPECT_TRUE(receptionist_.lookup(service_key<api_message>{"other"}).all_refs.empty());
 }
 
-TEST_F(registering, while_alive_and_deregistering_ends_the_watch_so_a_later_plain_registration_outlives_the_actor) {
+TEST_F(registering, outlives_the_actor_if_deregister_has_ended_an_earlier_while_alive_registration) {
   probe<api_message> stranger{t_.system};
   probe<api_message> deregistered_one{t_.system};
   for (const auto& one : {api_.ref(), deregistered_one.ref()}) {
@@ -327,7 +327,7 @@ TEST_F(registering, a_respawned_actor_registers_again_under_the_same_name) {
   EXPECT_NE(listing.refs[0], api_.ref());
 }
 
-TEST(registering_by_option, watches_every_registered_actor) {
+TEST(the_watch_registered_option, ends_a_registration_when_its_actor_stops) {
   test_system t;
   const auto receptionist = start(t.system, nullptr, options{}.watch_registered(true));
   probe<api_message> api{t.system};
