@@ -12,8 +12,8 @@
 namespace muster {
 
 /// Runs one actor, an *entity*, for each key, on some node of the cluster. An entity starts at its first message and
-/// stops when it is idle. With `keep_majority`, a key never has two actors at the same time. Without it, each side of a
-/// partition may run its own actor for the key.
+/// stops when it is idle. With the cluster option `keep_majority`, a key never has two actors at the same time. Without
+/// it, each side of a partition may run its own actor for the key.
 ///
 ///     const muster::entities<cart_message> carts{system, cluster, "cart"};   // on each node that sends or hosts
 ///     carts.host<cart>(database);                                            // on each node that runs carts

@@ -92,7 +92,7 @@ class ownership {
   const layout kind_;
   std::size_t members_min_{0};
   std::size_t first_host_members_min_{0};
-  bool was_admitted_{false};    // `is_admitted_` was true once, so `members_min_` does not apply
+  bool was_admitted_{false};    // `is_admitted_` has been true before, so `members_min_` does not apply
   bool trusts_cluster_{false};  // `first_host_members_min_` does not apply; `suspect_second_cluster` resets this
   actor_node self_;
   std::map<actor_node, peer> peers_;  // the other members, except silenced ones

@@ -85,7 +85,7 @@ TEST_F(a_claim, is_not_confirmed_by_a_peer_that_may_take_over_the_work_of_the_cl
   EXPECT_FALSE(succeeds());
 }
 
-TEST_F(a_claim, under_a_new_lease_asks_a_member_again_that_did_not_have_the_singleton) {
+TEST_F(a_claim, under_a_new_lease_is_sent_again_to_a_member_that_did_not_have_the_singleton) {
   a_.handle_absent(five_nodes[1]);
   ASSERT_TRUE(a_.poll_effects().local.any());
   a_.handle_lease(true);

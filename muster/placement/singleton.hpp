@@ -10,9 +10,9 @@
 
 namespace muster::cluster {
 
-/// Runs one actor in the whole cluster, on the oldest node that has called `host`. With `keep_majority` there are never
-/// two such actors at the same time. Without it, each side of a partition runs one. The running actor is registered
-/// with the receptionist under the singleton's service key.
+/// Runs one actor in the whole cluster, on the oldest node that has called `host`. With the cluster option
+/// `keep_majority` there are never two such actors at the same time. Without it, each side of a partition runs one. The
+/// running actor is registered with the receptionist under the singleton's service key.
 ///
 ///     const muster::cluster::singleton tickets{system, cluster, services, ticket_key};   // where it is used or hosted
 ///     tickets.host<ticket_office>(database);                                             // where it may run
