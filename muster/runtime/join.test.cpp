@@ -105,7 +105,7 @@ TEST(join, a_seed_may_be_a_host_name_that_resolves_to_the_node_itself) {
   EXPECT_TRUE(are_one_cluster(a, b));
 }
 
-TEST(join, a_seed_that_is_not_there_yet_is_tried_again) {
+TEST(join, a_seed_that_has_not_started_yet_is_tried_again) {
   const std::string late = fmt::format("tcp -h 127.0.0.1 -p {}", free_port());
   const program b{"b", {.seeds = {late, "tcp -h nowhere.invalid -p 4070"}}};
   EXPECT_TRUE(b.log.wait_for("seed_not_found", "nowhere.invalid"));

@@ -109,8 +109,8 @@ double register_to_listing_us() {
 TEST(speed, a_registration_is_in_the_listing_of_another_node_without_waiting_for_any_interval) {
   const double raw = one_way_us();
   const double whole = register_to_listing_us();
-  std::printf("one way of the transport: %.1f us; register to listing elsewhere: %.1f us (p50); ratio %.2f\n", raw,
-              whole, whole / raw);
+  std::printf("transport latency: %.1f us; registration to remote listing: %.1f us (p50); ratio %.2f\n", raw, whole,
+              whole / raw);
   RecordProperty("one_way_us", std::to_string(raw));
   RecordProperty("register_to_listing_us", std::to_string(whole));
   EXPECT_LT(whole, 20'000.0);
