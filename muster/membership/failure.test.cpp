@@ -435,7 +435,7 @@ TEST(loss, of_a_fifth_of_all_messages_with_long_delays_does_not_let_members_flap
       flaps += net.count(name, event_kind::unreachable, other);
     }
   }
-  EXPECT_LE(flaps, 8U) << "the total of twenty pairs over several minutes";
+  EXPECT_LE(flaps, 8U) << "the total for twenty pairs of members over several minutes";
   net.link_faults = {};
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{5}));
 }

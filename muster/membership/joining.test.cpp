@@ -56,7 +56,7 @@ TEST(joining, two_nodes_that_have_each_other_as_seed_form_one_cluster) {
   EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{1}));
 }
 
-TEST(joining, the_own_address_among_the_seeds_is_skipped) {
+TEST(joining, a_node_skips_its_own_address_among_the_seeds) {
   network net;
   std::size_t to_itself = 0;
   net.on_send = [&](const auto& from, const outgoing& message) {
@@ -70,7 +70,7 @@ TEST(joining, the_own_address_among_the_seeds_is_skipped) {
   EXPECT_EQ(to_itself, 0U);
 }
 
-TEST(joining, an_alias_of_the_own_address_is_recognised) {
+TEST(joining, a_node_recognises_an_alias_of_its_own_address) {
   prng random{7};
   options settings = network::defaults("a");
   settings.incarnation = incarnation{9};

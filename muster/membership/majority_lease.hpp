@@ -80,7 +80,7 @@ class majority_lease {
   struct voter {
     member_ptr member;
     instant added_at;
-    bool counts{false};  ///< it was a member before the latest membership changes
+    bool counts{false};  ///< it is *established*: it was a member before the latest membership changes
     bool has_answered{false};
     bool is_stopped{false};
     bool is_silenced{false};  ///< already reported to the driver as silenced

@@ -235,7 +235,7 @@ TEST(news, is_dropped_after_enough_transmissions_and_a_change_restarts_the_count
   EXPECT_TRUE(queue.empty());
 }
 
-TEST(news, that_does_not_fit_stays_queued_and_no_item_is_twice_in_one_message) {
+TEST(news, that_does_not_fit_stays_queued_and_no_item_appears_twice_in_one_message) {
   news_queue queue;
   std::vector<member_ptr> all;
   for (std::uint64_t i = 0; i < 100; ++i) {
@@ -248,7 +248,7 @@ TEST(news, that_does_not_fit_stays_queued_and_no_item_is_twice_in_one_message) {
   EXPECT_EQ(queue.size(), 100U);
 }
 
-RC_GTEST_PROP(news, go_in_the_order_of_a_plain_sorted_list, ()) {
+RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
   prng random{*rc::gen::arbitrary<std::uint64_t>()};
   std::vector<member_ptr> all;
   for (std::uint64_t i = 0; i < 40; ++i) {
@@ -305,7 +305,7 @@ options with_times() {
   return settings;
 }
 
-TEST(suspicion, without_confirmation_waits_longest) {
+TEST(suspicion, without_confirmation_has_the_longest_timeout) {
   const suspicion suspicion{with_times(), 10, incarnation{1}, instant{}};
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{1000}});
 }
@@ -322,7 +322,7 @@ TEST(suspicion, timeout_shrinks_with_each_confirmation_down_to_the_minimum) {
   EXPECT_FALSE(suspicion.confirm(incarnation{5})) << "further confirmations do not count";
 }
 
-TEST(suspicion, by_the_same_accuser_again_is_no_confirmation) {
+TEST(suspicion, repeated_by_the_same_accuser_is_not_a_confirmation) {
   suspicion suspicion{with_times(), 10, incarnation{1}, instant{}};
   EXPECT_FALSE(suspicion.confirm(incarnation{1}));
   EXPECT_TRUE(suspicion.confirm(incarnation{2}));
@@ -334,7 +334,7 @@ TEST(suspicion, timeout_grows_with_the_logarithm_of_the_cluster_size) {
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{3000}});
 }
 
-TEST(suspicion, in_a_cluster_of_two_waits_shortest) {
+TEST(suspicion, in_a_cluster_of_two_has_the_shortest_timeout) {
   const suspicion suspicion{with_times(), 2, incarnation{1}, instant{}};
   EXPECT_EQ(suspicion.deadline(), instant{milliseconds{400}});
 }

@@ -27,8 +27,9 @@ struct options {
   std::string cluster;                  ///< a process of another cluster is refused; not empty
   /// The addresses to join, which may include this process's own. Without seeds, the process starts a new cluster.
   std::vector<std::string> seeds;
-  /// From `rejoin::invited_by`; may be empty. The first join attempt goes only to this address. After a split the seeds
-  /// may be on the other side, and joining both sides at once would carry news of removals from one side to the other.
+  /// The address of the member that told this process to rejoin (`rejoin::invited_by`); may be empty. The first join
+  /// attempt goes only to this address. After a split the seeds may be on the other side, and joining both sides at
+  /// once would carry news of removals from one side to the other.
   std::string invited_by;
   /// True if this process has never been a member. It then replaces a member with the same name, even if that member
   /// has a higher incarnation, as happens when the clock was set back. False after `ready::rejoin`, so that two

@@ -63,7 +63,7 @@ TEST(serving, of_a_killed_process_may_be_taken_over_immediately) {
   }
 }
 
-TEST(serving, ends_in_the_first_turn_of_a_process_that_was_stopped_for_longer_than_the_lease) {
+TEST(serving, ends_as_soon_as_a_process_resumes_from_a_pause_longer_than_the_lease) {
   majority_cluster net{5};
   net.pause("n01");
   net.run(seconds{12});

@@ -12,7 +12,7 @@ enum class event_kind : std::uint8_t {
   unreachable,  ///< does not answer
   reachable,    ///< answers again
   left,         ///< left gracefully; no `removed` follows
-  removed,      ///< was unreachable for too long, or a new incarnation with its name has replaced it
+  removed,      ///< was unreachable for too long, or a new incarnation has taken its name or address
 };
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;

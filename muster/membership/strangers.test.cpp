@@ -92,7 +92,7 @@ TEST_F(strangers, that_impersonate_a_member_are_counted_and_dropped) {
   EXPECT_TRUE(net.at("a").participant->find("c"));
 }
 
-TEST_F(strangers, do_no_harm_with_bytes_that_are_no_message) {
+TEST_F(strangers, do_no_harm_with_bytes_that_are_not_a_message) {
   net.inject("a", bytes{});
   net.inject("a", bytes{1});
   net.inject("a", bytes(300, 0xff));

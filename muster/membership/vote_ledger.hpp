@@ -74,7 +74,7 @@ class vote_ledger {
   [[nodiscard]] instant next_expiry(instant now) const;
 
  private:
-  /// What is known about one member's (the voter's) view of another member.
+  /// What this participant knows about how one member, the voter, sees another member.
   struct stance {
     bool knows{false};                  ///< the voter has the other one in its table
     instant stated_at{instant::min()};  ///< when the latest confirmed statement was sent
