@@ -1,4 +1,4 @@
-// Tests the limits of the gossip. An *origin* is one incarnation of a node, with the registrations that it has made. An
+// Tests the limits of gossip. An *origin* is one incarnation of a node, with the registrations that it has made. An
 // origin that exceeds a limit does not affect the other origins.
 
 #include <gtest/gtest.h>

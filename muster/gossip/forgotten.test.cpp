@@ -278,7 +278,7 @@ TEST_F(incarnations, a_node_that_sees_a_later_incarnation_of_itself_must_exceed_
   EXPECT_FALSE(net_.shows("A", "other"));
 }
 
-TEST_F(incarnations, changes_in_a_nodes_name_that_it_never_made_reveal_an_impostor) {
+TEST_F(incarnations, a_node_detects_an_impostor_from_changes_that_it_never_made) {
   net_.start_all(2);
   net_.inject("A", net_.at("B").id, news_of(net_.at("A").id, "forged"));
   ASSERT_TRUE(net_.at("A").forgotten_self);

@@ -95,9 +95,9 @@ class memory : public ::testing::Test {
   network net_;
 };
 
-TEST_F(memory, of_a_registration_is_small_where_each_has_its_own_path) { expect_below(200, true); }
+TEST_F(memory, of_a_registration_is_small_when_each_has_its_own_path) { expect_below(200, true); }
 
-TEST_F(memory, of_a_registration_is_smaller_where_actors_have_many_keys) { expect_below(150, false); }
+TEST_F(memory, of_a_registration_is_smaller_when_actors_have_many_keys) { expect_below(150, false); }
 
 TEST_F(memory, is_freed_when_the_node_that_made_the_registrations_is_forgotten) {
   register_all(true);

@@ -42,7 +42,7 @@ struct forgotten_self {
   incarnation above;
 };
 
-/// An *origin* is one incarnation of a node, seen as the owner of the registrations that it makes.
+/// The kinds of `event`. An *origin* is one incarnation of a node, and owns the registrations that it makes.
 enum class event_kind : std::uint8_t {
   forgotten_self,       ///< see `ready::forgotten_self`
   origin_superseded,    ///< a later incarnation replaced this one, whose entries were dropped

@@ -140,7 +140,7 @@ TEST_F(repair, a_short_gap_is_filled_from_the_log) {
   EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 0U);
 }
 
-TEST_F(repair, a_whole_transfer_applies_removals_that_the_log_has_dropped) {
+TEST_F(repair, a_transfer_of_all_registrations_applies_removals_that_the_log_has_dropped) {
   net_.settings.log_operations_max = 4;
   net_.start_all(2);
   for (int i = 0; i < 20; ++i) {

@@ -24,7 +24,7 @@ registration some(std::string_view key, std::string_view path = "/user/a", std::
 
 std::uint64_t hash(const registration& registration) { return hash_of(registration.key.view(), registration.entry); }
 
-TEST(shared_text, is_equal_by_its_characters_and_outlives_its_first_holder) {
+TEST(shared_text, compares_by_content_and_outlives_its_first_holder) {
   auto first = std::make_unique<shared_text>("some text");
   const shared_text second = *first;
   EXPECT_TRUE(second.is_same_block(*first));
@@ -162,7 +162,7 @@ TEST(operation_log, finds_the_operations_of_one_node_among_those_of_others) {
   EXPECT_EQ(missing->back()->after.at, version{20});
   EXPECT_EQ(missing->back()->operation.registration.key.view(), "a");
   EXPECT_TRUE(log.since(mine, version{0}));
-  EXPECT_FALSE(log.since(other, version{49})) << "operation 50 was never here";
+  EXPECT_FALSE(log.since(other, version{49})) << "operation 50 was never logged";
   EXPECT_FALSE(log.since(0, version{0}));
 }
 
