@@ -49,7 +49,7 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
   EXPECT_EQ(answers, 1U);
   c.run(seconds{1});
   const auto counted = c.look("A", [](const node_core& n) { return n.counted(); });
-  EXPECT_GE(counted.frames_received, 2 * frames) << "nothing of the flood is lost";
+  EXPECT_GE(counted.frames_received, 2 * frames) << "no frame of the flood is lost";
   EXPECT_TRUE(c.all_met());
 }
 
@@ -67,7 +67,7 @@ TEST(node, does_not_drop_incoming_frames_silently) {
   EXPECT_EQ(c.at("A").log.values("frames_dropped", "count"), (std::vector<std::string>{"2", "4"}));
 }
 
-TEST(node, does_not_drop_a_frame_of_the_largest_allowed_size_while_nothing_waits) {
+TEST(node, does_not_drop_a_frame_of_the_largest_allowed_size_while_the_queue_is_empty) {
   test_cluster c;
   c.settings.arrived_bytes_max = c.settings.frame_bytes_max;
   c.start_all(2);

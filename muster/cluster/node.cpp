@@ -107,8 +107,8 @@ result<void> node::set_gossip_interval(duration wanted) const {
                 "interval in only one place",
                 ms(wanted), self().name, ms(given));
   }
-  // Gossip may refuse a removed incarnation for ten intervals. With too long an interval, it would still refuse an
-  // incarnation that the membership protocol already accepts again.
+  // Gossip refuses a removed incarnation for at least ten intervals. With too long an interval, it would still refuse
+  // an incarnation that the membership protocol already accepts again.
   if (wanted > state()->gossip_interval_max) {
     return fail(errc::invalid_argument,
                 "cluster.receptionist.gossip-interval is {}; it must be from 1ms to {} (a twelfth of "

@@ -31,7 +31,7 @@ struct node_parts {
 };
 
 /// The actor /system/cluster/node, which owns and drives a `node_core`. It polls the effects only after it has drained
-/// its mailbox, so many changes go out as one message. Internal to this folder.
+/// its mailbox, so one message can carry many changes. Internal to this folder.
 class node_actor final : public actor<node_message>, private registrations {
  public:
   node_actor(std::reference_wrapper<actor_system> system, std::shared_ptr<node_state> state,

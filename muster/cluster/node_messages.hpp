@@ -104,6 +104,7 @@ struct recheck_path {
   static constexpr bool dies_with_actor = true;
   std::string path;
 };
+/// Runs a function that was passed to `node::post`.
 struct run_here {
   std::function<void(registrations&)> callback;
 };

@@ -21,8 +21,8 @@ struct outgoing {
   std::string address;
   channel on{};
   shared_frame content;
-  /// The receiver's address, if the frame carries an actor's message. If the transport refuses the frame, pass this
-  /// address to `node_core::handle_refused`.
+  /// The receiving actor, if the frame carries an actor's message. If the transport refuses the frame, pass this
+  /// value to `node_core::handle_refused`.
   std::optional<actor_address> recipient{};
 };
 

@@ -16,7 +16,7 @@ namespace muster::cluster {
 
 /// Changes a cluster node's own registrations from outside the actor that runs the node. A registrar has one user,
 /// which calls it on one strand and remembers what it has registered. The limits per node are checked immediately, so
-/// that user can answer a request without waiting for the node. The node's actor checks the cluster-wide limits later,
+/// the user can answer a request without waiting for the node. The node's actor checks the cluster-wide limits later,
 /// in the order of the changes.
 class registrar {
  public:

@@ -15,8 +15,8 @@
 
 namespace muster::cluster {
 
-/// The changes of the visible registrations in one turn of the node's actor. Apply all of them before showing a new
-/// listing.
+/// The changes of the visible registrations in one *turn*, in which the node's actor handles a batch of inputs. Apply
+/// all of them before showing a new listing.
 struct registration_news {
   enum class reach : std::uint8_t {
     reachable,
@@ -89,7 +89,7 @@ class registrations {
   virtual bool remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   bool remove(std::string_view key, const gossip::entry& entry) { return remove(gossip::shared_text{key}, entry); }
   /// Removes this node's registrations, oldest first, over several turns if necessary. Functions that are passed to
-  /// `node::post` later run only when this is done, so the registrations that they add stay.
+  /// `node::post` in the meantime wait until this is done, so the registrations that they add stay.
   virtual void withdraw_own() = 0;
 
   virtual void for_each_entry(

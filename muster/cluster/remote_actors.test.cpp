@@ -96,7 +96,7 @@ TEST(any_incarnation, watch_ends_when_the_actor_stops_or_immediately_if_the_path
   EXPECT_EQ(observer.heard().size(), 3U);
 }
 
-TEST(remote_tell, keeps_its_order_where_frames_are_lost) {
+TEST(remote_tell, keeps_its_order_when_frames_are_lost) {
   test_cluster c;
   c.start_all(2);
   const probe<word> receiver{c.system("B")};

@@ -14,8 +14,9 @@ constexpr std::size_t small_gossip_bytes = 1024;
 /// Added to the size of each queued urgent input, so that empty inputs count towards the queue's byte limit too.
 constexpr std::size_t urgent_overhead_bytes = sizeof(node_input::urgent);
 
-/// Whether the queue of ordinary frames takes one more. It has seven eighths of `arrived_bytes_max`; the rest is for
-/// urgent inputs. An empty queue takes any frame, because the largest allowed frame may exceed that share.
+/// Whether the queue of ordinary frames has room for this frame. The queue may use seven eighths of
+/// `arrived_bytes_max`; the rest is for urgent inputs. An empty queue accepts any frame, because the largest allowed
+/// frame may exceed the queue's share.
 bool has_room(const node_state& state, std::size_t frame_bytes) noexcept {
   const std::size_t queued = state.arrived_bytes->load(std::memory_order_relaxed);
   return queued == 0 || queued + frame_bytes <= state.arrived_bytes_max / 8 * 7;

@@ -17,8 +17,8 @@ struct tenant_news {
   std::shared_ptr<const member_snapshot> members;
   /// The members whose work this node may take over. With `keep_majority` their leases have expired.
   std::set<actor_node> silenced;
-  /// Null while the node may run no such work. After any interruption the lease is a new object, because another node
-  /// may have run the work meanwhile.
+  /// The node's time-limited permission to run the tenants' work; null while it has none. After any interruption the
+  /// lease is a new object, because another node may have run the work meanwhile.
   std::shared_ptr<const actor_kernel::lease> lease;
   /// Set while the node wants to leave. The leave continues when all tenants have released their copies of this
   /// pointer.
