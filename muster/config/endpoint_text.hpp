@@ -29,7 +29,7 @@ inline constexpr std::array<std::string_view, 8> all_transports{"tcp", "ssl", "w
 inline constexpr std::array<std::string_view, 4> cluster_transports{"tcp", "ssl", "ws", "wss"};
 
 /// Reads one or more endpoints, such as `tcp -h host -p 4061:ssl -p 4062`. Only the given transports are allowed.
-/// `invalid_argument` names the invalid part and says what is allowed.
+/// Fails with `invalid_argument` and a message that names the invalid part and says what is allowed.
 [[nodiscard]] result<std::vector<endpoint_text>> parse_endpoints(
     std::string_view text, std::span<const std::string_view> transports = all_transports);
 
@@ -41,7 +41,7 @@ struct proxy_text {
   std::vector<endpoint_text> endpoints;
 };
 
-/// `invalid_argument` names the invalid part and says what is allowed.
+/// Fails with `invalid_argument` and a message that names the invalid part and says what is allowed.
 [[nodiscard]] result<proxy_text> parse_proxy(std::string_view text);
 
 }  // namespace muster::config

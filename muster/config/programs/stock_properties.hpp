@@ -11,7 +11,7 @@ namespace muster::config {
 
 inline constexpr std::string_view default_instance_name = "IceGrid";
 
-/// Replaces the plug-in Glacier2CryptPermissionsVerifier and its properties by the registry's own password files.
+/// Replaces the plug-in Glacier2CryptPermissionsVerifier and its properties with the registry's own password files.
 void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings);
 
 /// For a master whose properties set no instance name, returns the name that Ice.Default.Locator suggests: the category
