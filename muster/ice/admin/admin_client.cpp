@@ -14,7 +14,7 @@ namespace {
 
 constexpr int login_timeout_ms = 10'000;
 constexpr int admin_request_timeout_ms = 30'000;
-// A registry may stop servers before it answers a change of an application.
+// A registry may stop servers before it answers a request to change an application.
 constexpr int deployment_timeout_ms = 300'000;
 constexpr int logout_timeout_ms = 2'000;
 

@@ -191,7 +191,7 @@ TEST_F(admin_servers, that_cannot_be_installed_are_named_and_can_be_changed_agai
   EXPECT_NO_THROW(apply(std::move(removal)));
 }
 
-TEST_F(admin_servers, take_properties_without_a_restart_but_no_other_change) {
+TEST_F(admin_servers, accept_only_property_changes_without_a_restart) {
   servers()[0]->propertySet.properties.push_back({"Colour", "red"});
   apply(admin_->syncApplicationWithoutRestartAsync(app_));
   for (const auto& server : servers()) server->exe = "/bin/other";

@@ -23,7 +23,7 @@ void connection_watch::add_client(const Ice::ConnectionPtr& connection, session:
   if (!add(connection, id, [&sessions = sessions_, id] { sessions.destroy(id, [](const result<void>&) {}); })) return;
   answer_heartbeats(connection);
   if (timeout_ == duration::zero()) return;
-  // The run time would close an idle connection before the session's time is up. By default it would also send
+  // Ice would close an idle connection before the session's time is up. By default it would also send
   // heartbeats on a timer while a request waits, for example for an allocation. So switch off both behaviours.
   const auto configured = connection->getACM();
   const bool is_default = configured.heartbeat == Ice::ACMHeartbeat::HeartbeatOnDispatch;
@@ -70,9 +70,9 @@ void connection_watch::remove(const Ice::ConnectionPtr& connection, session::ses
 
 void connection_watch::handle_request(const Ice::Current& current) {
   if (!current.con) return;
-  // A client of Ice 3.8 expects signs of life also on a connection without a session.
+  // An Ice 3.8 client expects signs of life even on a connection without a session.
   if (current.requestId == 1) answer_heartbeats(current.con);
-  // The client cannot rely on the reply as a sign of life: the request may be oneway, or its answer may take long.
+  // The client cannot rely on the reply as a sign of life: the request may be oneway, or the reply may be slow.
   if (renew(current.con)) send_heartbeat(current.con);
 }
 

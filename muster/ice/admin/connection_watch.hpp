@@ -28,7 +28,7 @@ class connection_watch : public std::enable_shared_from_this<connection_watch> {
   // Only the strand adds and removes sessions.
   /// The session ends when the connection closes.
   void add_client(const Ice::ConnectionPtr& connection, session::session_id id);
-  /// `on_closed` is called on a thread of the run time, and must not block.
+  /// `on_closed` is called on one of Ice's threads, and must not block.
   void add_router(const Ice::ConnectionPtr& connection, session::session_id id, std::function<void()> on_closed);
   void remove(const Ice::ConnectionPtr& connection, session::session_id id);
 

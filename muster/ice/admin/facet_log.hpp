@@ -16,7 +16,7 @@ class facet_log final : public event_log {
   explicit facet_log(event_log& log) : log_{log} {}
 
   /// Sets the communicator's logger, through which events reach the facet. That logger writes its messages back to this
-  /// log, which does not record an event twice. Pass null before the communicator is destroyed.
+  /// log, but `write` ignores the echo of an event. Pass null before the communicator is destroyed.
   void show_in(std::shared_ptr<Ice::Logger> logger);
 
   [[nodiscard]] bool wants(severity level) const noexcept override { return log_.wants(level); }

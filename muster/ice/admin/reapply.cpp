@@ -15,7 +15,7 @@
 namespace muster::ice {
 namespace {
 
-// The master's time to answer one request.
+// How long the master may take to answer one request.
 constexpr int request_timeout_ms = 30'000;
 
 template <typename... Kinds>

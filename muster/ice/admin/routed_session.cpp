@@ -9,8 +9,8 @@
 namespace muster::ice {
 namespace {
 
-/// How long a session survives after its Glacier2 router has closed the connection gracefully. It is long because a
-/// router of Ice 3.8 closes a connection that has been idle for some minutes, even if it still has clients.
+/// How long a session survives after its Glacier2 router has closed the connection gracefully. It is long because an
+/// Ice 3.8 router closes a connection that has been idle for some minutes, even if it still has clients.
 constexpr duration timeout_after_graceful_close = std::chrono::hours{24};
 
 bool was_closed_gracefully(const Ice::ConnectionPtr& connection) {

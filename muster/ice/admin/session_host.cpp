@@ -116,7 +116,7 @@ void session_host::open(open_request request, opened on_opened, failed on_failed
   session_objects objects{request.adapter, fresh_identity(settings_.instance_name)};
   const auto state = std::make_shared<session_state>(session_state{std::move(request), {}, std::move(objects)});
   const auto self = shared_from_this();
-  // An idle client of Ice 3.8 sends a heartbeat after 30 s, which equals the default timeout. The heartbeat could thus
+  // An idle Ice 3.8 client sends a heartbeat after 30 s, which equals the default timeout. The heartbeat could thus
   // come just too late, so the session ends only after one and a half times the timeout.
   registry::session_registry::request wanted{.kind = state->request.kind,
                                              .user = state->request.user,

@@ -9,7 +9,7 @@
 
 namespace muster::ice {
 
-/// Whether a client with Ice's default `Ice.MessageSizeMax` may close its connection on a result of this size.
+/// Whether a client with Ice's default `Ice.MessageSizeMax` may close its connection if a result has this size.
 [[nodiscard]] constexpr bool is_large_reply(std::size_t result_bytes) noexcept {
   constexpr std::size_t header_bytes = 64;
   return result_bytes + header_bytes > std::size_t{1024} * 1024;

@@ -129,7 +129,7 @@ result<config::property_map> cluster_properties(const cluster_transport_options&
   out[adapter + ".ThreadPool.Size"] = "1";
   out[adapter + ".ThreadPool.SizeMax"] = "1";
   out[adapter + ".ACM.Close"] = "0";
-  // Always send heartbeats, at half of the timeout (in seconds).
+  // Always send heartbeats. Their interval is half of `ACM.Timeout`, which is in seconds.
   out[adapter + ".ACM.Heartbeat"] = "3";
   out[adapter + ".ACM.Timeout"] = fmt::to_string(std::max<std::int64_t>(1, options.silence_timeout.count() / 2));
   return out;

@@ -52,7 +52,7 @@ bool needs_tls(const config::registry_settings& settings) {
 }
 
 // Replicas exchange messages of up to 320 KB. Slaves also forward registrations that they accepted under their own size
-// limit, which may be higher than this replica's. Some limit is needed: the run time allocates as much memory as the
+// limit, which may be higher than this replica's. Some limit is needed: Ice allocates as much memory as the
 // first bytes of a message ask for, even if the sender is unknown.
 std::string internal_message_size_max(const std::string& general_bound) {
   constexpr std::int64_t least_kb = 65536;

@@ -63,7 +63,7 @@ TEST(communicator, names_the_property_that_ice_refused) {
   EXPECT_EQ(made.error().message.find('\n'), std::string::npos) << made.error().message;
 }
 
-TEST(communicator, names_the_unusable_property_of_tls_but_shows_no_password) {
+TEST(communicator, names_the_unusable_tls_property_but_shows_no_password) {
   tests::event_recorder log;
   const auto refusal = [&](const config::property_map& properties) {
     const auto made = make_communicator(settings_at("ssl -h 127.0.0.1"), properties, log);

@@ -30,8 +30,8 @@ class locator_servant final : public byte_servant {
                   locator_servant_options options);
 
   /// Dispatches `findAdapterById` as generated skeletons do, but becomes asynchronous only for a request that waits for
-  /// a server. Ice's asynchronous base classes would cost every request several allocations. Returns false if the
-  /// request waits.
+  /// a server to start. Ice's asynchronous base classes would cost every request several allocations. Returns false if
+  /// the request waits.
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override;
 
  protected:

@@ -13,9 +13,9 @@ namespace muster::ice {
 /// The answer from one endpoint of a locator.
 struct ping_answer {
   std::string endpoint;   ///< as Ice writes it
-  bool is_up{false};      ///< a replica that serves clients answered in time
+  bool is_up{false};      ///< a replica answered in time, and it serves clients
   std::string registry;   ///< the identity of its registry object, such as `IceGrid/Registry-slave1`
-  duration round_trip{};  ///< of a second request, so it excludes the time to connect
+  duration round_trip{};  ///< measured on a second request, so it excludes the time to connect
   std::string failure;    ///< why the endpoint is not up, in one line; else empty
 };
 

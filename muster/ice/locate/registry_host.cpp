@@ -146,7 +146,7 @@ void registry_host::open() {
     end_unless_closed();
     return;
   }
-  // Even the first client must find this replica among the well-known objects. So the adapters take requests only after
+  // Even the first client must find this replica's well-known objects. So the adapters take requests only after
   // the service has published the new endpoints.
   service_->set_endpoints(endpoints());
   service_->describe([this](const replication::status&) { background_.post([this] { activate_adapters(); }); });

@@ -94,7 +94,7 @@ class registry_host final : public registry::listener {
   void start();
   /// Closes the adapters for clients and servers, so that these programs try other replicas. Does not wait for requests
   /// in progress: the service answers them when it stops. Other replicas stay connected until the communicator is
-  /// destroyed, so that the service can end its sessions with them cleanly. Any thread may call it, also more than
+  /// destroyed, so that the service can end its sessions with them cleanly. Any thread may call it, even more than
   /// once.
   void close();
 

@@ -18,8 +18,8 @@ class server_calls {
   struct accounts {
     std::shared_ptr<Ice::ObjectPrx> mapper{};                   ///< an `IceGrid::UserAccountMapper`, or null
     std::map<std::string, std::string, std::less<>> by_user{};  ///< each user's account; used if `mapper` is null
-    /// The user that is looked up for a server that names no user. It is no error if this user has no account. May be
-    /// empty.
+    /// The user that is looked up for a server that names no user. It is not an error if this user has no account. May
+    /// be empty.
     std::string default_user{};
   };
 

@@ -16,7 +16,7 @@
 
 namespace muster::ice {
 
-/// One connection between two replicas, with the messages of both directions. Either side may have opened it.
+/// One connection between two replicas, used for messages in both directions. Either side may have opened it.
 ///
 /// Messages are oneway requests and arrive in the order of `send`: Ice keeps the order on the connection, and the peer
 /// dispatches them on one thread. Ice's send queue has no bound. So this class counts the queued bytes, and closes the

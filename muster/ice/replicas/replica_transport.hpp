@@ -45,7 +45,7 @@ class replica_transport final : public registry::transport, public std::enable_s
 
   /// To be called before the first message can arrive. The service must outlive the communicator's adapters.
   void attach(registry::service& service);
-  /// Sets this replica's internal endpoints, so that it does not ask itself.
+  /// Sets this replica's internal endpoints, so that `discover` skips this replica.
   void set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal);
   /// The servant of `<instance>/MusterReplica`, for the internal adapter.
   [[nodiscard]] std::shared_ptr<Ice::Object> servant();
