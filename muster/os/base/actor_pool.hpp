@@ -13,7 +13,7 @@
 namespace muster::os {
 
 /// The threads that run actor systems. One thread always stays free for system actors and timers, so user actors cannot
-/// delay them. An actor that blocks delays other user actors by about 10 ms. Then the pool adds a thread, up to 256
+/// delay them. A blocked actor delays other user actors by about 10 ms. Then the pool adds a thread, up to 256
 /// extra threads. So an actor can safely block until another actor answers. A *turn* is one call of `runnable::run`, in
 /// which an actor handles queued messages.
 ///

@@ -14,7 +14,7 @@
 namespace muster::os {
 
 /// Reads lines from a file descriptor on its own thread and passes them to a callback, without the line feed. It pauses
-/// while there are `lines_max` lines whose `line::held` the consumer has not released.
+/// while the consumer holds `lines_max` lines (see `line::held`).
 class line_reader {
  public:
   struct line {

@@ -60,7 +60,7 @@ TEST(task, of_any_size_destroys_its_captures_exactly_once) {
   EXPECT_EQ(counted.use_count(), 1);
 }
 
-TEST(strand, runs_functions_in_the_order_of_their_posting) {
+TEST(strand, runs_functions_in_the_order_they_were_posted) {
   strand on{{.name = "order"}};
   std::vector<int> seen;
   for (int i = 0; i < 10000; ++i) {
@@ -153,7 +153,7 @@ TEST(strand, refuses_input_when_its_queue_is_full_and_runs_the_accepted_function
   EXPECT_EQ(on.measure().depth, 0U);
 }
 
-TEST(strand, runs_timers_in_the_order_of_their_instants) {
+TEST(strand, runs_timers_in_the_order_of_their_deadlines) {
   strand on{{.name = "timers"}};
   std::vector<int> seen;
   std::promise<void> last;

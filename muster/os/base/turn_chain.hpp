@@ -22,7 +22,7 @@ class turn_chain {
   /// The maximum length of a chain. After that many turns, the next successor goes to the pool's queue.
   static constexpr int length_max = 8;
 
-  /// Runs `first` and its successors, and adds their number to `length`. Returns a successor that the caller must
+  /// Runs `first` and its successors, and increments `length` for each turn. Returns a successor that the caller must
   /// schedule, or null.
   [[nodiscard]] static runnable* run(const void* pool, runnable& first, on where, int& length) noexcept;
 

@@ -43,7 +43,7 @@ class turn_queue {
 /// calls it under a lock.
 ///
 /// A turn that runs user code needs a *slot*. Turns of the kind `turn_kind::blocking` have a fixed number of slots, and
-/// the other user turns have a fixed number of *shared* slots. Besides, a user turn starts only if another thread stays
+/// the other user turns have a fixed number of *shared* slots. Also, a user turn starts only if another thread stays
 /// free, so system turns never wait for user code. If a turn holds a shared slot for too long, `turn_threads` can
 /// *lend* the slot to a waiting turn; the long turn continues on its thread.
 class turn_schedule {

@@ -37,7 +37,7 @@ bool is_asleep(pid_t thread) {
   std::string text;
   std::getline(file, text);
   const auto name_end = text.rfind(')');
-  // If /proc is unreadable, assume that it is blocked: an extra thread costs less than a stall.
+  // If /proc is unreadable, assume that the thread is blocked: an extra thread costs less than a stall.
   return name_end == std::string::npos || name_end + 2 >= text.size() || text[name_end + 2] != 'R';
 }
 
@@ -214,7 +214,7 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     });
     if (same == found.end() || candidate->at != slot::shared || !schedule_.lacks_slots()) continue;
     if (!same->sleeps) {
-      // The more computing turns have lent their slots already, the more checks pass before another one does.
+      // The number of checks to wait for grows with each computing turn that has already lent its slot.
       if (checks_without_turn_ < checks_without_turn_max * (1 + computing_lenders_)) continue;
       checks_without_turn_ = 0;
       candidate->lent_while_computing = true;

@@ -88,7 +88,7 @@ TEST(turn_threads, spin_if_the_pool_has_that_option) {
   pid_t thread = 0;
   int running_in_a_row = 0;
   EXPECT_TRUE(eventually([&] {
-    // Start over if the thread has slept. On a busy machine the second may pass before the count is complete.
+    // Start over if the thread has slept. On a busy machine the 1 s of spinning may end before the count reaches 50.
     if (running_in_a_row == 0) {
       const auto make_request = [](const actor_ref<int>& reply_to) { return request{.reply_to = reply_to}; };
       thread = system.ask<int>(worker, make_request, generous).get().value();

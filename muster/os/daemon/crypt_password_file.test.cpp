@@ -51,7 +51,7 @@ TEST(crypt_password_file, denies_wrong_passwords_and_unknown_or_locked_users) {
   EXPECT_FALSE(file_of("").accepts("anna", "secret"));
 }
 
-TEST(crypt_password_file, names_the_wrong_line) {
+TEST(crypt_password_file, names_the_invalid_line) {
   const auto refusal = [](const char* text) {
     const auto parsed = crypt_password_file::parse(text, "/etc/passwords");
     return parsed ? "not refused" : parsed.error().message;

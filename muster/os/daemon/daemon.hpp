@@ -23,7 +23,8 @@ class daemon_link {
  public:
   daemon_link(daemon_link&& other) noexcept = default;
   daemon_link& operator=(daemon_link&&) = delete;
-  /// Removes the pid file if it names this daemon. If `ready` was not called, the command exits with status 1.
+  /// Removes the pid file if it is empty or names this daemon. If `ready` was not called, the command exits with
+  /// status 1.
   ~daemon_link();
 
   /// Writes this process's id to the pid file. If the file names a running process, the write is deferred until

@@ -24,8 +24,8 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-/// Runs a function in a daemon. `run` returns the exit status of the command that started the daemon, and what both
-/// have printed on that command's standard error.
+/// Runs a function in a daemon. `run` returns the exit status of the command that started the daemon, and what the
+/// daemon and the command have printed on the command's standard error.
 class daemon_start : public ::testing::Test {
  protected:
   void SetUp() override {

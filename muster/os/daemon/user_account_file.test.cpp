@@ -31,7 +31,7 @@ TEST(user_account_file, has_an_account_and_a_user_in_each_line) {
                                   {"dave", "new"}}));
 }
 
-TEST(user_account_file, names_the_wrong_line) {
+TEST(user_account_file, names_the_invalid_line) {
   const auto read = parse_user_accounts("web alice\n\njobs # bob\n", "/etc/accounts");
   ASSERT_FALSE(read);
   EXPECT_EQ(read.error().code, errc::invalid_argument);

@@ -83,7 +83,7 @@ result<void> node_directory::store_enabled(const std::string& server, bool is_en
   }
   const file_descriptor mark = disabled.file(server, O_WRONLY | O_CREAT);
   if (!mark || ::fsync(mark.get()) != 0) return disabled.failure("write", server);
-  // The directories above the file may be new, too.
+  // The directories above the file may be new, so sync them too.
   for (const char* above : {"muster/disabled", "muster", "."}) {
     if (auto synced = sync_directory(path / above); !synced) return synced;
   }

@@ -92,7 +92,7 @@ TEST_F(hosted_process, keeps_the_original_limit_of_open_files_when_the_node_rais
   EXPECT_EQ(limit.rlim_cur, limit.rlim_max);
 }
 
-TEST_F(hosted_process, switches_its_user_only_under_a_root_node) {
+TEST_F(hosted_process, switches_its_user_only_if_the_node_runs_as_root) {
   if (!is_root) {
     EXPECT_EQ(run_as("", "id -u"), fmt::format("{}\n", ::geteuid()));
     EXPECT_THAT(run_as("root", ""), EndsWith("the node does not run as root"));
@@ -120,7 +120,7 @@ TEST_F(hosted_process, that_cannot_start_reports_the_reason_and_leaves_no_proces
   EXPECT_TRUE(is_empty(data / "muster/processes"));
 }
 
-TEST_F(hosted_process, fails_by_an_exit_code_or_a_crash) {
+TEST_F(hosted_process, counts_as_failed_after_a_nonzero_exit_code_or_a_crash) {
   const auto end_after = [&](const std::string& command) {
     start(shell(command));
     const auto end = end_of();

@@ -39,7 +39,7 @@ std::string refusal(const std::filesystem::path& path, errc code) {
   return taken.error().message;
 }
 
-TEST(data_directory, is_made_below_an_existing_parent) {
+TEST(data_directory, is_created_only_if_its_parent_exists) {
   const scratch_directory scratch;
   ASSERT_TRUE(data_directory::take(scratch.path() / "db"));
   EXPECT_TRUE(std::filesystem::is_directory(scratch.path() / "db"));

@@ -41,7 +41,7 @@ class faulty_disk {
     more["LD_PRELOAD"] = POWER_CUT_SHIM;
     more["POWER_CUT_DIR"] = data().string();
     more["POWER_CUT_SHADOW"] = survivors().string();
-    // The preloaded library comes before AddressSanitizer's own, which the sanitizer refuses by default.
+    // The preloaded library is loaded before AddressSanitizer's own. By default the sanitizer refuses that order.
     const char* const asan = std::getenv("ASAN_OPTIONS");
     more["ASAN_OPTIONS"] = std::string{asan == nullptr ? "" : asan} + ":verify_asan_link_order=0:detect_leaks=0";
     return more;

@@ -40,8 +40,8 @@ constexpr std::uint64_t file_step_max_bytes = 64 * mebibyte;
 constexpr std::uint64_t file_slack_bytes = mebibyte;
 /// How much of the unused end of the file is filled with zeros in advance. The first write to a page costs a commit of
 /// the file system's journal, which all replicas on a disk share. Writing zeros pays that cost once for many pages.
-/// More zeros are written when less than a quarter of this amount is left, and the next step may need more than is
-/// left.
+/// More zeros are written only if the zeroed space that remains is less than a quarter of this amount and may be too
+/// small for the next step.
 constexpr std::uint64_t file_prefilled_bytes = mebibyte;
 /// A *replacement* writes a snapshot from another replica in place of all rows. Its transaction is committed when it
 /// reaches this size, because its pages stay in anonymous memory until then. The following transaction rewrites most of

@@ -35,7 +35,7 @@ namespace muster::os {
 ///   large, or when an ordinary change arrives between two steps of the replacement. The new rows stay invisible to
 ///   `load` until the replacement is complete.
 ///
-/// Only the strand may call the store, except for `measure`. A process may have only one open store of a file.
+/// Only the strand may call the store, except for `measure`. A process may have only one open store per file.
 class lmdb_store final : public replication::store {
  public:
   struct options {
@@ -75,8 +75,8 @@ class lmdb_store final : public replication::store {
     std::uint64_t generation = 0;  ///< 0 if there is none
     lmdb::transaction txn;
     std::uint64_t bytes_in_txn = 0;
-    /// The number of pages of each table. Their sum is the most that the transaction uses of LMDB's memory map, however
-    /// often it has rewritten a page.
+    /// The number of pages of each table. The transaction uses no more of LMDB's memory map than their sum, no matter
+    /// how often it rewrites a page.
     std::map<std::uint8_t, std::uint64_t> tree_pages;
     [[nodiscard]] std::uint64_t pages() const noexcept;
   };

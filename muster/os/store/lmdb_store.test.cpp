@@ -93,7 +93,7 @@ TEST(lmdb_store, is_empty_when_it_has_never_been_written) {
   EXPECT_EQ(db.content(), store_content{});
 }
 
-TEST(lmdb_store, keeps_committed_data_over_a_restart) {
+TEST(lmdb_store, keeps_committed_data_across_a_restart) {
   database db;
   store_content expected;
   std::vector<commit> steps;
