@@ -90,7 +90,7 @@ TEST_F(catch_up, a_slave_learns_new_endpoints_of_its_master_from_a_describe_mess
   EXPECT_TRUE(recorded());
 }
 
-TEST_F(catch_up, a_slave_without_master_and_copy_reports_that_it_has_no_data) {
+TEST_F(catch_up, a_slave_with_neither_a_master_nor_a_copy_reports_that_it_has_no_data) {
   start_slave("A");
   g_.run(seconds{10});
   EXPECT_FALSE(g_.at("A").replica->has_copy());

@@ -21,8 +21,8 @@ namespace muster::replication {
 /// master's period in office; each promotion begins a new one) and follows it. With `copy_from`, any replica copies the
 /// database of another one, once.
 ///
-/// It applies changes in order, acknowledges only durable and published ones, and refuses a master whose history would
-/// overwrite changes that callers may have been told succeeded. After the end of a session it pauses and searches
+/// It applies changes in order, acknowledges only durable and published ones, and refuses a master that lacks
+/// acknowledged changes which both this replica and another one have held. After a session it pauses and searches
 /// again.
 class follower {
  public:

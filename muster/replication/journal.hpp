@@ -18,7 +18,7 @@ namespace muster::replication {
 /// The log of this replica, its *position* (a `history`: which changes it has stored), and the write to the store that
 /// may be in progress. One such write, a `commit`, is called a *step*.
 ///
-/// `position().last` and the log always equal the store's content. Some other values, such as the acknowledged serial
+/// `position().last` and the log always equal the store's content. Some other values, such as `history::acknowledged`
 /// and the known replicas, may be newer here than in the store. The next step stores them. If no step begins before
 /// `flush_due`, an extra step stores them.
 class journal {

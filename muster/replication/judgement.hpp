@@ -31,8 +31,8 @@ struct follow_verdict {
 };
 
 /// A slave that has no database yet may follow any master. Otherwise the reasons for a refusal are `other_database`,
-/// `lower_term` (of the master), `split_brain`, and `lost_acknowledged` (the master lacks changes that the slave knows
-/// to be acknowledged).
+/// `lower_term` (of the master), `split_brain`, and `lost_acknowledged` (the master lacks acknowledged changes that
+/// both the slave and another replica have held).
 [[nodiscard]] follow_verdict judge_following(const self_description& slave, const self_description& master);
 
 /// Names the versions of both replicas and says which one to upgrade.
@@ -74,8 +74,8 @@ struct start_verdict {
 [[nodiscard]] start_verdict judge_start(const self_description& self, const durable_meta& known,
                                         const std::vector<self_description>& others, const options& options);
 
-/// Why a running master must step down after it has met `other`: the other has a higher term, or is a master in a term
-/// with the same number as its own. Nothing if it may continue. A master that is still starting or is read-only is no
+/// Why a running master must step down after it has met `other`, which has a higher term, or is a master with the
+/// same term number as `self`. Nothing if `self` may continue. A master that is still starting or is read-only is no
 /// reason to step down: if it begins to serve, it announces itself immediately.
 [[nodiscard]] std::optional<std::string> judge_running(const self_description& self, const self_description& other);
 

@@ -66,7 +66,7 @@ void leader::look_for_others(instant now) {
 }
 
 instant leader::batch_due() const {
-  // A commit costs each replica about the same, however many changes it has, and slaves handle one batch at a time.
+  // A large commit costs each replica about as much as a small one, and slaves handle one batch at a time.
   // Without a delay, callers that wait for their answers would split into two groups that take turns, which doubles the
   // commits on every replica. So while the slaves work on a batch, new proposals wait until it is acknowledged. After
   // that they wait a little longer, so that the callers who were just answered can add their next proposals to the same

@@ -39,7 +39,7 @@ class leader {
   void observe(const self_description& other, instant now);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const;
-  /// Stops accepting changes and changes to phase `next`. Uncommitted proposals get the error `uncommitted`; committed
+  /// Stops accepting changes and enters phase `next`. Uncommitted proposals get the error `uncommitted`; committed
   /// ones that the slaves have not acknowledged get `outcome_unknown`.
   void stop(phase next, refusal reason, const error& uncommitted, instant now);
 

@@ -212,7 +212,7 @@ TEST(leader, drops_a_silent_slave_even_when_idle) {
   EXPECT_EQ(g.at("M").replicas.replicas.size(), 1U);
 }
 
-TEST(leader, takes_a_dropped_slave_back_when_it_has_caught_up_by_the_log) {
+TEST(leader, takes_a_dropped_slave_back_when_it_has_caught_up_from_the_log) {
   grid g{{"A"}};
   g.pause("A");
   g.propose("M", "a=1");
@@ -367,7 +367,7 @@ TEST(leader, limits_the_number_of_waiting_proposals) {
   EXPECT_EQ(g.answer("M", tickets[3])->error().code, errc::limit_exceeded);
 }
 
-TEST(leader, does_not_advise_to_retry_a_change_that_can_never_fit) {
+TEST(leader, does_not_suggest_retrying_a_change_that_can_never_fit) {
   cluster g;
   auto options = cluster::defaults("M", role::master);
   options.proposal_bytes_max = 8;

@@ -20,7 +20,7 @@ struct options {
   replication::role role{role::master};
   bytes endpoints;  ///< how others reach this replica, encoded by the registry
   /// Turns encoded endpoints into text. All masters have the same name, so log messages also say where a replica runs.
-  /// If this function is not set, they omit that.
+  /// If this function is not set, the messages omit the place.
   std::function<std::string(byte_view endpoints)> describe_place;
   /// --force: a master starts even if other replicas have a higher term or more changes. It begins a term above all
   /// known terms. A *term* is the numbered period in which one master writes the database.

@@ -16,8 +16,8 @@ using serial = strong<struct serial_tag, std::uint64_t>;
 
 [[nodiscard]] constexpr serial next(serial from) noexcept { return serial{from.value() + 1}; }
 
-/// The period in which one master orders the changes. The number rises by one when a slave is promoted: it is restarted
-/// as master with its database. If two slaves are promoted at the same time, their terms have the same number and
+/// The period in which one master orders the changes. The number rises by one when a slave is promoted (restarted as
+/// master with its own database). If two slaves are promoted at the same time, their terms have the same number and
 /// different random ids. Number 0 is "no term".
 struct term {
   std::uint64_t number{0};

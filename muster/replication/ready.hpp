@@ -32,7 +32,7 @@ struct outgoing {
 struct completion {
   ticket id;
   /// The serial of the change; for a barrier, the serial that it waited for. Errors:
-  /// - the error of `state_machine::stage`: nothing has changed;
+  /// - the error of `state_machine::stage_proposal`: nothing has changed;
   /// - `not_master`, `unavailable` (too few active slaves), `limit_exceeded`, `storage_full`: nothing has changed;
   /// - `outcome_unknown`: this master has committed the change, but then stepped down, or too few slaves have it;
   /// - `io_error`: the storage failed, and the change may or may not be stored. The process ends.
@@ -65,7 +65,7 @@ enum class event_kind : std::uint8_t {
   slave_opened,        ///< a slave has a session; the sentence says how it catches up
   slave_active,        ///< a slave has caught up; the master waits for its acknowledgements
   slave_dropped,       ///< the session of a slave has ended; `reason` is set unless its connection broke
-  snapshot_sent,       ///< another replica has received a whole snapshot; serial = the snapshot's
+  snapshot_sent,       ///< another replica has received a whole snapshot; the sentence gives its serial
   slave_refused,       ///< a slave got no session
   // On a slave:
   no_master,           ///< no master answers; the slave serves its own copy, if it has one

@@ -122,7 +122,7 @@ TEST_F(refusals, only_a_master_can_be_followed_but_any_replica_with_data_can_be_
   EXPECT_EQ(std::get<opened>(g_.sent_elsewhere[0].content).plan, catch_up_plan::snapshot);
 }
 
-TEST_F(refusals, the_highest_common_version_is_spoken) {
+TEST_F(refusals, the_highest_common_version_is_used) {
   auto options = cluster::defaults("M", role::master);
   options.versions = {1, 3};
   g_.start(options);

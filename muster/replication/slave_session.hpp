@@ -37,7 +37,7 @@ struct slave_session {
   uuid incarnation;
 
   session_stage stage{session_stage::waiting};
-  serial matched;  ///< the last change that is durable on the slave
+  serial matched;  ///< the last change that is durable on the slave; while `copying`, the snapshot's last change
   /// Set when the slave fails to keep up. Before this time, callers wait for it only if it has every change.
   instant join_from{};
 

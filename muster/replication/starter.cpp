@@ -23,7 +23,7 @@ void starter::start(instant now) {
   // yet stores no role.
   if (after_.history.has_copy()) {
     if (after_.last_role == role::master && after_.terms_before) {
-      // This replica began a term as master, but no other replica knows that term yet, so take it back. Otherwise the
+      // This replica began a term as master, but no other replica knows that term yet, so remove it. Otherwise the
       // master of the earlier term would see a higher term and step down.
       after_.history.terms = *std::move(after_.terms_before);
     }
