@@ -35,7 +35,7 @@ struct process_name {
 /// Reads the templates and property sets in an XML file. The program supplies this function, because it does I/O.
 using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(const std::string& path)>;
 
-/// The requests of administrators to one replica, and the rules for them, independent of the interface that they arrive
+/// Checks and carries out the requests that administrators send to one replica, no matter which interface they arrive
 /// through. Create one instance for each `registry::service`, in a `shared_ptr`.
 ///
 /// Any thread may call it. Each `answer` runs once, within a bounded time, on the strand or within the call, and must
@@ -91,7 +91,7 @@ class administration : public std::enable_shared_from_this<administration> {
       const std::string& name) const;
   /// Reads the file of `IceGrid.Registry.DefaultTemplates`, so it blocks.
   [[nodiscard]] admin_result<IceGrid::ApplicationDescriptor> default_templates() const;
-  /// These two succeed only if there are no files to distribute.
+  /// Muster does not distribute files (IcePatch2), so these two succeed only if there are none to distribute.
   [[nodiscard]] admin_result<void> patch_application(const std::string& name) const;
   [[nodiscard]] admin_result<void> patch_server(const std::string& id) const;
 

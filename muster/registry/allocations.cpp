@@ -138,7 +138,8 @@ void allocations::start_server(session::session_id asker, const Ice::Identity& i
                     });
 }
 
-// A failed start does not fail the allocation, because each locate request tries to start the server again.
+// A failed start does not fail the allocation, because each locate request tries to start the server again. But the
+// allocation does fail if the node did not answer and the process of the previous owner may still run.
 result<bytes> allocations::finish_start(session::session_id asker, const Ice::Identity& id,
                                         const deployment::request_outcome& outcome) {
   if (!table_.objects_of(asker).contains(id)) {

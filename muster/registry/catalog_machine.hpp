@@ -12,7 +12,7 @@
 
 namespace muster::registry {
 
-/// The catalog as the replicated state machine: it decodes and applies the changes that are opaque bytes to the
+/// The catalog as the replicated state machine: it decodes and applies the changes, which are opaque bytes to the
 /// replication core. Owned by the strand. The *published* state is the catalog after the last committed batch of
 /// changes. It is an immutable value.
 class catalog_machine final : public replication::state_machine {

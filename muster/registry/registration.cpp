@@ -41,7 +41,7 @@ registration_outcome may_register(const catalog::state& state, const adapter_reg
     return refuse(registration_failure::adapter_unknown, "'{}' is the id of a replica group, not of an adapter",
                   registration.adapter_id);
   }
-  // The group is not checked when a registration is removed: it may have become invalid since.
+  // The group is not checked when a registration is removed: the group may have become invalid in the meantime.
   if (registration.replica_group_id.empty() || registration.proxy.is_null()) return {};
   if (registration.replica_group_id == registration.adapter_id) {
     return refuse(registration_failure::replica_group_invalid, "adapter '{}' cannot be its own replica group",

@@ -55,7 +55,7 @@ class listener {
 /// all on one strand.
 ///
 /// Any thread may read: `current()` returns an immutable state and never waits. Any thread may propose a change or make
-/// a registration. The callback of such a call runs exactly once, on the strand, and must not block.
+/// a registration. The callback of such a call runs exactly once, usually on the strand, and must not block.
 class service {
  public:
   struct ports {

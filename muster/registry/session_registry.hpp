@@ -40,7 +40,7 @@ class session_registry {
   void create(request requested, created answer);
   /// `not_found` if the session has ended.
   void keep_alive(session::session_id id, done answer);
-  /// The same for several sessions, without an answer.
+  /// Like `keep_alive`, for several sessions and without an answer.
   void renew(std::vector<session::session_id> alive);
   /// `not_found` if the session had already ended.
   void destroy(session::session_id id, done answer);
@@ -50,7 +50,7 @@ class session_registry {
   /// Runs `allowed` on the strand, or `denied` if another session holds the lock. A change that `allowed` proposes may
   /// still be in progress when another session acquires the lock; `service::settle` waits for such a change.
   void when_not_locked(session::session_id id, task allowed, std::function<void(session::access_denied)> denied);
-  /// The same check, for a caller on the strand.
+  /// The check of `when_not_locked`, for a caller on the strand.
   [[nodiscard]] session::update_lock::outcome check_lock(session::session_id id) const { return lock_.check(id); }
 
   /// The strand, for callers that keep their own state for each session.
