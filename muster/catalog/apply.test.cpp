@@ -71,7 +71,7 @@ TEST_F(objects, need_a_proxy_with_a_name) {
   expect_refused(update_object{}, errc::invalid_argument);
 }
 
-TEST_F(objects, get_another_proxy_and_keep_their_type_and_row) {
+TEST_F(objects, keep_their_type_and_row_when_their_proxy_is_updated) {
   ASSERT_TRUE(apply(add_object{"::T", direct({"o", ""}, 1)}));
   const auto proxy = direct({"o", ""}, 2);
   ASSERT_TRUE(apply(update_object{proxy}));

@@ -65,7 +65,7 @@ result<ref<application>> sync(const state& current, const sync_application& prop
                                .createUser = old.createUser,
                                .updateTime = proposed.by.time_ms,
                                .updateUser = proposed.by.user,
-                               // The revision is unlikely to overflow, but that must not be undefined behaviour.
+                               // Unsigned arithmetic avoids undefined behaviour if the revision ever overflows.
                                .revision = static_cast<std::int32_t>(static_cast<std::uint32_t>(old.revision) + 1U),
                                .descriptor = *proposed.descriptor});
   return expanded_record(before->name, std::move(info), before->row_key);

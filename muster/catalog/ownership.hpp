@@ -16,7 +16,7 @@ struct ownership {
 /// with the dynamic registrations in `dynamic`. `dynamic` must have no applications.
 ///
 /// The order of precedence is: dynamic registrations, entries that do not come from a template, entries from templates.
-/// Within each class the older application wins. An earlier version served no entries from templates, so each entry
+/// At equal precedence the older application wins. An earlier version served no entries from templates, so each entry
 /// that it served keeps its id. An entry that loses its id is left out, and a problem is recorded for its application
 /// and its server. The result depends only on the stored rows, not on their history.
 [[nodiscard]] ownership decide_ownership(const state& dynamic, std::vector<ref<application>> applications);

@@ -47,7 +47,7 @@ class clashes : public ::testing::Test {
   std::uint64_t serial_{0};
 };
 
-TEST_F(clashes, are_won_by_the_server_without_a_template_and_it_stays_when_the_loser_is_removed) {
+TEST_F(clashes, are_won_by_the_server_without_a_template_and_the_winner_stays_when_the_loser_is_removed) {
   logged(templated("older", "S"));
   logged(plain("newer", "S"));
   EXPECT_EQ(problem_of("older"),

@@ -141,7 +141,7 @@ TEST(persistent_map, lets_only_unshared_records_be_changed) {
   }
   EXPECT_NE(map.find_unshared(7), nullptr) << "the copy is gone";
   const ref<entry> held{map.find(7)};
-  EXPECT_EQ(map.find_unshared(7), nullptr) << "the record itself is held";
+  EXPECT_EQ(map.find_unshared(7), nullptr) << "`held` is a second reference to the record";
   EXPECT_EQ(map.find_unshared(5'000), nullptr) << "there is no such record";
 }
 
