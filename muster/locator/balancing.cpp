@@ -45,8 +45,7 @@ usable_members usable_members_of(const catalog::replica_group& group, const acti
   return members;
 }
 
-// Adapters may name a group before the application that deploys it exists. Until then the group returns all its
-// members.
+// Adapters may name a group that no application deploys yet. Such a group returns all its members.
 const descriptor::replica_group_entry& rules_of(const catalog::replica_group& group) {
   static const auto undeployed = [] {
     descriptor::replica_group_entry rules;

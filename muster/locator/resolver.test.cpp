@@ -74,7 +74,7 @@ TEST(find_object, finds_names_that_are_very_long_or_have_special_characters) {
   }
 }
 
-TEST(find_object, finds_the_registrys_own_objects_which_an_application_cannot_hide) {
+TEST(find_object, finds_the_registrys_own_object_even_if_the_catalog_has_the_same_identity) {
   active_replica master;
   master.name = "Master";
   master.is_master = true;
@@ -154,7 +154,7 @@ TEST(find_adapter, answers_null_for_an_adapter_of_an_application_whose_server_do
   EXPECT_EQ(ask.adapter("A").answer, status::unavailable);
 }
 
-TEST(find_adapter, answers_an_active_adapter_of_an_application_under_the_identity_dummy) {
+TEST(find_adapter, gives_an_active_adapter_of_an_application_as_a_proxy_with_the_identity_dummy) {
   view_builder from;
   from.application(application("app", "", nullptr, {{.adapter = "A"}, {.adapter = "Old"}}))
       .active("A", direct({"its", "own"}, {7}))

@@ -51,7 +51,7 @@ class well_known {
 
   [[nodiscard]] const std::string& instance_name() const noexcept { return instance_name_; }
 
-  /// Whether an identity is in the registry's own category. Administrators may not register, update or remove it.
+  /// Whether an identity is in the registry's own category. Administrators may not add, update or remove such objects.
   [[nodiscard]] bool is_reserved(catalog::identity_view id) const noexcept;
 
   /// The object, or null.
