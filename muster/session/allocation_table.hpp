@@ -50,7 +50,7 @@ struct allocation_effects {
 /// Which session holds which object, and which requests wait. Sans-IO, owned by one strand.
 ///
 /// These rules hold after each call:
-/// - An object has at most one holder. The holder keeps the object until it releases it, the session ends, or the
+/// - An object has at most one holder. The object stays held until the holder releases it, the session ends, or the
 ///   object is removed.
 /// - A request waits only if it cannot be granted. If several requests could get an object, by identity or by type, the
 ///   oldest one gets it.

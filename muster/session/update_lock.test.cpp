@@ -36,7 +36,7 @@ TEST(update_lock, can_be_held_by_a_user_without_a_name) {
   EXPECT_EQ(denied.error().as_error().message, "the update lock is held by ''");
 }
 
-TEST(update_lock, allows_changes_to_all_sessions_while_free_and_only_to_its_holder_once_taken) {
+TEST(update_lock, lets_any_session_make_changes_while_free_and_only_its_holder_once_taken) {
   update_lock lock;
   EXPECT_TRUE(lock.check(alice));
   EXPECT_TRUE(lock.check(bob));
