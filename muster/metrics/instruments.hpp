@@ -10,8 +10,9 @@
 
 namespace muster::metrics {
 
-/// A counter that only rises. `add` is one relaxed addition in a cache line that few threads share, so the locate path
-/// can afford to count each request. `value` sums the shards and is meant for scrapes.
+/// A counter that only rises. It is split into shards, each a cache line that few threads share. `add` is one relaxed
+/// addition to a shard, so the locate path can afford to count each request. `value` sums the shards and is meant for
+/// scrapes.
 class counter {
  public:
   void add(std::uint64_t amount = 1) noexcept {
