@@ -74,7 +74,7 @@ struct start_verdict {
 [[nodiscard]] start_verdict judge_start(const self_description& self, const durable_meta& known,
                                         const std::vector<self_description>& others, const options& options);
 
-/// Why a running master must step down after it has met `other`, which has a higher term, or is a master with the
+/// Why the running master `self` must step down. It must do so if `other` has a higher term, or is a master with the
 /// same term number as `self`. Nothing if `self` may continue. A master that is still starting or is read-only is no
 /// reason to step down: if it begins to serve, it announces itself immediately.
 [[nodiscard]] std::optional<std::string> judge_running(const self_description& self, const self_description& other);
