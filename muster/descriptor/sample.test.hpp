@@ -58,7 +58,7 @@ template <typename Server = IceGrid::ServerDescriptor>
   return made;
 }
 
-/// The same application, with an instance of each class that a descriptor can contain.
+/// The same application, plus a variable, templates, an IceBox, a second node and an adaptive replica group.
 [[nodiscard]] inline IceGrid::ApplicationDescriptor rich_application(const std::string& name) {
   auto made = application(name);
   made.variables = {{"port", "4711"}};

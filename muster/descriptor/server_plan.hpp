@@ -90,7 +90,7 @@ struct server_plan {
 };
 
 /// Whether a running server must stop for this change. Only properties can change without a restart: the node delivers
-/// them to the running server. But the endpoints of its adapters and the entry points of its services need a restart,
+/// them to the running server. But a change to an adapter's endpoints or a service's entry point needs a restart,
 /// because Ice reads these properties only once.
 [[nodiscard]] bool needs_restart(const server_plan& before, const server_plan& after);
 

@@ -38,7 +38,7 @@ TEST(xml_document, explains_common_typing_errors) {
   for (const auto& [text, message] : cases) EXPECT_THAT(syntax_error_of(text), StartsWith(message));
 }
 
-TEST(xml_document, never_drops_an_entity_of_another_file_silently) {
+TEST(xml_document, never_silently_drops_an_external_entity) {
   EXPECT_THAT(syntax_error_of("<!DOCTYPE a [<!ENTITY e SYSTEM 'b.xml'>]><a>&e;</a>"), HasSubstr("use <include"));
   EXPECT_THAT(syntax_error_of("<!DOCTYPE a SYSTEM 'a.dtd'><a b='&e;'/>"), HasSubstr("an entity is not defined"));
   EXPECT_EQ(syntax_error_of("<!DOCTYPE a SYSTEM 'a.dtd'><a/>"), "not refused");
