@@ -113,7 +113,7 @@ TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_th
   EXPECT_EQ(received(node), "");
   confirm(other, {"disk full"});
   EXPECT_TRUE(rolled_out.at(caller).has_kept_data);
-  EXPECT_EQ(received(node), "-a") << "the second drop makes the node warn";
+  EXPECT_EQ(received(node), "-a") << "the server is dropped again, so that the node warns about the kept data";
   EXPECT_TRUE(take<wire::removal_notice>(node).empty());
   EXPECT_EQ(received(subscribe("n")), "all");
 }
@@ -243,7 +243,7 @@ TEST_F(rollout, waits_for_a_node_that_returns_to_a_restarted_master) {
   EXPECT_FALSE(rolled_out.contains(caller));
   node = subscribe("n");
   confirm(node);
-  EXPECT_FALSE(rolled_out.contains(caller)) << "the node still deletes the data of a";
+  EXPECT_FALSE(rolled_out.contains(caller)) << "the node has yet to delete the data of server a";
   confirm(node);
   EXPECT_EQ(rolled_out.at(caller).unconfirmed, names{});
 }

@@ -59,7 +59,7 @@ TEST_F(node_request, fails_within_seconds_on_a_silent_node_and_is_not_sent_to_it
   ask();
   EXPECT_EQ(take<wire::request>(node).size(), 1U);
   say(node, wire::pong{});
-  EXPECT_EQ(take<wire::request>(node).size(), 1U) << "only the third";
+  EXPECT_EQ(take<wire::request>(node).size(), 1U) << "only the third request is sent";
 }
 
 TEST_F(node_request, waits_for_the_first_report_after_the_replica_has_started) {

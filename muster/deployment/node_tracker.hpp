@@ -37,7 +37,7 @@ class node_tracker final : private node_sessions::observer {
   /// Answered in `ready::rollouts`. The change with this serial must already have been passed to `handle_replica`.
   void handle_await_applied(ticket caller, std::uint64_t serial, instant now);
 
-  /// Ends all sessions, and fails present and later calls. The last `picture` stays valid for requests in progress.
+  /// Ends all sessions, and fails pending and later calls. The last `picture` stays valid for requests in progress.
   void handle_stop(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);

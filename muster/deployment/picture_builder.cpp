@@ -17,7 +17,7 @@ catalog::ref<Record> make_record(Args&&... args) {
   return catalog::ref<Record>{new Record{std::forward<Args>(args)...}};
 }
 
-// Nodes are sorted by load, and NaN would break the order.
+// Replaces averages that are not finite with -1. Nodes are sorted by load, and NaN would break the order.
 node_protocol::load_averages comparable(node_protocol::load_averages load) {
   std::ranges::replace_if(
       load, [](float average) { return !std::isfinite(average); }, -1.0F);

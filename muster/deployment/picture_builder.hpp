@@ -61,7 +61,7 @@ class picture_builder {
 
   shared_state& shared_;
   by_name<connected_node> nodes_;
-  by_name<instant> awaited_;  ///< nodes, with the end of the wait
+  by_name<instant> awaited_;  ///< by node: the time when the wait for its first report ends
   by_name<instant> failing_;  ///< servers that failed to start, with the end of their `failure_pause`
   picture picture_;
   bool has_changed_{false};
