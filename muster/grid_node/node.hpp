@@ -93,7 +93,7 @@ class node {
 
   std::map<std::string, entry> servers_;
   std::set<std::pair<instant, std::string>> deadlines_;
-  std::set<std::string> advanced_;  ///< the servers that may have changed in this turn
+  std::set<std::string> advanced_;  ///< the servers that may have changed since the last `poll_ready`
   std::vector<unfinished_assignment> assignments_;
   std::set<std::string> found_;               ///< servers found on disk at the start; the first assignment clears it
   std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`, until the next assignment

@@ -17,7 +17,7 @@ class replica_sessions {
  public:
   explicit replica_sessions(context& shared);
 
-  /// A locator has named these internal endpoints.
+  /// The search for replicas has found one with these internal endpoints.
   void handle_found(const catalog::encoded_proxy& internal);
   void handle_closed(link_id link, const std::string& reason);
 
@@ -84,7 +84,7 @@ class replica_sessions {
   std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
   std::optional<link_id> source_;
-  /// Until a complete assignment arrives, partial ones belong to an earlier subscription.
+  /// Partial assignments are ignored until a complete one arrives, because they belong to an earlier subscription.
   bool awaits_complete_{false};
   std::optional<node_protocol::position> applied_;
   std::uint64_t latest_term_{0};  ///< the highest term of all accepted assignments from the database of `applied_`

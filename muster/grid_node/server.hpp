@@ -152,7 +152,7 @@ class server {
   instant terminate_at_{instant_never};  ///< a stop waits until then for the process object to register
 
   backoff restarts_;
-  std::optional<instant> restart_at_;  ///< an `always` server waits until then
+  std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`
 };
 
 }  // namespace muster::grid_node

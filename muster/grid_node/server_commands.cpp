@@ -127,8 +127,8 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
     }
     return {};
   }
-  // The node cannot see the end of a process that it did not start. The stale endpoints of that process would prevent a
-  // start on demand. A late registration from a process that has ended would also prevent it.
+  // While the server is inactive, a registration comes from a process that has ended, or from one that the node did not
+  // start and cannot watch. Refuse it, because stale endpoints would prevent a start on demand.
   if (state_ == state::inactive && starts_on_demand() && is_enabled()) {
     return fail(errc::not_found,
                 "the node did not start the process that registers adapter '{}'; to run server '{}' by hand, disable "

@@ -12,7 +12,7 @@
 
 namespace muster::grid_node {
 
-/// "x:tcp -h h -p `port`"
+/// Returns the proxy "x:tcp -h h -p `port`".
 inline catalog::encoded_proxy proxy_at(std::uint8_t port) {
   const bytes encoded{1, 'x', 0, 0, 0, 0, 1, 0, 1, 1, 1, 1, 0, 17, 0, 0, 0, 1, 1, 1, 'h', port, 0, 0, 0, 1, 0, 0, 0, 0};
   return catalog::encoded_proxy::read(encoded).value();
@@ -36,7 +36,7 @@ class test_node {
   explicit test_node(options settings = {}, const std::vector<found_server>& found = {})
       : core{std::move(settings), found, random, now} {}
 
-  /// Opens a session with the replica at `port`, which later calls then use.
+  /// Opens a session with the replica at `port`. Later calls use this session.
   link_id connect(std::uint8_t port, node_protocol::replica_status status = {.is_master = true},
                   duration timeout = {}) {
     core.handle_found(proxy_at(port), now);
