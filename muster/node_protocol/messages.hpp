@@ -106,7 +106,8 @@ struct subscription {
   bool is_wanted{true};
 };
 
-/// The node has carried out an assignment: servers that had to stop have stopped, and their files are written.
+/// The node has carried out an assignment: it has stopped the servers that had to stop, and has written the files of
+/// new and changed servers.
 struct applied {
   std::uint64_t number{0};
   std::vector<std::string> failures{};  ///< a sentence for each server that could not be installed
@@ -148,7 +149,7 @@ struct welcome {
   replica_status status{};
 };
 
-/// Sent at least three times in a session timeout, and at least every 5 s.
+/// Sent at least three times per session timeout, and at least every 5 s.
 struct ping {
   position at{};
 };
@@ -209,7 +210,8 @@ struct enable_server {
   bool is_enabled{true};
 };
 
-/// A null proxy removes the registration. Fails with `already_exists` if a running process has registered the adapter.
+/// A null proxy removes the registration. Fails with `already_exists` if the server is active and has registered the
+/// adapter with other endpoints.
 struct register_adapter {
   std::string server{};  ///< empty: the running server that has this adapter
   std::string adapter{};
@@ -224,7 +226,7 @@ struct register_process {
 /// Answered immediately, after a `pong` with the present load.
 struct ping_node {};
 
-/// Answered before the node begins to stop.
+/// Answered immediately, without waiting for the node's servers to stop.
 struct shut_down_node {};
 
 /// Answered with a `finding`. It starts no server.
