@@ -19,7 +19,7 @@ struct configuration {
   config::property_sources sources{};
   std::vector<std::string> warnings{};
 
-  /// See `property_sources::explain`.
+  /// Appends the file and line of the property that the sentence begins with; see `property_sources::explain`.
   [[nodiscard]] std::string explain(const std::string& sentence) const { return sources.explain(sentence, properties); }
 };
 

@@ -17,7 +17,7 @@ class inspector {
  public:
   explicit inspector(event_log& log) : log_{log} {}
 
-  /// The log that the facet `Logger` shows. Create the communicator that you pass to `open` with this log.
+  /// The log that the facet `Logger` shows. Use this log to create the communicator that you pass to `open`.
   [[nodiscard]] event_log& log() noexcept { return log_; }
   /// Call it once, before the first inspection. `on_shutdown` must end the process; it is called when an administrator
   /// calls `shutdown` on the facet `Process`.

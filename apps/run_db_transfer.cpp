@@ -169,7 +169,7 @@ result<void> import_data(const config::import_database& command) {
   const bool is_new = !std::filesystem::exists(directory->database_file());
   const auto has_changed = store_import(command, *directory, *imported, holder->communicator());
   if (is_new) os::set_owner(owner, command.database);
-  // The import may have created lock files, even in an existing database.
+  // The import may have created lock files, even in an existing database. Give them the owner of the database file.
   os::set_owner_of_files(os::owner_for(directory->database_file()), command.database);
   if (!has_changed) return fail(has_changed.error());
 

@@ -15,7 +15,7 @@ namespace json = boost::json;
 using echo_key = service_key<echo_message>;
 
 constexpr std::chrono::seconds find_timeout{5};
-/// The longest wait for the node to leave, in case its own timeout does not end the wait.
+/// The longest wait for the node to leave the cluster. It is a fallback: the node has its own timeout for leaving.
 constexpr std::chrono::seconds end_timeout{10};
 /// The longest wait for pending answers at exit.
 constexpr std::chrono::seconds answers_timeout{2};

@@ -30,7 +30,7 @@ struct console_line {
   bool is_too_long{false};
   std::shared_ptr<const void> held;  ///< released after the command has run, so that `line_reader` may continue
 };
-/// Leaves the cluster and exits, at the end of the input or on a signal.
+/// Tells the console to leave the cluster and exit. It is sent at the end of the input or on a signal.
 struct end_console {};
 /// The output cannot be written. The console leaves the cluster and exits with a failure.
 struct output_broken {
@@ -78,7 +78,7 @@ struct console_options {
 };
 
 /// The actor that runs the commands of `muster receptionist` and prints its events. All output passes through it, so
-/// lines are in time order. It creates the echo actors, and subscribes and watches on the user's behalf.
+/// lines are in time order. It creates the echo actors (echo.hpp), and subscribes and watches for the user.
 class console final : public actor<console_message> {
  public:
   explicit console(std::shared_ptr<const console_options> settings) : options_{std::move(settings)} {}

@@ -149,7 +149,7 @@ class at_a_console : public ::testing::Test {
     open(settings);
   }
 
-  /// Every event that a test provokes must be documented.
+  /// Every event that a test causes must be documented.
   void TearDown() override {
     for (const auto& event : out_->events) {
       const auto& page = events_page::get().fields;
@@ -190,7 +190,7 @@ class at_a_console : public ::testing::Test {
     return out;
   }
 
-  // Actors write to these members until the cluster's destructor has stopped them.
+  // These two members are declared before the cluster, because actors write to them until the cluster is destroyed.
   std::optional<console_end> end_;
   std::size_t orders_{0};
   test_cluster c_;
@@ -467,7 +467,7 @@ TEST_F(at_a_console, a_node_that_has_left_still_answers_commands) {
   EXPECT_FALSE(end_->is_failure);
 }
 
-TEST_F(at_a_console, the_end_of_the_input_leaves_the_cluster_before_the_exit) {
+TEST_F(at_a_console, the_node_leaves_the_cluster_and_exits_at_the_end_of_the_input) {
   console_.tell(console_message{end_console{}});
   type("register k late");
   c_.run(seconds{3});
