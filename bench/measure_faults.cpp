@@ -180,7 +180,7 @@ void measure_stall(context& env, grid& deployment, stall_rows& to, std::uint64_t
   column(to.locate_master, contender).push_back(milliseconds(at_master.longest_gap()));
   column(to.locate_slave, contender).push_back(milliseconds(at_slave.longest_gap()));
 
-  // Killing the replicas makes the calls that still wait fail.
+  // Kill the replicas, so that the pending calls fail.
   for (const auto& slave : deployment.slaves) slave->running().kill();
   deployment.master->running().kill();
 }

@@ -37,7 +37,7 @@ class registry {
  public:
   struct options {
     std::string replica = "Master";
-    /// The locator of the replicas, for a slave; empty for a master.
+    /// For a slave, the proxy of the master's locator. Empty for a master.
     std::string locator;
     /// An existing database to copy; empty for a new one.
     std::filesystem::path database_from;

@@ -20,7 +20,7 @@ TEST(quantile, is_the_smallest_sample_with_the_given_fraction_of_samples_at_or_b
   EXPECT_THROW((void)quantile({}, 0.5), std::runtime_error);
 }
 
-TEST(ratio, is_the_median_of_the_pairs_quotients_where_samples_come_in_pairs) {
+TEST(ratio, is_the_median_of_the_quotients_if_the_samples_come_in_pairs) {
   EXPECT_DOUBLE_EQ(*ratio({10, 30, 90}, {10, 10, 10}), 3);
   EXPECT_DOUBLE_EQ(*ratio({10, 30, 90}, {15}), 2);
   EXPECT_FALSE(ratio({10}, {}));

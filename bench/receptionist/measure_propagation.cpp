@@ -131,7 +131,7 @@ void measure_many_changes(receptionist_context& env) {
     b.say(fmt::format("await {} 1", last));
     const auto took = a.ask(fmt::format("fill fill- {}", count));
     const auto end = b.read_answer().at(0);
-    // Changes of one node become visible in their order, so all are visible when the last one is.
+    // A node's changes become visible in the order in which it made them, so all are visible when the last one is.
     const auto seen = b.ask(fmt::format("count fill- {}", count)).at(0);
     if (seen != static_cast<std::int64_t>(count)) {
       throw std::runtime_error{fmt::format("{}: the last key was visible before {} others", to_text(contender),

@@ -34,7 +34,7 @@ struct traffic {
   std::uint64_t gossip_bytes_sent{0};
 };
 
-/// A node as an application sets it up: actor system, cluster and receptionist.
+/// A node with the parts that an application would set up: actor system, cluster and receptionist.
 class muster_node {
  public:
   explicit muster_node(const muster_node_options& settings);

@@ -53,7 +53,7 @@ struct receptionist_context {
   [[nodiscard]] std::size_t scaled(std::size_t count) const noexcept { return quick ? count / 10 : count; }
 };
 
-/// A cluster of either Erlang or Muster nodes. Each node is a process, and they are named a, b, c.
+/// A cluster of either Erlang or Muster nodes. Each node is a process. The nodes are named a, b, c and so on.
 class peer_group {
  public:
   peer_group(receptionist_context& env, side contender, std::size_t count = 3,
