@@ -45,7 +45,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     MUSTER_INVARIANT(again.has_value(), "a decoded message survives a round trip");
     MUSTER_INVARIANT(again->reply_to == read->reply_to && again->about == read->about, "refs stay the same");
   }
-  // Decode a `sample` alone too, so that inputs too short for a `nested_message` around it reach its decoder.
+  // Also decode a `sample` alone, so that its decoder gets inputs that are too short for a `nested_message`.
   (void)message_of<sample>({data, size});
   (void)message_of<muster::placement::status>({data, size});
   if (const auto none = message_of<proxy_list>({data, size})) {

@@ -49,7 +49,7 @@ void cut_and_assemble(byte_view content) {
   replication::frame_assembly assembly;
   for (const bytes& frame : replication::to_frames(original, 1, 7)) {
     const auto whole = assembly.add(frame);
-    MUSTER_INVARIANT(whole.has_value(), "a frame that was cut can be read");
+    MUSTER_INVARIANT(whole.has_value(), "a frame from to_frames can be read");
     if (*whole) MUSTER_INVARIANT(**whole == original, "reassembly gives the original");
   }
 }
