@@ -8,8 +8,7 @@
 
 namespace muster::sim::allocations {
 
-/// Defects that the simulator can inject on purpose, outside the sans-IO classes under test. The checker must find each
-/// of them.
+/// Defects that the simulator can inject on purpose, outside the cores under test. The checker must find each of them.
 enum class sabotage : std::uint8_t { none, keeps_ended_sessions, misses_updates, reverses_answers, loses_owners };
 
 /// The names of the sabotages, in the order of the enumerators.

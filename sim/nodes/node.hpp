@@ -42,7 +42,7 @@ class node {
   void send(grid_node::outgoing message);
   void search();
   void handle_ended(const grid_node::process_ended& ended);
-  /// Runs an input of the core at that time, unless this process has ended by then.
+  /// Passes an input to the core at the time `when`, unless this process has ended by then.
   void input_at(instant when, task input);
   /// Like `input_at`, but runs the input after a random delay, and not before the previous input of the same queue.
   /// `queue` holds the time of that previous input, and is updated.

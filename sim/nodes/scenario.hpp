@@ -11,8 +11,7 @@
 
 namespace muster::sim::nodes {
 
-/// A defect that the simulator injects on purpose, outside the sans-IO classes under test. The simulator's checks must
-/// find it.
+/// A defect that the simulator injects on purpose, outside the cores under test. The simulator's checks must find it.
 enum class sabotage : std::uint8_t {
   none,
   loses_reports,        ///< a replica misses some of the nodes' reports about their servers

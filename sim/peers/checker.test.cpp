@@ -12,7 +12,7 @@
 namespace muster::sim::peers {
 namespace {
 
-TEST(checker_of_peers, does_not_count_registrations_of_other_origins_for_an_unknown_origin) {
+TEST(checker_of_peers, counts_only_the_registrations_of_an_unknown_origin_when_reporting_it) {
   const scenario settings{};
   const scheduler clock{};
   prng random{1};

@@ -55,7 +55,7 @@ class frames {
 
  private:
   struct machine {
-    std::uint64_t life{0};  ///< numbers the running process; 0 if there is none
+    std::uint64_t life{0};  ///< the number of the running process; 0 if there is none
     bool answers{true};
     std::set<node_index> connected;  ///< the peers whose frames have reached this process
   };

@@ -21,8 +21,8 @@ std::uint64_t hash_of_row(std::string_view key, const listing_checker::row_id& i
 
 namespace {
 
-/// Returns what a row adds to the checksum of a listing. `share` is the row's hash, which is altered if the row's node
-/// is unreachable.
+/// Returns what a row adds to the checksum of a listing. That is the row's hash, altered if the row's node is
+/// unreachable.
 std::uint64_t listed(std::uint64_t hash, bool is_reachable) { return is_reachable ? hash : hash * 3; }
 
 }  // namespace

@@ -48,8 +48,7 @@ class receptionist_driver {
   /// A random reachable remote actor under this key, if there is one. A non-empty `name` restricts the choice to the
   /// node of that name.
   [[nodiscard]] std::optional<actor_address> some_reachable(const any_key& key, std::string_view name);
-  /// Returns one actor of each node that has appeared in the listings as reachable for the first time since the last
-  /// call.
+  /// Returns one actor of each node that has newly appeared as reachable in the listings since the last call.
   [[nodiscard]] std::vector<actor_address> take_newcomers();
 
   /// Publishes the listings and notifies the subscribers. Returns the changes for the node.

@@ -9,7 +9,8 @@ namespace muster::sim::peers {
 
 /// The last phase of a simulation run, which checks liveness. The faults and the workload's calls end, and stopped
 /// processes restart. Within a bound of virtual time the nodes must form one cluster, and every listing must be correct
-/// and then stay unchanged. Finally the phase stops all watched actors, and checks that their watchers are notified.
+/// and then stay unchanged. Next the phase stops all watched actors, and checks that their watchers are notified.
+/// Finally one node leaves and returns, and no message to a listed actor may be lost.
 class recovery {
  public:
   recovery(site& simulated_site, workload& callers) : site_{simulated_site}, callers_{callers} {}

@@ -22,8 +22,8 @@ class fleet {
 
   void stop(process& target);
   void kill(process& target);
-  /// Restarts the processes that have ended. If a process still runs but its node had to leave the cluster, it joins
-  /// again.
+  /// Restarts the processes that have ended. If a process still runs but its node had to leave the cluster, the node
+  /// joins again.
   void repair();
   /// True if all nodes run, have joined the cluster, reach each other and, with `keep_majority`, have a majority.
   [[nodiscard]] bool is_whole() const;

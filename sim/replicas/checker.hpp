@@ -17,7 +17,7 @@
 namespace muster::sim::replicas {
 
 /// Checks the state of all machines, after each step, against the promises of the registry. It relies on the content of
-/// the disks and on the answers to callers. It trusts a replica in one point only: which slaves are active.
+/// the disks and on the answers to callers. It trusts a replica on one point only: which slaves are active.
 ///
 /// 1. A change that was confirmed to a caller is on the disks of the master and of every slave that was active then.
 ///    Those replicas also publish it. The change leaves a disk only as rule 3 allows.

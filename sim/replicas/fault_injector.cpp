@@ -265,7 +265,7 @@ void fault_injector::clone_master() {
   cluster_.at(to).storage().overwrite(cluster_.at(from).storage().durable());
   cluster_.checks().on_overwritten(to);
   cluster_.intended(to).order = {.role = role::master, .force = false, .copy_from = std::nullopt};
-  // Cuts the two masters off from each other. Otherwise one of them would not start.
+  // Cuts the clone off from all machines. Otherwise one of the two masters would not start.
   for (node_index i = 0; i < cluster_.size(); ++i) {
     cluster_.net().between().set_cut(to, i, true);
     cluster_.net().between().set_cut(i, to, true);

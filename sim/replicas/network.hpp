@@ -70,7 +70,7 @@ class network {
     instant last_arrival{};
     instant stalled_since{instant_never};
   };
-  /// `ends[0]` opened the connection. At `ends[i]`, its id is 2 * index + i + 1.
+  /// `ends[0]` opened the connection. At `ends[i]`, the connection's `peer_id` is 2 * index + i + 1.
   struct connection {
     end ends[2];
     bool broken{false};

@@ -26,9 +26,9 @@ struct receiver {
 /// - Every receiver gets the messages of one sender in order, each at most once.
 /// - Without a fault, a job is handled, even if its worker's node leaves. If the worker itself stops, the job may be a
 ///   dead letter instead.
-/// - Without a fault, a publication reaches every established subscriber, and a router has every established worker.
+/// - Without a fault, a publication reaches every established subscriber, and a router lists every established worker.
 ///   A receiver is *established* once it has existed long enough for the sender to know it.
-/// - Once the cluster is quiet, a router has only the running workers on members with its role, and publications go
+/// - Once the cluster is quiet, a router lists only the running workers on members with its role, and publications go
 ///   only to nodes with subscribers.
 class checker {
  public:
