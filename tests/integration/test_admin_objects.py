@@ -136,7 +136,7 @@ class AdminObjectTest(FacetTest):
         for each in admins:
             self.assertRaises(Ice.ObjectNotExistException, properties(each).ice_ping)
 
-    def test_a_slave_reaches_every_process_except_its_master_and_only_the_master_may_inspect_it(self) -> None:
+    def test_a_slave_reaches_every_process_except_its_master_and_only_the_master_may_inspect_a_slave(self) -> None:
         *reached, master = self.all_admins(self.grid.admin(self.slave))
         self.assertRaises(Ice.ObjectNotExistException, properties(master).ice_ping)
         self.master.kill()

@@ -368,7 +368,7 @@ class CommandLineTest(DirectoryTest):
             os.kill(int(file.read()), signal.SIGTERM)
         wait_until(lambda: not os.path.exists(pid_file), "the pid file is removed")
 
-    def test_a_second_daemon_that_is_refused_leaves_the_pid_file_of_the_first(self):
+    def test_a_second_daemon_that_is_refused_does_not_change_the_pid_file_of_the_first(self):
         pid_file = self.path("pid")
         again = ["--daemon", "--pidfile", pid_file, *self.settings(Ice__LogFile=self.path("log"))]
         self.assertEqual(run(*again).returncode, 0)

@@ -124,7 +124,7 @@ class RunTest(DevTest):
             new_pid = re.fullmatch(greeting, run.run_suggestion(2))[1]
             self.assertNotEqual(new_pid, old_pid)
             run.wait_error("master has ended (exit code 137)")
-            self.assertFalse([line for line in run.errors if "Killed" in line], "bash must not report it either")
+            self.assertFalse([line for line in run.errors if "Killed" in line], "bash must not print Killed")
             self.assertIsNotNone(self.find(first + 1, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
         self.assertFalse(is_alive(int(new_pid)))

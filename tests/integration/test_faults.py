@@ -283,7 +283,7 @@ class FullMapTest(unittest.TestCase):
                 slave.wait_log("2 MiB")
                 self.assertLess(duration_s(lambda: admin.addObjectWithType(target(client, "more"), TYPE)), NO_WAIT_S)
                 self.assertEqual(master.metrics()["muster_active_slaves"], 0)
-            self.assertFalse(slave.answers(), "it serves clients without a copy")
+            self.assertFalse(slave.answers(), "the slave has no copy, but serves clients")
 
 
 class FullDiskTest(unittest.TestCase):
@@ -382,7 +382,7 @@ class BackupTest(unittest.TestCase):
             self.db("restore", copy, restored.database)
             restored.start()
             found = names(restored)
-            self.assertEqual(before - found, set(), "not in the copy")
+            self.assertEqual(before - found, set(), "these objects are missing from the backup")
             self.assertEqual(found - stream.begun, set())
             add(restored, "after")
             self.assertIn("after", names(restored))
@@ -425,7 +425,7 @@ class BackupTest(unittest.TestCase):
             wait_active_slaves(master, 1)
             copy = os.path.join(grid.directory, "copy")
             self.db("backup", master.database, copy)
-            # The slave learns that the first change is acknowledged when it receives the second.
+            # Make two changes, because the slave learns only with the second that the first is acknowledged.
             for name in ("lost", "lost as well"):
                 add(master, name)
             master.kill()

@@ -86,7 +86,7 @@ class InstallTest(unittest.TestCase):
                     if name.startswith("test_") or ".test." in name}
         self.assertEqual(of_tests, FOR_USERS_TESTS)
 
-    def test_programs_keep_the_standard_library_that_they_get_through_muster_hpp(self):
+    def test_muster_hpp_includes_the_standard_and_fmt_headers_that_programs_rely_on(self):
         self.compile("#include <muster/muster.hpp>\n"
                      "std::jthread thread; std::promise<int> promise; std::condition_variable condition;\n"
                      "std::map<int, int> map; std::set<int> set; std::vector<int> vector;\n"

@@ -34,8 +34,7 @@ NAMES = (
 # With this setting the replication log keeps too few changes for a new slave, which therefore needs a snapshot.
 SHORT_LOG = {"Muster.Registry.Log.MaxChanges": "1"}
 
-# With either count the objects do not fit into one message of the default size. Sanitizer builds are slow, so they use
-# the smaller count.
+# More objects than fit into one message of the default size. Sanitizer builds are slow, so they use the smaller count.
 LARGE_COUNT = 20000 if os.environ.get("MUSTER_SANITIZED") else 100000
 MESSAGE_SIZE = {"Ice.MessageSizeMax": "1024"}  # in KB. This repeats the default, because the test depends on it.
 

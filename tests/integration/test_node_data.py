@@ -78,7 +78,7 @@ class DataTest(NodeTest):
         self.sync(SERVER, BOX)
         self.check_nothing_is_deleted()
 
-    def test_a_removal_that_too_few_slaves_store_deletes_nothing(self) -> None:
+    def test_a_removal_deletes_nothing_if_too_few_slaves_have_stored_it(self) -> None:
         slave = self.grid.add("slave1").start()
         self.master.stop()
         self.master.start(**{"Muster.Registry.MinActiveSlaves": 1})

@@ -52,7 +52,7 @@ class ProgramTest(NodeTest):
         self.assertIn(str(self.node.data), second.log())
         self.assertEqual(self.grid.journal("a"), ["started"])
 
-    def test_deploy_and_the_line_of_print_servers_ready_wait_for_a_registry_that_starts_later(self) -> None:
+    def test_the_deploy_option_and_the_ready_message_wait_for_a_registry_that_starts_later(self) -> None:
         file = self.grid.scratch / "app.xml"
         file.write_text(XML)
         self.master.stop()

@@ -15,7 +15,7 @@ from support.nodes import NodeGrid
 from support.observers import Observers, admin_of, observe, open_session
 from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
 
-# These members differ from run to run, so the test compares only whether they are set.
+# These fields differ from run to run, so the test compares only whether they are set.
 VOLATILE = {"uuid", "createTime", "updateTime", "pid", "dataDir"}
 
 
@@ -186,7 +186,7 @@ class ObserverTest(NodeTest):
             router.destroySession()
             self.wait_observers(master, 0)
 
-    def test_a_slave_reports_the_loss_of_its_master_and_then_of_a_node_and_the_masters_return(self) -> None:
+    def test_a_slave_reports_a_lost_master_then_a_lost_node_and_then_the_return_of_the_master(self) -> None:
         self.start_grid(has_slave=True)
         observers = observe(self.session(self.slave))
         self.master.kill()
@@ -250,7 +250,7 @@ class ObserverTest(NodeTest):
             admin.startServer(replica.name)
             running = IceGrid.ServerDynamicInfo(replica.name, State.Active, admin.getServerPid(replica.name), True)
             wait_until(lambda: observers.calls["Node"][-1] == ("updateServer", "node1", running), "the server runs")
-            # The graphical tool builds the proxy of a server's admin object itself.
+            # The graphical tool (IceGrid GUI) builds the proxy of a server's admin object itself.
             process = admin.ice_identity(Ice.Identity(replica.name, admin.getServerAdminCategory()))
             properties = Ice.PropertiesAdminPrx.uncheckedCast(process, "Properties").getPropertiesForPrefix("")
             self.assertEqual(properties["Ice.ProgramName"], replica.name)

@@ -80,7 +80,7 @@ class ThreeNodesTest(unittest.TestCase):
         self.cluster = self.enterContext(Cluster())
         self.a, self.b, self.c = self.nodes = self.cluster.start("A", "B", "C")
 
-    def test_a_registration_is_listed_everywhere_and_a_deregistration_too(self):
+    def test_all_nodes_see_a_registration_and_a_deregistration(self):
         for node in self.nodes:
             node.follow("printer")
         self.a.register("printer", "laser")

@@ -22,7 +22,7 @@ def lacks(node):
 
 class PausesTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # None keeps the default.
+        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # None means the default.
         self.nodes = self.cluster.start("A", "Short", "Long", *"DEFGHIJ")
         self.a, self.short, self.long, self.d, self.e, *more = self.nodes
         self.others = (self.a, self.d, self.e, *more)
@@ -50,7 +50,7 @@ class PausesTest(unittest.TestCase):
         for other in self.others:
             other.wait_member(node.name, "reachable", since=since[other.name])
         print(f"{node.name}: gone after {gone:.2f} s, back {time.monotonic() - begun - how_long_s:.2f} s after its "
-              f"stop of {how_long_s} s;", end=" ", flush=True)
+              f"pause of {how_long_s} s;", end=" ", flush=True)
         self.assertLess(gone, GONE_WITHIN_S)
 
     def test_a_pause_of_2_seconds_changes_no_listing(self):

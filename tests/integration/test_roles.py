@@ -87,7 +87,7 @@ class TwoMastersTest(unittest.TestCase):
         return grid, master, first, second
 
     def test_two_slaves_promoted_independently_both_step_down_and_force_resolves_the_conflict(self):
-        # Only the endpoints for clients have fixed ports.
+        # The internal endpoints get new ports at each start.
         grid, master, first, second = self.start_three(IceGrid__Registry__Internal__Endpoints="tcp -h 127.0.0.1")
         master.kill()
         for chosen, other in ((first, second), (second, first)):
@@ -121,7 +121,7 @@ class TwoMastersTest(unittest.TestCase):
         grid, master, complete, behind = self.start_three()
         behind.stop()
         wait_active_slaves(master, 1)
-        # The slave learns that the first change is acknowledged when it receives the second.
+        # Make two changes, because the running slave learns only with the second that the first is acknowledged.
         for name in ("acknowledged", "after"):
             add(master, name)
         master.kill()

@@ -53,7 +53,7 @@ class InterruptedStartTest(unittest.TestCase):
         self.master.start()
         self.assertEqual(names(self.master), {"kept"})
 
-    def test_kill_9_of_a_slave_at_any_moment_of_its_first_copy_leaves_it_complete_or_empty(self):
+    def test_a_new_slave_gets_a_complete_copy_despite_kill_9_at_any_moment_of_its_start(self):
         self.master.start(**{"Muster.Registry.Log.MaxChanges": "1"})
         with Stream(self.master, "many") as stream:
             stream.wait_acknowledged(2000)
@@ -86,7 +86,7 @@ class ServiceTest(unittest.TestCase):
         self.socket.settimeout(timeout_s)
         return self.socket.recv(4096).decode().splitlines()
 
-    def test_a_replica_is_ready_when_it_serves_and_stopping_when_it_ends(self):
+    def test_a_replica_reports_ready_when_it_serves_and_reports_stopping_when_it_ends(self):
         master, slave = self.grid.add("Master"), self.grid.add("slave1")
         slave.start(wait=False, env={"NOTIFY_SOCKET": self.path})
         slave.wait_log("no data yet")

@@ -91,7 +91,7 @@ class StockCppTest(unittest.TestCase):
         with hello_server(self.grid.locator), Pinger(self.grid.locator, "hello@HelloAdapter") as client:
             self.assertEqual(client.ping(10), (10, 0))
 
-    def test_kill_9_of_the_master_under_a_resolving_client_fails_no_request(self):
+    def test_no_request_fails_if_the_master_is_killed_while_a_client_keeps_locating(self):
         with server(self.grid.locator, "HelloAdapter"), \
                 Pinger(self.grid.locator_of(self.master, self.slave), "hello@HelloAdapter") as client:
             self.assertEqual(client.ping(10), (10, 0))

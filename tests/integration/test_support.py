@@ -16,7 +16,7 @@ class GridTest(unittest.TestCase):
 
 
 class SanitizedTest(unittest.TestCase):
-    def test_the_thread_sanitizer_is_not_missed_with_the_compiler_of_this_build(self):
+    def test_sanitized_hpp_detects_the_thread_sanitizer_with_the_compiler_of_this_build(self):
         header = pathlib.Path(__file__).resolve().parents[1] / "support" / "sanitized.hpp"
         done = subprocess.run(
             [os.environ["MUSTER_CXX"], "-std=c++20", "-fsanitize=thread", "-fsyntax-only", "-x", "c++", "-"],

@@ -61,7 +61,7 @@ class TlsTest(unittest.TestCase):
             admin.addApplication(IceGrid.ApplicationDescriptor(name="app"))
             self.assertIn("CN=alice", admin.getApplicationInfo("app").createUser)
 
-    def test_a_client_opens_a_session_by_its_secure_connection(self):
+    def test_a_client_opens_a_session_with_its_certificate(self):
         self.master.start(**self.authority.issue("Master"),
                           **{"IceGrid.Registry.SSLPermissionsVerifier": f"{INSTANCE}/NullSSLPermissionsVerifier"})
 

@@ -47,7 +47,7 @@ void add_topic_commands(member& self) {
     const auto reader = self.system.spawn<std::string>("reader", [](const std::string& json) { report("news", json); });
     return fmt::to_string(news.subscribe(reader).has_value());
   };
-  // Each subscriber of "subscribe-stuck" blocks its thread until this promise is destroyed with `self.commands`.
+  // Each subscriber of "subscribe-stuck" blocks its thread until `self.commands` and this promise are destroyed.
   const auto release = std::make_shared<std::promise<void>>();
   self.commands["subscribe-stuck"] = [&self, news, release,
                                       released = release->get_future().share()](const std::string&) {
