@@ -449,7 +449,7 @@ TEST_F(catch_up, initdb_reports_which_of_the_dropped_changes_were_still_in_the_l
   const auto saved = decode_tail(g_.at("M").tails.front().content)->entries;
   ASSERT_GT(saved.front().number, serial{6});
   EXPECT_NE(g_.last_report("M", event_kind::tail_saved)
-                .find(fmt::format("its log still holds {} to 100", saved.front().number)),
+                .find(fmt::format("its log still holds changes {} to 100", saved.front().number)),
             std::string::npos)
       << g_.last_report("M", event_kind::tail_saved);
 }
