@@ -266,7 +266,7 @@ constexpr auto node_rows = std::to_array<property_row>({
     {"IceGrid.Node.WaitTime", seconds, "60", 1, int_max, supported,
      "Activation and deactivation timeout of servers whose descriptors set none.", ""},
     {"IceGrid.Node.DisableOnFailure", seconds, "0", -int_max, int_max, supported,
-     "Disable a server for this time after it fails, for example with an exit code other than 0 or a crash. With 0 it "
+     "Disable a server for this time after it fails, for example with a crash or an exit code other than 0. With 0 it "
      "is never disabled. With a negative value it stays disabled until an administrator enables it.",
      ""},
     {"IceGrid.Node.PropertiesOverride", text, "", 0, 0, supported,
