@@ -2,7 +2,7 @@ find_package(GTest REQUIRED)
 find_package(rapidcheck REQUIRED)
 include(GoogleTest)
 
-# Test names begin with the sanitizer, because ./dev test runs several builds together.
+# Test names begin with the sanitizer's name, because ./dev test runs several builds together.
 set(MUSTER_TEST_PREFIX "")
 if(MUSTER_SANITIZE MATCHES "address")
   set(MUSTER_TEST_PREFIX "asan:")
