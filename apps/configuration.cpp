@@ -64,10 +64,10 @@ result<configuration> load_configuration(property_arguments arguments) {
   return out;
 }
 
-/// Whether a master without IceGrid.InstanceName uses the category of its locator as its instance name. IceGrid's own
-/// master never does. But some databases have already been served with the category as instance name, and their clients
-/// rely on that name: the database of a promoted slave, a copy from another replica, and a database written by an
-/// earlier version of Muster.
+/// Whether a master without IceGrid.InstanceName takes its instance name from the identity category of
+/// Ice.Default.Locator. IceGrid's own master never does. Muster's does if its database has already been served under
+/// that name, because clients rely on the name. That applies to the database of a promoted slave, a copy from another
+/// replica, and a database written by an earlier version of Muster.
 result<bool> takes_name_of_locator(const config::property_map& properties, const config::start_options& start) {
   if (start.initialise_from_replica) return true;
   const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");

@@ -78,7 +78,8 @@ struct console_options {
 };
 
 /// The actor that runs the commands of `muster receptionist` and prints its events. All output passes through it, so
-/// lines are in time order. It creates the echo actors (echo.hpp), and subscribes and watches for the user.
+/// lines are in time order. It creates the echo actors (echo.hpp), and subscribes to keys and watches actors on the
+/// user's behalf.
 class console final : public actor<console_message> {
  public:
   explicit console(std::shared_ptr<const console_options> settings) : options_{std::move(settings)} {}

@@ -25,7 +25,7 @@ struct echo_answer {
   std::uint64_t incarnation{0};
 };
 
-/// The message that the `send` command sends to echo actors.
+/// The message that the `send` command of the console (`muster receptionist`) sends to echo actors.
 struct echo_message {
   static constexpr std::string_view message_name = "muster.echo";
   std::string text;
