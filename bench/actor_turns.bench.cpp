@@ -1,4 +1,5 @@
-// The cost of an actor's turn on a pool: directly after another actor's turn, and after the pool was idle.
+// The cost of an actor's turn (one run of the actor on a pool's thread): directly after another actor's turn, and after
+// the pool was idle.
 #include <atomic>
 #include <cstddef>
 #include <memory>

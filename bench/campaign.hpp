@@ -10,7 +10,7 @@
 
 namespace muster::bench {
 
-/// A measurement that is ready to run. It adds its rows to those of the campaign.
+/// A measurement that is ready to run. `run` appends its results to the vector `rows` that is passed to `measure`.
 struct task {
   std::string_view name;
   std::string_view text;

@@ -48,7 +48,7 @@ struct measurement {
   bool only_if_large = false;
 };
 
-/// All measurements, in the order of the table.
+/// All measurements, in the order in which they run and are reported.
 [[nodiscard]] const std::vector<measurement>& all_measurements();
 
 // measure_locate.cpp

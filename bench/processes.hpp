@@ -59,7 +59,7 @@ class process {
   [[nodiscard]] std::string log_tail() const;
 
   void kill();  ///< Sends SIGKILL and waits for the exit.
-  /// Sends SIGTERM and waits for the exit. Sends SIGKILL after 20 s, because the stock registry may ignore SIGTERM.
+  /// Sends SIGTERM and waits for the exit. Sends SIGKILL after 20 s, because icegridregistry may ignore SIGTERM.
   void stop();
   void suspend();  ///< Sends SIGSTOP, so that the process exists but does not answer.
 

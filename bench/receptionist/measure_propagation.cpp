@@ -88,7 +88,7 @@ void measure_one_change(receptionist_context& env) {
   });
   for (auto& line : rows) env.rows.push_back(std::move(line));
 
-  // Both products send to the second node before the third, so also measure with the subscriber on the third node.
+  // Muster and pg both send to the second node before the third, so also measure with the subscriber on the third.
   measure_in_turns(env, variant_rows("the subscriber on the third node"),
                    [&](side contender) { return one_change_at_a_time(env, contender, 2); });
   measure_in_turns(env, variant_rows("Muster's `spin` at 1 ms"),
