@@ -45,7 +45,7 @@ class actor {
   /// Called when a watched actor has stopped. The default passes `terminated` to `receive` if M can hold it, and makes
   /// it a dead letter otherwise.
   virtual void on_terminated(context& self, const terminated& notice);
-  /// Called once after the actor has called `actor_context::call_when_drained`.
+  /// The call that the actor requests with `actor_context::call_when_drained`.
   virtual void on_drained(context&) {}
   /// Called once, after the last message and after all children have stopped. A restart does not call it, so release
   /// resources in the destructor.
@@ -67,7 +67,7 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   [[nodiscard]] instant now() const;
   /// True if this turn runs on the sender's thread, inside `tell` (see `spawn_options::is_brief`).
   [[nodiscard]] bool is_at_teller() const noexcept;
-  /// Writes to the system's log.
+  /// Writes to the actor system's log.
   void write(const event& entry) const;
 
   /// Requests one call of `actor::on_drained`, when the mailbox is empty or after 1,000 more messages, whichever comes

@@ -44,7 +44,7 @@ struct actor_address {
 
 namespace actor_kernel {
 
-/// Checks the name of an actor, system or node: 1 to `length_max` characters of A-Z a-z 0-9 _ - . : @. Fails with
+/// Checks the name of an actor, actor system or node: 1 to `length_max` characters of A-Z a-z 0-9 _ - . : @. Fails with
 /// `invalid_argument` and a message that begins with `subject`.
 [[nodiscard]] result<void> check_name(std::string_view subject, std::string_view name, std::size_t length_max = 255);
 

@@ -22,9 +22,9 @@ struct refs;
 /// An untyped actor ref, which can be compared, printed, watched and stopped. A default-constructed ref is null. Null
 /// refs are equal to each other and sort first.
 ///
-/// A copy costs one atomic increment. A ref may outlive its actor and the system. Two refs are equal if their addresses
-/// are equal. The address includes the incarnation, so a ref to a stopped actor never reaches a later actor at the same
-/// path.
+/// A copy costs one atomic increment. A ref may outlive its actor and the actor system. Two refs are equal if their
+/// addresses are equal. The address includes the incarnation, so a ref to a stopped actor never reaches a later actor
+/// at the same path.
 class any_ref {
  public:
   any_ref() noexcept = default;

@@ -173,6 +173,7 @@ void cell::discard(std::unique_ptr<envelope> item) noexcept {
 
 // --- the turn ---
 
+// One call of `run` is a *turn*. It handles a batch of messages.
 void cell::run() noexcept {
   const bool at_teller = is_at_teller();
   std::size_t budget = at_teller ? std::min(batch_max_, teller_batch_max) : batch_max_;
@@ -199,7 +200,7 @@ void cell::run() noexcept {
         // Touch no member once the mailbox is idle: another turn may already have destroyed the cell.
         if (mailbox_.try_go_idle()) return;
         if (mailbox_.closed()) {
-          // The system's shutdown has timed out (see `give_up`), so stop without waiting for the children.
+          // The actor system's shutdown has timed out (see `give_up`), so stop without waiting for the children.
           children_.clear();
           stop_asked_ = true;
         }
@@ -318,7 +319,7 @@ void cell::begin_stop() noexcept {
 }
 
 void cell::end() noexcept {
-  // Keep the cell alive: `forget` below drops the directory's reference to it.
+  // Keep the cell alive: `forget` below removes it from the actor system's directory, which holds a reference.
   const endpoint_ptr keep{this};
   if (has_instance() && !has_lost_lease()) guard("its stop", [&] { call_on_stop(); });
   // `on_stop` may have added timers or watches.

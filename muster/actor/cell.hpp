@@ -39,8 +39,8 @@ template <typename Envelope, typename... Args>
 /// of the user's actor class; a restart replaces it. `typed_cell` adds the parts that depend on the message type.
 ///
 /// Any thread may use the atomic and locked members. The other members are used only during a *turn*: one call of
-/// `run`, which handles a batch of messages. `mailbox` ensures that one turn runs at a time. The system's directory
-/// keeps the cell alive until the actor has stopped, so a scheduled turn needs no reference of its own.
+/// `run`, which handles a batch of messages. `mailbox` ensures that one turn runs at a time. The actor system's
+/// directory keeps the cell alive until the actor has stopped, so a scheduled turn needs no reference of its own.
 ///
 /// An actor stops in these steps: destroy the instance, turn queued messages into dead letters, free the name, notify
 /// the watchers, notify the parent.

@@ -66,8 +66,8 @@ inline constexpr message_type type_of<fetch<M>>{type_of<M>.in_log, type_of<M>.na
 
 /// A ref that delivers only the newest message. A message sent through this object or its copies replaces the previous
 /// message if that is still queued, and takes that message's place in the queue. So at most one such message waits for
-/// a slow receiver. Use it for state updates such as listings, with one ref for each subscriber and key. A remote actor
-/// gets every message.
+/// a slow receiver. Use it for state updates such as the receptionist's listings, with one ref for each subscriber and
+/// service key. A remote actor gets every message.
 template <typename M>
 class conflated_ref {
  public:

@@ -43,7 +43,7 @@ struct dead_letter {
 };
 
 /// Counts undelivered messages, reports them to subscribers, and logs them at a limited rate. Any thread may use it. It
-/// lives as long as any ref to an actor of its system. After shutdown it only counts.
+/// lives as long as any ref to an actor of its actor system. After shutdown it only counts.
 class dead_letters {
  public:
   struct options {

@@ -57,11 +57,11 @@ class endpoint {
   /// The endpoint's node. For a local actor, this is the current identity of this process.
   [[nodiscard]] virtual actor_node node() const = 0;
   [[nodiscard]] virtual bool is_remote() const noexcept { return false; }
-  /// The local system that created this endpoint.
+  /// The local actor system that created this endpoint.
   [[nodiscard]] virtual const kernel_state& kernel() const noexcept = 0;
   [[nodiscard]] actor_address address() const { return {node(), path_, incarnation_}; }
   [[nodiscard]] std::size_t hash() const noexcept { return hash_; }
-  /// The hash of a local endpoint, whose incarnation is unique in its system.
+  /// The hash of a local endpoint, whose incarnation is unique in its actor system.
   [[nodiscard]] static std::size_t local_hash(actor_incarnation number) noexcept {
     return static_cast<std::size_t>(number.value() * 0x9e3779b97f4a7c15U);
   }

@@ -25,8 +25,8 @@
 
 namespace muster::actor_kernel {
 
-/// The state that the actors of a system share: directory, timers, dead letters and shutdown. Any thread may use it. It
-/// lives as long as any ref to one of its actors, but uses the executor and the log only until shutdown.
+/// The state that all actors of an actor system share: directory, timers, dead letters and shutdown. Any thread may use
+/// it. It lives as long as any ref to one of its actors, but uses the executor and the log only until shutdown.
 class kernel_state : public std::enable_shared_from_this<kernel_state> {
  public:
   struct options {
@@ -57,7 +57,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] std::shared_ptr<remote_route> route() const;
   void set_route(std::shared_ptr<remote_route> route);
 
-  /// Adds a cell under its path. Fails with `already_exists` if the path is taken, or `unavailable` during shutdown.
+  /// Adds a cell (the kernel's object for one actor) under its path. Fails with `already_exists` if the path is taken,
+  /// or `unavailable` during shutdown.
   [[nodiscard]] result<void> add(const boost::intrusive_ptr<cell>& added_cell);
   /// Frees the cell's path and drops the directory's reference to it.
   void forget(const cell& stopped);
@@ -80,8 +81,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void begin_shutdown();
   [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire); }
   /// Begins the shutdown if necessary and waits for it. After 90% of `bound`, queued messages are dropped. After 95%,
-  /// the system actors stop even if user actors are busy, so that the node still leaves its cluster. When `bound` has
-  /// passed, it gives up on the busy actors and names them in a `timed_out` error.
+  /// the system actors (those made by `spawn_system`) stop even if user actors are busy, so that the node still leaves
+  /// its cluster. When `bound` has passed, the call gives up on the busy actors and names them in a `timed_out` error.
   [[nodiscard]] result<void> shutdown(duration bound);
   /// After a shutdown, waits for the last write to the log. The log may then be destroyed.
   void wait_for_log();

@@ -56,7 +56,7 @@ void log_relay::write_to_log(const event& entry) const noexcept {
 }
 
 void log_relay::run() noexcept {
-  // Keep this object alive, because the system may be destroyed as soon as `when_done` runs.
+  // Keep this object alive, because the actor system may be destroyed as soon as `when_done` runs.
   const auto keep = shared_from_this();
   for (int i = 0; i < events_in_a_turn; ++i) {
     if (const auto entry = next()) {

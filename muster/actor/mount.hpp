@@ -6,7 +6,8 @@
 
 namespace muster::actor_kernel {
 
-/// Creates endpoints on demand for all paths with a prefix: see `kernel_state::add_mount`. Any thread may call it.
+/// Creates endpoints (the targets of refs) on demand for all actor paths that begin with a given prefix: see
+/// `kernel_state::add_mount`. Any thread may call it.
 class mount {
  public:
   mount() = default;

@@ -45,8 +45,8 @@ class death_watch {
   actor_kernel::endpoint_ptr watcher_;
 };
 
-/// The interface through which a system reaches the actors of other nodes. The cluster layer implements it. All calls
-/// are thread-safe and none blocks.
+/// The interface through which an actor system reaches the actors of other nodes. The cluster layer implements it. All
+/// calls are thread-safe and none blocks.
 class remote_route {
  public:
   remote_route() = default;

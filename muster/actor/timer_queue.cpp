@@ -52,7 +52,8 @@ void timer_queue::run() noexcept {
     set_alarm(locked);
   });
   for (const auto& [number, target] : due) {
-    // The previous timer's actor may be waiting to run on this thread after the loop. Move it to another thread.
+    // The previous timer may have scheduled its actor to run next on this thread. Move that actor to another thread, so
+    // that it need not wait for this loop.
     executor_.hand_over();
     target->handle_alarm(number);
   }

@@ -161,7 +161,7 @@ void fetch_envelope<M, A>::deliver(cell& to) {
 /// Checks the options, and chooses the path and incarnation of a new actor.
 [[nodiscard]] result<cell::init_args> prepare(const place& where, const spawn_options& options,
                                               std::string_view actor_type, bool can_restart);
-/// Adds the new actor to the directory and starts it.
+/// Adds the new actor to the actor system under its path, and starts it.
 [[nodiscard]] result<void> enroll(const boost::intrusive_ptr<cell>& made, cell* parent);
 
 template <typename M>

@@ -89,7 +89,7 @@ TEST_F(watch, drops_an_already_queued_notice_after_unwatch) {
   watcher_.tell(begin_watch{watched_.ref()});
   t_.run();
   watcher_.tell(end_watch{watched_.ref()});
-  // The notice is queued behind the message above, before the watcher's turn begins.
+  // The `terminated` notice is queued behind the message above, before the watcher's turn begins.
   t_.system.stop(watched_.ref());
   t_.run();
   EXPECT_TRUE(heard_.empty());
