@@ -181,7 +181,8 @@ struct no_effect_test {
   }
 };
 
-/// Whether a change may take or free one of the `disputed_names` (state.hpp). If so, `decide_ownership` must run again.
+/// Whether a change may take or free one of the `disputed_names` (state.hpp). If so, `settle_applications` must decide
+/// again who gets each name.
 struct dispute_test {
   const state& current;
   const disputed_names& disputed;

@@ -7,7 +7,8 @@
 
 namespace muster::catalog {
 
-/// A string that many records share, such as the name of a type or of an application. One heap block.
+/// A string that many records share, such as the name of a type or of an application. The characters follow the object
+/// in the same heap block.
 class interned final : public counted<interned> {
  public:
   [[nodiscard]] static ref<interned> make(std::string_view text);

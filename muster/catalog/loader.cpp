@@ -54,8 +54,8 @@ result<void> loader::add(std::uint8_t table_number, std::uint64_t key, byte_view
 }
 
 result<state> loader::finish() {
-  // Applications come last, because an adapter or object that was registered dynamically keeps its name if an
-  // application uses the same name.
+  // Applications are inserted after all other rows. If an application defines an adapter or object with the same id as
+  // a dynamically registered one, the dynamic one keeps the id.
   std::vector<ref<application>> expanded;
   std::set<std::string_view> names;
   for (const auto& [key, info] : applications_) {

@@ -105,7 +105,8 @@ RC_GTEST_PROP(catalog, has_the_same_state_and_rows_wherever_its_history_is_appli
     if (applied) ++taken;
     write(store, rows);
     expect_coherent(master);
-    if (serial % 5 == 0) kept.push_back(master);  // so that some changes are made in place and some on a copy
+    // A state changes its data in place unless a copy shares that data. Keep some copies to test both cases.
+    if (serial % 5 == 0) kept.push_back(master);
   }
   RC_ASSERT(master == slave);
   RC_ASSERT(rows_of(master) == store);

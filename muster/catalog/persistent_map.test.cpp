@@ -53,8 +53,8 @@ void put(Map& map, int key, int value) {
   map.set(ref<entry>{new entry{key, value}});
 }
 
-/// A positive number sets that key, and a negative one erases it. After each step whose key is a multiple of 8, the
-/// test keeps a copy of the map.
+/// A step n >= 0 sets the key n, and a step -n erases the key n. After each step whose key is a multiple of 8, the test
+/// keeps a copy of the map.
 template <unsigned Bits>
 void behaves_like_a_map(const std::vector<int>& steps) {
   persistent_map<by_key<Bits>> map;

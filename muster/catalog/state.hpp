@@ -32,8 +32,9 @@ struct objects_of_type final : counted<objects_of_type> {
 };
 using type_map = persistent_map<by_id<objects_of_type>>;
 
-/// The ids and object names that a stored application defines, but that belong to another entry of the same name. Also
-/// the ids of replica groups that an application refers to, but that do not exist. See ownership.hpp.
+/// The ids and object names that a stored application defines but cannot use, because another definition or a direct
+/// registration has taken them. The set also holds the ids of replica groups that an application refers to, but that do
+/// not exist. See ownership.hpp.
 using disputed_names = std::set<std::string, std::less<>>;
 
 /// All durable data of the registry, with value semantics. A copy only increments eight reference counts, and shares

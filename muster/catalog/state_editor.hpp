@@ -8,7 +8,8 @@
 namespace muster::catalog {
 
 /// Changes a state record by record, and updates its indexes: the objects of each type, the members of groups, and the
-/// entries of applications. It does no checks; `apply` and `loader` check first.
+/// *entries* of applications (the servers, adapters, groups and objects that they deploy). It does no checks; `apply`
+/// and `loader` check first.
 class state_editor {
  public:
   explicit state_editor(state& edited) noexcept : edited_{edited} {}
