@@ -30,7 +30,7 @@ struct actor_key {
 /// A message for an actor of the receiving node.
 struct tell {
   actor_key to;
-  std::string name;  ///< the message's name
+  std::string name;  ///< the `message_name` of the message's type
   bytes content;
   friend bool operator==(const tell&, const tell&) = default;
 };

@@ -18,8 +18,8 @@ inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10
 /// The hash of the cluster's name that frames carry.
 [[nodiscard]] std::uint64_t cluster_key(std::string_view name) noexcept;
 
-/// The start of every frame. `layer` says how to decode the payload. It need not be the channel on which the frame
-/// travels: the sender may use any channel, and the receiver looks only at `layer`.
+/// The start of every frame. `layer` says how to decode the payload. Although its type is `channel`, it need not be the
+/// channel on which the frame travels: the sender may use any channel, and the receiver looks only at `layer`.
 struct frame_header {
   channel layer{};
   std::uint64_t cluster{0};

@@ -15,8 +15,9 @@
 namespace muster::cluster {
 
 /// Looks up the actor at a local path. Also keeps two kinds of watches by other nodes: a watch of whichever actor is at
-/// a path (`any_incarnation`), and a watch that ends when a `path_answer` is outdated (path_messages.hpp). The limit on
-/// watches also limits this object's size. Only the node's own actor may use it. Internal to this folder.
+/// a path (`any_incarnation`), and a watch that ends when a `path_answer` is outdated (path_messages.hpp). Both count
+/// towards `options::watches_per_node_max`, so this object's size is bounded. Only the node's own actor may use it.
+/// Internal to this folder.
 class local_paths {
  public:
   /// `recheck` is called, on any thread, when a watch of a path may have ended. It must make the node call `take_ended`

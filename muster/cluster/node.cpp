@@ -127,7 +127,7 @@ namespace {
 
 constexpr std::string_view node_name = "cluster/node";
 
-/// Returns the system's previous node if it has ended, else null. Waits for that node's actor to stop.
+/// Returns the actor system's previous node if that node has ended, else null. Waits for that node's actor to stop.
 std::shared_ptr<node_state> await_former(const actor_system& system) {
   const auto former_route = std::dynamic_pointer_cast<route>(system.kernel()->route());
   if (former_route == nullptr) return nullptr;
@@ -175,7 +175,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
   parts.core = *std::move(core);
   state->bounds = parts.core->gossip_options();
   state->gossip_interval.store(state->bounds.gossip_interval.count(), std::memory_order_relaxed);
-  // Tell the system its node's name and incarnation before the node actor first runs.
+  // Tell the actor system its node's name and incarnation before the node actor first runs.
   const auto members = parts.core->members();
   const actor_node before = system.node();
   system.set_node(members->self);

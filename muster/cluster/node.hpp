@@ -26,7 +26,7 @@ struct tenant_news;
 
 /// A thread-safe handle to an actor system's node in a cluster. The node itself is the actor /system/cluster/node,
 /// which ends when it leaves or the system stops. If the system joins again, the same handle refers to the new node,
-/// and subscribers and observers carry over.
+/// and keeps its subscribers and its `registration_observer`s.
 class node {
  public:
   explicit node(std::shared_ptr<node_state> state);
@@ -74,7 +74,8 @@ class node {
   [[nodiscard]] std::shared_ptr<node_state> state() const;
   void set_state(std::shared_ptr<node_state> state);
 
-  /// The last state is the current one. Earlier ones are kept because callers may hold references into them.
+  /// Each join adds a state, and the last is the current one. Earlier ones are kept because callers may hold
+  /// references into them.
   actor_kernel::guarded<std::vector<std::shared_ptr<node_state>>> states_;
 };
 

@@ -17,8 +17,8 @@
 namespace muster::cluster {
 namespace {
 
-/// Interns a message's wire name for dead letters, for the life of the process. Peers supply these names too, so their
-/// number is bounded.
+/// Interns a message's wire name for dead letters, for the life of the process. Peers can send arbitrary names, so
+/// at most `names_max` are kept.
 std::string_view interned_name(const std::string& name) {
   constexpr std::size_t names_max = 1024;
   constexpr std::string_view fallback = "a message between nodes";
@@ -251,7 +251,7 @@ void node_actor::handle(context& self, node_input::leave& input) {
 
 void node_actor::handle(context& self, node_input::core_ended&) {
   stop_transport(self);
-  self.stop();  // frees the path in case the system joins again
+  self.stop();  // frees this actor's path in case the actor system joins a cluster again
 }
 
 void node_actor::handle(context& self, node_input::tick&) {
@@ -456,7 +456,7 @@ void node_actor::lose(const lost_letter& letter) const {
   // This internal notice tells an asking actor that no answer will come. A node of an older version of Muster rejects
   // the notice. Do not report that as a dead letter.
   if (letter.name == actor_kernel::unanswered_name) return;
-  // A `path_question` is repeated while its answer is needed, so the loss of either message is not reported.
+  // A `path_question` is repeated while its answer is needed, so a lost question or answer is not reported.
   if (letter.name == path_question::message_name || letter.name == path_answer::message_name) return;
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), letter.to}};
   const actor_kernel::message_type type{interned_name(letter.name), {}};

@@ -30,8 +30,8 @@ struct node_parts {
   node_followers followers{};  ///< from the previous node, if this actor system joins a cluster again
 };
 
-/// The actor /system/cluster/node, which owns and drives a `node_core`. It polls the effects only after it has drained
-/// its mailbox, so one message can carry many changes. Internal to this folder.
+/// The actor /system/cluster/node, which owns and drives a `node_core`. It polls the core's effects only after it has
+/// emptied its mailbox, so one frame to a peer can carry many changes of registrations. Internal to this folder.
 class node_actor final : public actor<node_message>, private registrations {
  public:
   node_actor(std::reference_wrapper<actor_system> system, std::shared_ptr<node_state> state,

@@ -50,7 +50,7 @@ struct node_counters {
 ///
 /// Invariants:
 /// - all three parts use the same incarnations: every visible registration, delivery and watch belongs to a member;
-/// - when a node ends, each watch of its actors yields exactly one `terminated`;
+/// - when a node ends, each watch on one of its actors yields exactly one `terminated`;
 /// - all input is bounded, checked and counted, and each kind of bad input is logged once per sender.
 class node_core {
  public:
@@ -140,7 +140,8 @@ class node_core {
   /// The time at which this node stops serving if it gets no more input. Returns `now` if it is not serving.
   [[nodiscard]] instant serves_until(instant now) const { return serves_ ? participant_->serves_until(now) : now; }
   /// The time until which this node has a quorum. A quorum is more than `seed_count() / 2` votes for this node,
-  /// including its own.
+  /// including its own. A member votes for this node, for a limited time, by answering its ping without calling it
+  /// unreachable.
   [[nodiscard]] instant has_quorum_until() const { return participant_->supported_until(seed_count() / 2); }
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
   [[nodiscard]] node_counters counted() const;

@@ -298,8 +298,8 @@ void node_core::expire_old(instant now) {
       const known_node_ptr gone = take_out(name, member_event_kind::removed);
       gossip_->drop_member(gone->origin);
       actors_.handle_node_dropped(gone->node);
-      // The cluster may know a lower incarnation of this name, if that node's clock was set back. The lower incarnation
-      // is then the live one.
+      // Incarnations come from the wall clock. If the member restarted after its clock was set back, the cluster may
+      // know it under a lower incarnation, which is then the live one.
       meet_again(name, now);
     }
   }
@@ -332,7 +332,7 @@ void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std:
     return;
   }
   ++counted_.come_backs;
-  set_serves(true);  // the new `participant_` may reset this before `poll_ready` returns
+  set_serves(true);  // the new `participant_` may set it to false before `poll_ready` returns
   actors_.end_waiting(now);
   take_actors(now);  // pending messages were numbered for the old incarnation, so send them before it changes
   self_.incarnation = node_incarnation{next.value()};

@@ -68,7 +68,8 @@ struct node_state {
   /// Set if this node was forced to leave: the size of the cluster. If the actor system joins again, its new node gets
   /// this value as `membership::options::former_size`.
   std::atomic<std::size_t> size_to_remember{0};
-  std::atomic<std::uint64_t> dropped_frames{0};  ///< arrived while the queue was full, and not yet logged
+  /// How many incoming frames were dropped for lack of room since this count was last logged.
+  std::atomic<std::uint64_t> dropped_frames{0};
 
   /// Queues an input ahead of the mailbox and wakes the node. Returns false if there is no room.
   bool tell_urgent(node_input::urgent&& input, std::size_t size_bytes);

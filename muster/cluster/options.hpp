@@ -22,7 +22,8 @@ inline constexpr std::size_t frame_bytes_most = std::size_t{256} * 1024 * 1024;
 
 /// A node's identity, seeds and limits.
 struct options {
-  std::string name;     ///< unique in the cluster, at most membership::name_bytes_max; empty: the system's node name
+  /// Unique in the cluster, at most membership::name_bytes_max. If empty, the node takes the actor system's node name.
+  std::string name;
   std::string cluster;  ///< nodes of another cluster are refused; empty: the actor system's name
   /// The addresses to join; may include this node's own. If the list is empty, the node starts a cluster that others
   /// may join.

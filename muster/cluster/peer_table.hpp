@@ -69,8 +69,8 @@ class peer_table {
   [[nodiscard]] bool is_reachable(std::string_view name) const { return !unreachable_.contains(name); }
   void set_reachable(std::string_view name, bool is_reachable);
 
-  /// An *old* peer was known before this node rejoined and has not been met since. At its deadline it becomes
-  /// unreachable, and later it is removed.
+  /// An *old* peer was known before this node rejoined the cluster, and the membership protocol has not reported it as
+  /// up since. It has a deadline, at which it becomes unreachable; at a second deadline it is removed.
   [[nodiscard]] bool is_old(std::string_view name) const { return old_until_.contains(name); }
   void set_old(std::string_view name, instant until) { old_until_.insert_or_assign(std::string{name}, until); }
   void set_met(std::string_view name);

@@ -68,7 +68,7 @@ struct ready {
   /// The result of `node_core::members()` has changed. That call takes time linear in the number of members.
   bool members_changed{false};
   std::vector<event> log;
-  /// The wait that `node_core::handle_drain` began is over, so this node can leave the cluster.
+  /// The wait for the last actor messages (see `node_core::handle_drain`) is over, so this node can leave the cluster.
   bool is_quiet{false};
 
   [[nodiscard]] bool empty() const noexcept {

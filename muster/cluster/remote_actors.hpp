@@ -25,7 +25,8 @@ namespace muster::cluster {
 /// which reports member changes to it. Internal to this folder.
 ///
 /// Actor messages are sent once. Watch requests, and notices that a watched actor has ended, are resent until the other
-/// node confirms them. So both nodes eventually agree on the watches, even if messages are lost.
+/// node confirms them. So both nodes eventually agree on the watches, even if messages are lost. Each new request or
+/// notice gets a number, its *round*, which the confirmation repeats.
 class remote_actors {
  public:
   struct outgoing_payload {

@@ -438,7 +438,8 @@ TEST(remote_watch, ends_if_the_watching_node_rejoins_and_does_not_find_the_other
   const watcher before{c.system("A")};
   before.watch(c.far("A", target.ref()));
   c.run(seconds{1});
-  // A rejoins while isolated, so it does not find B again although B was never removed.
+  // A rejoins while isolated, so it does not find B again. A then reports B as removed, although the cluster has never
+  // removed B.
   c.split({"A"});
   c.refuse("A", "B");
   ASSERT_TRUE(c.run_until([&] { return c.at("A").count(kind::removed, "B") == 1; },

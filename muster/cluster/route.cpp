@@ -8,10 +8,11 @@
 namespace muster::cluster {
 namespace {
 
-/// A frame of this size holds only a few changes, so the transport's thread may handle it directly.
+/// A gossip frame up to this size holds only a few changes, so the transport's thread may handle it directly.
 constexpr std::size_t small_gossip_bytes = 1024;
 
-/// Added to the size of each queued urgent input, so that empty inputs count towards the queue's byte limit too.
+/// Added to the size of each queued *urgent input* (a membership frame or a broken connection), so that empty inputs
+/// count towards the queue's byte limit too.
 constexpr std::size_t urgent_overhead_bytes = sizeof(node_input::urgent);
 
 /// Whether the queue of ordinary frames has room for this frame. The queue may use seven eighths of

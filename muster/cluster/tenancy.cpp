@@ -49,7 +49,7 @@ bool tenancy::update_lease() {
   const bool is_member = !has_ended_ && core_.phase() == phase::joined;
   // With `keep_majority`, a majority of the current members is not enough for the lease. A cluster can shrink to one
   // node, and the other nodes could then restart as a second cluster with its own majority. So the lease also needs a
-  // quorum: more votes than half the number of seeds.
+  // quorum of more than `seed_count() / 2` votes. This node votes for itself; others vote by answering its pings.
   if (is_member) quorum_until_ = std::max(quorum_until_, core_.has_quorum_until());
   const instant expiry = is_member ? std::min(core_.serves_until(now), quorum_until_) : now;
   if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_holder_ != core_.self().incarnation)) {

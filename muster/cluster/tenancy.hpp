@@ -45,8 +45,9 @@ class tenancy {
   std::vector<actor_ref<tenant_news>> tenants_;
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_holder_;
-  // The latest `node_core::has_quorum_until` so far. It never decreases, so if a member that voted for this node
-  // leaves, the lease does not end at once and the tenants can stop cleanly.
+  // The lease needs a quorum: enough members must vote for this node by answering its pings. This is the highest value
+  // of `node_core::has_quorum_until` so far. It never decreases, so if one of those members leaves, the lease does not
+  // end at once and the tenants can stop cleanly.
   instant quorum_until_{instant::min()};
   std::weak_ptr<void> leave_guard_;
   bool is_handing_over_{false};

@@ -23,8 +23,8 @@ struct tenant_news {
   /// Set while the node wants to leave. The leave continues when all tenants have released their copies of this
   /// pointer.
   std::shared_ptr<void> leave_guard;
-  /// With `keep_majority`, the number of seed nodes; otherwise 0. The node gets a lease only if it has more than
-  /// `seed_count / 2` votes, including its own.
+  /// With `keep_majority`, the number of seed nodes; otherwise 0. The node gets a lease only if more than
+  /// `seed_count / 2` members, itself included, vote that it may *serve*, that is, run the tenants' work.
   std::size_t seed_count{0};
   /// A member that has lost the majority stops serving within this time.
   duration majority_delay{0};

@@ -136,7 +136,7 @@ class test_cluster {
 
   [[nodiscard]] static std::string address_of(const std::string& name) { return "at-" + name; }
 
-  /// Starts a process with these seeds. It may reuse the name of a killed one.
+  /// Starts a process that joins through the processes named in `seeds`. It may reuse the name of a killed process.
   process& start(const std::string& name, const std::vector<std::string>& seeds = {}) {
     auto& slot = nodes_[name];
     slot = std::make_unique<process>();
