@@ -18,7 +18,7 @@ struct hocon_bounds {
 /// Reads a configuration in a subset of HOCON (docs/configuration.md). This subset includes JSON. Returns the values by
 /// their full names: `cluster { receptionist { gossip-interval = 1s } }` becomes
 /// `cluster.receptionist.gossip-interval`. Objects are merged, and a later value replaces an earlier one with the same
-/// name. A list becomes one text, with commas between the elements. null means no value.
+/// name. A list becomes one text, with commas between the elements. `null` becomes an empty text.
 ///
 /// Error messages use `source` as the name of the text. An invalid text fails with `invalid_argument`; the message
 /// gives the line and column of the first error, and says what is allowed there.

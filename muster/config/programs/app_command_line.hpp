@@ -19,7 +19,7 @@ struct app_command_line {
   std::vector<std::string> files{};
   std::vector<std::string> targets_and_variables{};  ///< they apply to all files
   std::vector<std::string> names{};                  ///< names of applications
-  std::string default_templates{};                   ///< a file; if empty, the templates come from the registry
+  std::string default_templates{};                   ///< a file name; if empty, the templates come from the registry
   bool writes_json{};
   bool is_dry_run{};  ///< also set for `diff`
   bool refuses_restarts{};

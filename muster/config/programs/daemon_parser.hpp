@@ -13,7 +13,8 @@ namespace muster::config {
 /// Parses the options that a registry and a node have in common. For use inside this folder only.
 class daemon_parser {
  public:
-  /// The help text lists the options that apply only to a replica under the heading `registry_heading`.
+  /// Some options apply to a node only if it also runs a replica of the registry. The help text lists them under
+  /// `registry_heading`.
   daemon_parser(std::string_view program, const std::string& summary, const std::string& registry_heading);
 
   /// A program adds its own options to this parser.

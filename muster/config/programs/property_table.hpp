@@ -39,7 +39,8 @@ enum class support : std::uint8_t {
 /// The definition of a property. `value_reader` takes defaults and limits from it, and the documentation is generated
 /// from it.
 struct property_row {
-  /// The full name. In the tables of suffixes, only the part after the name of the adapter or proxy and a dot.
+  /// The full name. In `adapter_suffixes` and `proxy_suffixes` it is only the suffix: `Endpoints` for
+  /// `IceGrid.Node.Endpoints`.
   std::string_view name;
   value_kind kind{};
   std::string_view fallback;  ///< the default as text; empty if there is none

@@ -123,7 +123,7 @@ result<property_map> complete_receptionist_properties(property_map from_files, c
                   log_level);
     }
   }
-  // On a terminal, log lines appear between the events, so only warnings are shown by default.
+  // On a terminal, log lines mix with the program's regular output, so the default log level is `warning`.
   all.try_emplace(std::string{log_level}, "warning");
   const auto name = all.find("cluster.node-name");
   if (name == all.end() || name->second.empty()) {

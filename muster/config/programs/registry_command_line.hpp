@@ -31,7 +31,7 @@ struct registry_command_line {
   daemon_request daemon;
 };
 
-/// Parses the arguments after the name of the program or verb. `program` is the name for messages. Fails with
+/// Parses the arguments after the name of the program or subcommand. `program` is the name for messages. Fails with
 /// `invalid_argument` and one sentence about the first invalid argument.
 [[nodiscard]] result<registry_command_line> parse_registry_command_line(std::string_view program,
                                                                         std::span<const std::string> arguments);

@@ -57,7 +57,7 @@ struct discovery_settings {
   friend bool operator==(const discovery_settings&, const discovery_settings&) = default;
 };
 
-/// How users are checked before they get a session. If all members are empty, such sessions are denied.
+/// How users are checked before they get a session. If all three fields are empty, no user gets one.
 struct permission_settings {
   std::string verifier;         ///< proxy of a Glacier2::PermissionsVerifier
   std::string ssl_verifier;     ///< proxy of a Glacier2::SSLPermissionsVerifier

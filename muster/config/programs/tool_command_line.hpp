@@ -66,6 +66,7 @@ struct show_database {
 struct check_database {
   std::string database;
 };
+/// `muster db diverged`. `file` holds the changes that a failed master had accepted but did not replicate.
 struct show_diverged_tail {
   std::string file;
   bool applies{};                   ///< --apply: make the changes again, on the master found via `properties`
