@@ -17,8 +17,8 @@ namespace muster::deployment {
 using requester = std::variant<ticket, std::string>;
 
 /// Sends requests to nodes, and finishes each exactly once within its time limit. A request is held back while its node
-/// has not reported yet or does not answer pings. Otherwise the node might carry it out long after the caller has
-/// received a failure.
+/// has not yet reported the state of its servers, or does not answer pings. Otherwise the node might carry it out long
+/// after the caller has received a failure.
 class node_requests {
  public:
   using finished = std::vector<std::pair<requester, request_outcome>>;

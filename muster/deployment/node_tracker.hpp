@@ -21,9 +21,11 @@ class node_tracker final : private node_sessions::observer {
   node_tracker(const node_tracker&) = delete;
   node_tracker& operator=(const node_tracker&) = delete;
 
-  /// Takes the replica's present state. This is cheap unless applications have changed. A change counts as committed by
-  /// this replica only if the previous and the present state have the same term, and in both the replica is a master
-  /// that accepts changes.
+  /// Takes the replica's present state. This is cheap unless applications have changed.
+  ///
+  /// Only for a change that this replica has committed itself does the tracker await the outcome on the nodes and let
+  /// them delete the data of removed servers. A change counts as such if the previous and the present state have the
+  /// same term, and in both the replica is a master that accepts changes.
   void handle_replica(replica_state present, instant now);
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);

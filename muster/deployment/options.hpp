@@ -16,7 +16,8 @@ struct options {
   duration session_timeout{std::chrono::seconds{30}};
   /// The interval is shortened if necessary, so that three pings fit into the session timeout.
   duration ping_interval{std::chrono::seconds{1}};
-  /// A node that misses this many pings in a row is silent: its requests fail, but its session continues.
+  /// A node that misses this many pings in a row is *silent*: the requests already sent to it fail, but its session
+  /// continues.
   unsigned missed_pings_max{3};
   /// If another process claims the name of a connected node, that node is pinged. It keeps its session only if it
   /// answers within this time.
@@ -24,7 +25,7 @@ struct options {
   /// How long requests wait for a node's first report of its servers. The wait starts when the replica begins to serve,
   /// and again when the node opens a session.
   duration arrival_timeout{std::chrono::seconds{5}};
-  /// How long a request waits for a node that is silent already.
+  /// How long a new request waits for a silent node to answer again.
   duration silence_timeout{std::chrono::seconds{2}};
   /// How long a responsive node may take for a request, in addition to the timeouts of the server concerned.
   duration request_timeout{std::chrono::seconds{10}};

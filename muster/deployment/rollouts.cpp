@@ -62,7 +62,9 @@ void rollouts::give_up_all() {
   for (auto& change : running_) {
     std::ranges::copy(change.pending_nodes, std::back_inserter(change.outcome.unconfirmed));
     change.pending_nodes.clear();
-    change.is_decided = true;  // The nodes' sessions are about to end, so no node can be told to delete data.
+    // Skip `decide_removals`: the nodes' sessions are about to end, so no node can be told to delete the data of
+    // removed servers.
+    change.is_decided = true;
   }
   answer_finished();
 }
