@@ -11,8 +11,7 @@
 
 namespace muster::descriptor {
 
-/// A well-known object that an application defines. The entry does not name the adapter or replica group that has the
-/// object.
+/// A well-known object that an application defines. It is listed in the entry of its adapter or replica group.
 struct object_entry {
   Ice::Identity id;
   std::string type;
@@ -74,7 +73,7 @@ struct contents {
 };
 
 /// Expands and validates an application, in bounded time and memory. An entry without a valid id is left out;
-/// duplicates are kept. Only the first 20 problems and warnings are listed.
+/// duplicates are kept. Only the first 20 problems and the first 20 warnings are listed.
 [[nodiscard]] contents contents_of(const IceGrid::ApplicationDescriptor& application);
 
 }  // namespace muster::descriptor

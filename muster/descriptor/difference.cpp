@@ -16,8 +16,8 @@ namespace {
                                                  difference& lists) {
   if (before == after) return lists.untouched;
   if (before.node != after.node) return lists.restarted;
-  // The result must hold on any machine and for any session, so both calls of `plan_of` get placeholders for the values
-  // of the machine and of the session.
+  // The result must hold on any machine and for any client session that allocates the server. So both calls of
+  // `plan_of` get placeholders for the values of the machine and of the session.
   const node_facts any{.name = after.node,
                        .os = "<node.os>",
                        .hostname = "<node.hostname>",

@@ -8,8 +8,8 @@
 #include "muster/descriptor/contents.hpp"
 #include "muster/descriptor/scope.hpp"
 
-/// The first pass of expansion (see variables.hpp) for adapters, replica groups and their objects. A result with an
-/// empty id is invalid.
+/// The first pass of expansion (see variables.hpp) for adapters, replica groups and their objects. If an adapter or
+/// replica group is returned with an empty id, its expansion has failed.
 namespace muster::descriptor {
 
 /// `properties` are the properties of the adapter's server or service. They and `ice_version` determine the default

@@ -166,8 +166,8 @@ void descriptor_scope::define_property_sets(const IceGrid::PropertySetDescriptor
 void descriptor_scope::flatten(const IceGrid::PropertySetDescriptor& set, IceGrid::PropertyDescriptorSeq& out) const {
   for (const auto& reference : set.references) {
     std::vector<std::string_view> path;
-    // First look the reference up without expanding its variables, because Ice expands neither this reference nor the
-    // id of a set.
+    // IceGrid expands variables neither in this reference nor in the id of a set. To stay compatible, expand the
+    // reference only if no set has the unexpanded text as its id.
     append_property_set(find_property_set(reference) != nullptr ? reference : text(reference, "refid"), path, out);
   }
   for (auto& entry : properties(set.properties)) out.push_back(std::move(entry));

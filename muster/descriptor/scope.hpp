@@ -45,7 +45,8 @@ class descriptor_scope {
   void refuse(std::string_view reason) const;
   void refuse_value(std::string_view attribute, std::string_view reason) const;
   void warn(std::string_view reason) const;
-  /// Charges work on `size` bytes to the budget. Returns false if the budget is used up, so the expansion must stop.
+  /// Deducts the cost of handling `size` bytes from `findings::budget`. Returns false if the budget is used up; the
+  /// expansion must then stop.
   [[nodiscard]] bool spend(std::size_t size) const;
 
   // These functions return the value of an attribute after the first pass of expansion (see variables.hpp).

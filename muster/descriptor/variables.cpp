@@ -22,11 +22,11 @@ constexpr auto scope_variables =
   return name.starts_with("node.") && std::ranges::find(machine_variables, name) != machine_variables.end();
 }
 
-/// Literal text, and the reference that follows it, if any.
+/// Literal text, and the variable reference (`${name}`) that follows it, if any.
 struct text_piece {
   std::string_view literal{};
   std::optional<std::string_view> reference{};
-  std::size_t dollars{0};  // the length of the run of `$` that ends the piece
+  std::size_t dollars{0};  // the length of the run of `$` before the `{` of the reference or escape
   bool is_unclosed{false};
 };
 

@@ -34,7 +34,8 @@ struct scope {
   std::string* description{};  ///< where a `<description>` goes: the nearest element that can have one
   std::string* text{};         ///< where character data goes, inside an element whose content is text
   std::string_view node_name{};
-  std::string_view parent{};  ///< the name of the enclosing element, for messages; targets and includes do not count
+  /// The name of the enclosing element, for messages. `<target>` and `<include>` elements do not count.
+  std::string_view parent{};
 
   [[nodiscard]] IceGrid::TemplateDescriptor* any_template() const {
     return server_template ? server_template : service_template;
