@@ -42,9 +42,9 @@ class assemblies {
     origin_id source;
   };
 
-  /// Adds a chunk of a version that the caller wants. It starts a new transfer if none is running for this origin and
-  /// fewer than `transfers_max` are running in all, or if the sender of the running transfer sends a newer version.
-  /// Chunks of any other transfer are ignored.
+  /// Adds a chunk. The caller has checked that it wants this version of the origin's registrations. The chunk starts a
+  /// new transfer if none is running for this origin and fewer than `transfers_max` are running in all, or if the
+  /// sender of the running transfer sends a newer version. Chunks of any other transfer are ignored.
   [[nodiscard]] taken add(const origin_id& from, chunk chunk, instant now);
 
   [[nodiscard]] bool is_receiving(const node_id& node) const { return assemblies_.contains(node); }
@@ -67,7 +67,7 @@ class assemblies {
     std::uint32_t count{0};
     std::map<std::uint32_t, std::vector<registration>> chunks;
     std::uint32_t next_to_ask{0};
-    std::uint64_t registrations{0};  ///< received, including those over the bound
+    std::uint64_t registrations{0};  ///< received, including those beyond `registrations_per_origin_max`
     std::uint64_t checksum{0};       ///< of all received registrations
     std::size_t kept{0};
     instant due;

@@ -19,7 +19,7 @@ class random_faults {
   explicit random_faults(std::uint64_t seed) : random_{seed}, net_{seed + 1} {
     net_.settings.message_bytes_max = 8192;
     net_.settings.log_operations_max = random_.chance(1, 2) ? 8 : 1000;
-    net_.settings.push_peers_max = random_.chance(1, 2) ? 64 : 2;  // direct or epidemic
+    net_.settings.push_peers_max = random_.chance(1, 2) ? 64 : 2;  // send to all peers, or let peers relay
     net_.settings.push_fan_out = 2;
     net_.settings.relay_fan_out = 2;
     net_.settings.transfer_window_chunks = 1 + random_.below(4);

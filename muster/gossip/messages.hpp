@@ -57,7 +57,8 @@ struct root {
   friend bool operator==(const root&, const root&) = default;
 };
 
-/// The answer to a differing `root` when a digest of all origins would be large.
+/// The answer to a differing `root` when a `digest` of all origins would be large. The origins are divided into buckets
+/// by their node's name, and this message has one hash for each bucket.
 struct buckets {
   std::array<std::uint64_t, bucket_count> hashes{};
   friend bool operator==(const buckets&, const buckets&) = default;
@@ -118,7 +119,7 @@ struct want_chunks {
   friend bool operator==(const want_chunks&, const want_chunks&) = default;
 };
 
-/// Tells an origin that the sender refuses its incarnation, so it needs a higher one.
+/// Tells an origin that the sender refuses its incarnation. That node must continue under a higher incarnation.
 struct forgotten {
   origin_id origin;
   friend bool operator==(const forgotten&, const forgotten&) = default;

@@ -16,7 +16,7 @@ enum class news_source : std::uint8_t {
 };
 
 /// The timing and limits of gossip on one node. Size limits should be equal on all nodes; docs/protocols/gossip.md
-/// describes the effect if they differ.
+/// describes the effect if they differ. A *transfer* sends a snapshot of one origin's registrations in chunks.
 struct options {
   // Timing.
   duration gossip_interval{std::chrono::seconds{1}};  ///< the time between comparisons with a random peer

@@ -17,7 +17,7 @@ struct outgoing {
   gossip::message message;
 };
 
-/// A registration has appeared or vanished on this node.
+/// A registration, made by any node, has appeared in this node's view or vanished from it.
 struct change {
   shared_text key;
   origin_id origin;
@@ -64,8 +64,8 @@ struct event {
   std::string sentence;  ///< readable without the other fields
 };
 
-/// The effects that the caller of `poll_ready` must carry out. Any order is safe. Publish the changes first if local
-/// consumers should see them before peers do.
+/// The effects that the caller of `poll_ready` must carry out. It may handle the fields in any order. Publish the
+/// changes first if local consumers should see them before peers do.
 struct ready {
   /// The net changes since the last `poll_ready`. Opposite changes cancel out.
   std::vector<change> changes;

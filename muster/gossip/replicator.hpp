@@ -78,10 +78,10 @@ class replicator {
   bool remove(std::string_view key, const entry& entry) { return remove(shared_text{key}, entry); }
   /// Removes up to `most` of the oldest registrations. Returns how many are left.
   std::size_t remove_oldest(std::size_t most);
-  /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Also
-  /// stops refusing the members that were passed to `forget`: the cluster has removed this node, so this node may have
-  /// been wrong to remove them. Fails with `invalid_argument` unless `next` exceeds the current incarnation and
-  /// `forgotten_self::above`.
+  /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Call it
+  /// when the cluster no longer accepts the current incarnation. This node may then have been wrong to remove others,
+  /// so it also stops refusing the members that were passed to `forget`. Fails with `invalid_argument` unless `next`
+  /// exceeds the current incarnation and `forgotten_self::above`.
   [[nodiscard]] result<void> reincarnate(incarnation next);
 
   // --- members, as reported by the driver ---

@@ -81,7 +81,8 @@ class replicator::state {
   void send_missing(const origin_id& to, const origin_record& origin, version have, std::size_t& budget_bytes,
                     instant now);
   void answer(const origin_id& to, origin_update part, std::size_t part_bytes);
-  /// If this node's copy of an origin's registrations is incomplete, requests them again once there is room for them.
+  /// If this node's copy of an origin's registrations is incomplete, requests them again once they fit within the
+  /// limits on registrations and keys.
   void heal(instant now);
 
   // admission.cpp: which updates are accepted

@@ -1,5 +1,5 @@
-// Applies and relays updates, and transfers all registrations of an origin in chunks. An *origin* is one incarnation of
-// a node; only the origin changes its registrations.
+// Applies and relays updates, and transfers a snapshot of all registrations of an origin in chunks. An *origin* is one
+// incarnation of a node; only the origin changes its registrations.
 
 #include <algorithm>
 #include <limits>
@@ -141,7 +141,7 @@ void replicator::state::handle(const origin_id& from, const want_chunks& message
 }
 
 std::uint8_t replicator::state::hops_needed() const {
-  // Each hop multiplies the nodes reached. Three extra hops make up for duplicates.
+  // Each hop multiplies the number of nodes reached. Three extra hops make up for nodes that are reached repeatedly.
   std::uint8_t hops = 3;
   for (std::size_t reached = options_.push_fan_out; reached < members_.up_count(); reached *= options_.relay_fan_out) {
     ++hops;
