@@ -18,7 +18,7 @@ struct options {
   /// How long a failed server stays disabled. Zero: it is not disabled. Negative: until an administrator enables it.
   duration disable_on_failure{};
   bool allows_endpoints_override{false};  ///< an active server's adapter may be registered again with other endpoints
-  bool maps_users{false};                 ///< ask for a server's account (`map_user`) before installing the server
+  bool maps_users{false};                 ///< map a server's user to a system account before installing the server
   bool traces_servers{false};             ///< log each change of a server's state
   bool traces_adapters{false};            ///< log each registration of an adapter
   bool traces_replicas{false};            ///< log each message in which a replica assigns servers to this node

@@ -76,7 +76,7 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
   const auto before = std::exchange(at(link).status, message);
   for (const auto& listed : message.replicas) {
     if (std::ranges::find(before.replicas, listed) != before.replicas.end()) continue;
-    // The replica has just become active, so earlier failures say nothing about it.
+    // The listed replica has just become active, so earlier failures to connect to it no longer matter.
     if (auto* peer = learn(listed.internal); peer != nullptr && !peer->link) {
       peer->retries.reset();
       peer->deadline = shared_.now;

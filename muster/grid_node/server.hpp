@@ -69,7 +69,8 @@ class server {
     std::string adapter;  ///< empty: waits until the server is active
   };
 
-  /// A request that is answered when the host has done its action.
+  /// A request that is answered when its `host_action` is done. Each action and each remote call has a *ticket*, a
+  /// number that comes back with its result.
   struct host_waiter {
     caller asking;
     std::optional<bool> enables{};
