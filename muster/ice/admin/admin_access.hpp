@@ -12,7 +12,8 @@
 namespace muster::ice {
 
 /// One administrative session's access to servers, nodes and replicas: its right to use the `admin_router`, its route
-/// for callbacks, and its file iterators. All of them last until `close`. Any thread may call it, and it never blocks.
+/// for callbacks, and its file iterators. All of them last until `close`. Any thread may use this class, and
+/// no call blocks.
 class admin_access : public std::enable_shared_from_this<admin_access> {
  public:
   using file_reply = std::function<void(const std::shared_ptr<IceGrid::FileIteratorPrx>&)>;

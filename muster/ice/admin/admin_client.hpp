@@ -24,8 +24,8 @@ class admin_client {
   };
   enum class restarts { allowed, refused };
 
-  /// Logs in through the communicator's default locator. Its properties `IceGridAdmin.Username`, `.Password`,
-  /// `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`.
+  /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
+  /// `.Password`, `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`.
   [[nodiscard]] static result<admin_client> log_in(const Ice::CommunicatorPtr& communicator, purpose wanted);
 
   admin_client(admin_client&&) noexcept = default;

@@ -37,8 +37,8 @@ class admin_router final : public Ice::BlobjectArrayAsync {
                        std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
 
  private:
-  /// The unanswered calls of one caller. A Glacier2 router counts as one caller for all its clients. So there is also a
-  /// limit for each target: the calls to one process that hangs must not use up the caller's whole limit.
+  /// The unanswered calls of one caller, up to a limit. All clients of a Glacier2 router count as one caller. So there
+  /// is also a limit for each target: the calls to one process that hangs must not use up the caller's whole limit.
   class waiting_calls {
    public:
     /// Throws `Ice::UnknownException` if a limit is reached.

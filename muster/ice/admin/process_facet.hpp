@@ -9,8 +9,8 @@
 namespace muster::ice {
 
 /// Opens the adapter `Ice.Admin` if the operator has set `Ice.Admin.Endpoints`. A `shutdown` request to its `Process`
-/// facet calls `on_shutdown`. Ice's built-in `Process` facet would destroy the communicator and leave a process that
-/// serves nothing.
+/// facet calls `on_shutdown`. Ice's built-in `Process` facet would shut down only the communicator and leave a process
+/// that serves nothing.
 ///
 /// The communicator must have been made with `Ice.Admin.DelayCreation`. `on_shutdown` is called on the adapter's
 /// thread, perhaps more than once, and must not block. If the adapter cannot be opened, the error is `unavailable`, and
@@ -19,8 +19,8 @@ namespace muster::ice {
                                                        std::function<void()> on_shutdown);
 
 /// Serves the communicator's administrative facets only within this process, and returns a proxy for the object that
-/// has them. Its `Process::shutdown` does nothing: the caller first forwards the reply to the administrator, and then
-/// ends the process.
+/// has them. That object's `Process::shutdown` does nothing. Code that relays an administrator's `shutdown` request to
+/// the object must send the reply back first, and then end the process itself.
 [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> serve_facets_locally(const Ice::CommunicatorPtr& communicator);
 
 }  // namespace muster::ice

@@ -185,7 +185,8 @@ std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::reques
   };
   const auto add = [&](const std::shared_ptr<Ice::Object>& object, const Ice::Identity& id) {
     const auto proxy = request.adapter->add(std::make_shared<owned_object>(request.owner, object, on_request), id);
-    // On a connection without TLS the router would send no certificate, so it would not be recognised.
+    // A Glacier2 router that owns a session is recognised by its certificate, if it has sent one. It can send that
+    // certificate only over TLS, so its proxies must have no other endpoints.
     return request.owner.certificate.empty() ? proxy : with_secure_endpoints_only(proxy);
   };
   const auto self = shared_from_this();

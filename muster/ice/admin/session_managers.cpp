@@ -14,7 +14,7 @@ namespace {
 using given_session = std::function<void(const std::shared_ptr<Glacier2::SessionPrx>&)>;
 using refuse = std::function<void(std::exception_ptr)>;
 
-// Used if the registry's sessions have no timeout.
+// How often the registry checks that a router still uses an idle session, if the registry's sessions have no timeout.
 constexpr duration default_check_interval = std::chrono::seconds{30};
 
 session_owner router_of(const Ice::Current& current) {
@@ -44,9 +44,9 @@ void open(const std::shared_ptr<session_host>& host, session_host::open_request 
       });
 }
 
-// Asks the Glacier2 router for its session timeout, and then opens the session. The router is waiting for the session
-// meanwhile, so this function must not block. The router's answer also proves that its `SessionControl` is reachable.
-// The registry later pings that object to check that the session is still in use.
+// Asks the Glacier2 router for its session timeout, and then opens the session. This function runs on a dispatch
+// thread, which must not block, so it asks asynchronously. The router's answer also proves that its `SessionControl` is
+// reachable. The registry later pings that object to check that the session is still in use.
 void create(const std::shared_ptr<session_host>& host, session_host::open_request request, session_router router,
             given_session response, refuse exception) {
   exception = host->traced(request.kind, request.user, std::move(exception));

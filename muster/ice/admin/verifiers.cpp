@@ -131,8 +131,8 @@ class verifier_factory {
   }
 
  private:
-  // Reads the proxy from the property if the communicator has it. That also applies further properties of the proxy,
-  // such as `<property>.PreferSecure`.
+  // If the communicator has `property` with the value `configured`, uses `propertyToProxy`, which also applies further
+  // properties of the proxy, such as `<property>.PreferSecure`.
   [[nodiscard]] result<std::shared_ptr<Ice::ObjectPrx>> proxy_of(const std::string& property,
                                                                  const std::string& configured) const {
     try {

@@ -25,9 +25,10 @@ struct verifier_sources {
   std::shared_ptr<Ice::LocatorPrx> locator;
 };
 
-/// Makes the verifiers that the settings name. `<instance>/NullPermissionsVerifier` and `NullSSLPermissionsVerifier`
-/// accept every user. Any other proxy names an object that is called with a timeout. Without a proxy, a password file
-/// is used if there is one. If a proxy cannot be parsed, the call fails with `invalid_argument` and names the property.
+/// Makes a verifier from each verifier proxy in the settings. The proxies `<instance>/NullPermissionsVerifier` and
+/// `NullSSLPermissionsVerifier` accept every user. Any other proxy names an object that is called with a timeout.
+/// Without a proxy, a password file is used if there is one. If a proxy cannot be parsed, this function fails with
+/// `invalid_argument` and names the property.
 [[nodiscard]] result<permissions_verifiers> make_verifiers(const Ice::CommunicatorPtr& communicator,
                                                            const config::registry_settings& settings,
                                                            const verifier_sources& sources);

@@ -19,7 +19,7 @@ namespace muster::ice {
 /// The exception as Ice prints it, in one line.
 [[nodiscard]] std::string to_text(const std::exception_ptr& thrown);
 
-/// Replaces line feeds by spaces. Ice puts them after the names of exceptions and after quotations.
+/// Replaces line feeds by spaces. Ice's error texts contain them, for example after the name of an exception.
 [[nodiscard]] std::string to_one_line(std::string text);
 
 }  // namespace muster::ice

@@ -45,8 +45,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
 
-  /// Call this when a different node name is expected at the address. With TLS, it closes the connection if the peer's
-  /// certificate has another name.
+  /// Call this when the node name that is expected at the address has changed. With TLS, it closes the connection if
+  /// the peer's certificate does not have the expected name.
   void check_name();
   /// Retires the link if it has no connection and no queued frames. A retired link accepts no frames.
   [[nodiscard]] bool try_retire();

@@ -44,7 +44,7 @@ void cluster_servant::deliver(std::pair<const Ice::Byte*, const Ice::Byte*> fram
   }
   const auto name = current.con ? names_->of(current.con) : nullptr;
   if (name == nullptr) {
-    // Drop the frame: an empty name would switch off the receiver's name check.
+    // Drop the frame. If it were passed on with an empty name, the receiver would not check who sent it.
     if (++context_->counted.unnamed == 1) {
       context_->log.write(event{severity::warning, "node_unnamed"}.with(
           "why",

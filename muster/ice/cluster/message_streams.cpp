@@ -49,7 +49,8 @@ config::property_map chosen(const config::property_map& properties) {
     out.emplace(name, value);
     if (whole.starts_with("IceSSL.")) out.emplace("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
   }
-  // Ice's defaults of one minute would let an unresponsive server delay the node's shutdown.
+  // The program may call Ice servers through decoded proxies. With Ice's default timeouts of one minute, an
+  // unresponsive server would delay the cluster node's shutdown.
   out.emplace("Ice.Override.ConnectTimeout", "3000");
   out.emplace("Ice.Override.CloseTimeout", "1000");
   return out;

@@ -278,7 +278,7 @@ TEST_F(messages_with_ice_types, reject_instances_that_are_nested_too_deeply) {
 enum class naming { by_name, by_number, by_empty_name, by_nothing };
 
 /// Nested instances, each with one slice whose indirection table holds the next. Padding follows, so that decoding does
-/// not fail on the memory limit.
+/// not fail on the memory limit, which grows with the size of the message.
 bytes unknown_instances(std::size_t levels, naming mode) {
   constexpr unsigned table = 0x08;
   constexpr unsigned size_and_last = 0x30;

@@ -94,7 +94,7 @@ void fill_adapters(const config::registry_settings& settings, completion& to) {
 
 // Sets the properties that replicas and nodes have in common.
 void fill_daemon(const config::locator_settings& locator, completion& to) {
-  // Ice would open syslog again, with its default facility.
+  // This program writes to syslog itself. Ice would open syslog a second time, with Ice's default facility.
   to.force("Ice.UseSyslog", "");
   // This program reads its properties without Ice, so Ice would report them as unused.
   to.force("Ice.Warn.UnusedProperties", "");

@@ -34,7 +34,8 @@ void discovery_servant::find_locator(std::string_view instance, const catalog::e
   if (!reply) return;
   const auto version = target.encoding.minor == 0 ? locator::encoding::v1_0 : locator::encoding::v1_1;
   bytes params;
-  locator::append_proxy_reply(version, own.locator().content(), params);  // encoded like a reply
+  // The only parameter of `foundLocator` is a proxy, so it has the same encoding as a reply that returns a proxy.
+  locator::append_proxy_reply(version, own.locator().content(), params);
   try {
     (*reply)->ice_invokeAsync(
         "foundLocator", Ice::OperationMode::Normal, params, [](bool, const std::vector<Ice::Byte>&) {},

@@ -9,7 +9,7 @@ namespace muster::ice {
 
 class replica_transport;
 
-/// Takes the requests of other replicas. It passes them to the transport and the service, and never blocks.
+/// Takes the requests of other replicas. It passes them to the transport and `registry::service`, and never blocks.
 class replica_servant final : public Muster::Replica {
  public:
   explicit replica_servant(std::weak_ptr<replica_transport> transport) : transport_{std::move(transport)} {}

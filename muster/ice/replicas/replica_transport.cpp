@@ -260,7 +260,7 @@ class replica_transport::discovery_round {
     }
   }
 
-  /// Logs a failure unless the previous round had the same one, because searches are repeated for as long as they fail.
+  /// Logs a failure unless the previous round had the same one. A search repeats its rounds until it succeeds.
   void log_once(const Ice::EndpointPtr& at, const std::string& why) {
     auto sentence = fmt::format("{}: {}", at->toString(), why);
     {
@@ -504,8 +504,8 @@ void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
 std::optional<std::string> replica_transport::certificate_problem(const Ice::ConnectionPtr& connection,
                                                                   const replication::self_description& claims) const {
   if (!options_.requires_certificate_name) {
-    // `IceSSL.VerifyPeer=1` applies to all endpoints of the process, because clients may have no certificate. Replicas
-    // must have one nevertheless.
+    // An operator sets `IceSSL.VerifyPeer=1` to admit clients without a certificate, but it applies to all endpoints of
+    // the process. Replicas must still have a certificate, so check that here.
     if (!verifies_peers_ || !is_anonymous(connection)) return std::nullopt;
     return "the peer has sent no certificate; over TLS, replicas accept only peers that have one";
   }

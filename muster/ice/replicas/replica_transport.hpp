@@ -64,7 +64,7 @@ class replica_transport final : public registry::transport, public std::enable_s
                const node_protocol::inspection_done& done) override;
 
   // For the servant.
-  /// The link of a connection, which is made if there is none yet. Null after `close`.
+  /// Returns the connection's link, and makes the link if there is none yet. Null after `close`.
   [[nodiscard]] std::shared_ptr<replica_link> link_of(const Ice::ConnectionPtr& connection);
   void handle_frame(const Ice::ConnectionPtr& connection, byte_view frame);
   [[nodiscard]] registry::service& service() const noexcept { return *service_; }
