@@ -66,7 +66,7 @@ TEST(requests, read_a_load_sample_and_refuse_one_that_does_not_exist) {
 }
 
 TEST(requests, read_a_registration_and_store_its_proxy_in_encoding_1_1) {
-  // dummy:tcp -p 1 in 1.0
+  // The proxy "dummy:tcp -p 1" in encoding 1.0.
   const bytes proxy_1_0{5, 'd', 'u', 'm', 'm', 'y', 0, 0, 0, 0,    1,    1, 0, 16, 0,
                         0, 0,   1,   0,   0,   1,   0, 0, 0, 0x60, 0xea, 0, 0, 0};
   const bytes input = params(encoding::v1_0, [&](bytes& out) {

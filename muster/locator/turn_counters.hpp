@@ -12,9 +12,9 @@ namespace muster::locator {
 /// Counts the locate requests (*turns*) of each replica group that has round-robin balancing. The count decides which
 /// member is next. Lock-free; any thread may use it.
 ///
-/// The number of counters is fixed, which bounds memory however many groups are added and removed. A group claims a
-/// free counter at its first request. If other groups hold all the counters that it may use, it shares one of them. Its
-/// requests are then spread over its members only roughly evenly.
+/// The number of counters is fixed, which bounds memory however many groups are added and removed. The hash of a
+/// group's name selects a few counters, and the group claims a free one of these at its first request. If none is free,
+/// it shares one with another group. Its requests are then spread over its members only roughly evenly.
 class turn_counters {
  public:
   static constexpr std::size_t places = 4096;
