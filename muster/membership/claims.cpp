@@ -181,7 +181,8 @@ bool participant::protocol::replace_holder(slot holder, const claim& to) {
     end();
     return true;
   }
-  // No other process can be alive at our address. The claim is about a predecessor whose clock was ahead.
+  // No other process can be alive at our address. The claim is about a predecessor, which got a higher incarnation
+  // because its clock was ahead.
   request_rejoin(to.incarnation, {}, "other members remember a later incarnation at the address of this process");
   return true;
 }

@@ -58,9 +58,9 @@ void participant::protocol::handle_removed_notice(const message& from, const rem
   if (notice.successor > self_->incarnation) {
     const bool is_new = options_.has_just_started && options_.invited_by.empty() && !is_accepted_;
     if (notice.successor_name == self_->name && notice.successor_address != self_->address && is_new) {
-      // Incarnations come from the clock. So the member with the later incarnation is most likely an earlier run of
-      // this process, from before the clock was set back. If that member is still alive, it will be told that it has
-      // been replaced.
+      // Incarnations come from the clock, and this process has just started, so it should have the latest one. The
+      // member with the later incarnation is therefore most likely an earlier run of this process, from before the
+      // clock was set back. If that member is still alive, it will be told that it has been replaced.
       request_rejoin(
           notice.successor, notice.sender.address,
           fmt::format("a process named '{}' at {} has a later incarnation, but this process has just started "

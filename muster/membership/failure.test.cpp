@@ -218,9 +218,9 @@ TEST(failure, a_clock_set_back_before_a_restart_costs_one_more_attempt_to_join) 
   EXPECT_EQ(net.at("n01").rejoins, 1U);
 }
 
-// The process is sent a `removed_notice`, which names the incarnation that it must exceed to rejoin. That must be the
-// incarnation of the dead process at its address. If the notice named the process's own earlier incarnation, the
-// process would rejoin in a loop.
+// n02 restarts at the address of the dead n01. It gets a `removed_notice`, which names the incarnation that it must
+// exceed to rejoin. That must be n01's incarnation. If the notice named n02's own earlier incarnation, n02 would rejoin
+// in a loop.
 TEST(failure, a_process_rejoins_only_once_at_the_address_of_a_dead_one_whose_clock_was_ahead) {
   network net;
   net.start("n00", {"n00"});

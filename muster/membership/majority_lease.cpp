@@ -77,7 +77,8 @@ bool majority_lease::has_majority(instant from) const {
 }
 
 bool majority_lease::may_support(const member& asker, instant now) const {
-  // A rejoining member takes support as proof that it has found the majority, so a member of a minority gives none.
+  // To *support* a member is to vote that it may keep working (*serve*) during a split. A rejoining member takes
+  // support as proof that it has found the majority, so a member of a minority gives none.
   const auto is_reachable = [](const voter& voter) { return !voter.lost_at; };
   return former_size_ == 0 && is_majority(among::all, is_reachable, tie::lowest_address_wins) &&
          !votes_.must_withhold_support(asker, now);
@@ -97,7 +98,7 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   is_settled_ = is_settled_ && !voters_.empty();  // when a lone member meets another, either may be the newcomer
   std::erase_if(absent_, matches);                // an absent member has ended if its name or address is reused
   votes_.add(member, now);
-  // The new member's vote counts only after the others have confirmed that they know this member, so ask them soon.
+  // The new member counts as a voter only after the others have confirmed that they know of it, so ask them soon.
   for (auto& [other, asked] : voters_) asked.due_at = std::min(asked.due_at, now + retry_interval());
   voter& voter = voters_[index];
   voter = {};
@@ -134,7 +135,7 @@ void majority_lease::set_unreachable(slot index, instant now) {
   voter.lost_at = now;
   votes_.set_unreachable(*voter.member, now);
   voter.is_silenced = false;
-  // Ping the others immediately, so that they stop supporting this member.
+  // Ping the others immediately, so that they stop supporting the unreachable member.
   for (auto& [other, asked] : voters_) {
     asked.due_at = now;
   }
@@ -233,7 +234,8 @@ majority_lease::changes majority_lease::update(instant now) {
     serves_ = serves;
     out.serves = serves;
     for (auto& [index, entry] : voters_) {
-      entry.is_silenced = false;  // the driver forgets the silenced members whenever `serves` changes
+      // Whenever `serves` changes, the driver forgets which members are *silenced* (have certainly stopped serving).
+      entry.is_silenced = false;
       if (!serves) entry.due_at = now;
     }
   }

@@ -25,8 +25,8 @@ namespace muster::membership {
 /// it sent within the last lease, and none of these answers called it unreachable. Time counts from the ping, not from
 /// the answer, so a paused process cannot use answers that were queued during the pause.
 ///
-/// This majority decides which side of a split continues. Two members with different tables can each find a majority,
-/// so serving and silencing also need the consent of the `vote_ledger`.
+/// This majority decides which side of a split continues. Two members with different member tables can each find a
+/// majority, so serving and silencing also need the consent of the `vote_ledger`.
 class majority_lease {
  public:
   using slot = member_table::slot;
@@ -89,7 +89,8 @@ class majority_lease {
     instant supported_at{instant::min()};  ///< send time of the latest ping that it answered with support
     std::optional<instant> lost_at;        ///< since when it is unreachable
   };
-  /// A member from before a split that was removed while this participant had no majority. It may still be alive.
+  /// An established member that was removed while this participant had no majority. It may still be alive on the other
+  /// side of a split.
   struct absent {
     std::string name;
     std::string address;

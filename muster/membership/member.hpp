@@ -65,7 +65,7 @@ struct member_status {
   friend bool operator==(const member_status&, const member_status&) = default;
 };
 
-/// A snapshot of all members including this one, sorted by name. Immutable and shared.
+/// A snapshot of all members including the local process, sorted by name. Immutable and shared.
 struct member_list {
   std::uint64_t version{0};  ///< rises with each change; comparable only between lists of one `participant`
   std::vector<member_status> members;

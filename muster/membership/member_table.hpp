@@ -34,7 +34,7 @@ class member_table {
   };
 
   [[nodiscard]] const entry& at(slot index) const { return entries_[index]; }
-  /// Neither the name nor the address may be in the table.
+  /// Neither the name nor the address may be in the table already.
   slot add(member_ptr member, standing state, std::uint32_t counter, prng& random);
   void remove(slot index);
   void set(slot index, standing state, std::uint32_t counter);
@@ -84,9 +84,10 @@ class member_table {
   /// reshuffle (SWIM, section 4.3). `none` if this participant is alone.
   [[nodiscard]] slot next_to_probe(prng& random);
 
-  /// The hash of the whole table, the same in every process. A suspected member counts as alive.
+  /// The hash of the whole table. Equal tables have equal hashes in every process. A suspected member counts as alive.
   [[nodiscard]] std::uint64_t root() const noexcept;
-  /// The hashes of `count` buckets. `count` is a power of two, at most `buckets_max`.
+  /// Divides the members into `count` buckets, and returns the hash of each bucket. `count` is a power of two, at most
+  /// `buckets_max`.
   [[nodiscard]] std::vector<std::uint64_t> buckets(std::size_t count) const;
   /// How many buckets suit a table of this size.
   [[nodiscard]] std::size_t bucket_count() const noexcept;

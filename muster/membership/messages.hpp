@@ -130,7 +130,7 @@ struct refused {
 };
 
 /// The answer to `hello` (compare). It has no buckets if the two tables are equal. Otherwise their number is a power of
-/// two, and a member belongs to the bucket `identity_key % buckets.size()`.
+/// two, and a member belongs to the bucket `identity_key(name, incarnation) % buckets.size()`.
 struct digest {
   std::uint64_t sequence{0};
   introduction sender;

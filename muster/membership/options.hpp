@@ -36,8 +36,8 @@ struct options {
   /// processes do not keep replacing each other.
   bool has_just_started{true};
   /// With keep_majority, after `ready::must_leave` or `ready::rejoin`: the last `status::size_to_remember`. That is how
-  /// many members the cluster had. The process serves only after a member of the majority has voted for it, or after it
-  /// reaches more than half of that many members, itself included.
+  /// many members the cluster had. The process serves (see keep_majority) only after a member of the majority has voted
+  /// that it may, or after it reaches more than half of that many members, itself included.
   std::size_t former_size{0};
   /// If true, the side of a split without a majority of the previous members gets `ready::must_leave`. That side stops
   /// *serving*, that is, doing work that only one side may do (`ready::serves`), before the other side may take the

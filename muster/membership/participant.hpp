@@ -60,8 +60,8 @@ class participant {
   [[nodiscard]] ready poll_ready(instant now);
   /// When to call `handle_tick` next; `instant_never` once this participant has ended.
   [[nodiscard]] instant next_deadline() const;
-  /// With `keep_majority`, a participant *serves* (may do its work) only while a majority answers it. Returns when it
-  /// stops serving if it gets no more input. Without `keep_majority`: `instant_never`.
+  /// With `keep_majority`, a participant *serves* (may do its work) only while a majority answers it. Returns the time
+  /// at which it will stop serving if it gets no more input. Without `keep_majority`: `instant_never`.
   [[nodiscard]] instant serves_until(instant now) const;
   /// Until when at least `count` other members support this participant. A member supports it for a limited time by
   /// answering a ping without calling it unreachable. Without `keep_majority`: `instant_never`.

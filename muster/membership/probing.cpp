@@ -112,7 +112,7 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   };
   std::optional<claim> accusation = is_unreachable ? std::nullopt : accusation_of(subject);
   if (accusation) {
-    accusation->accuser = {};  // so that the relay does not count it as another confirmation
+    accusation->accuser = {};  // so that the relay does not count it as another confirmation of the suspicion
   }
   const std::size_t already = probe.relays.size();
   while (probe.relays.size() < already + options_.indirect_probes) {

@@ -112,7 +112,8 @@ TEST(serving, never_happens_on_both_sides_even_if_one_gains_members_that_the_oth
   net.split({"x0", "x1"});
   for (const auto* name : {"x0", "x1"}) net.start(keeps_majority(name, {"x0", "n03"}));
   net.run(minutes{2});
-  net.start(keeps_majority("n02"));  // to a newcomer, x0 and x1 look like members from before the split
+  // Restart n02, which makes it a newcomer. To it, x0 and x1 will look like members from before the next split.
+  net.start(keeps_majority("n02"));
   net.run(seconds{1});
   net.heal();
   net.split({"n00", "n01"});

@@ -109,8 +109,8 @@ void vote_ledger::handle_confirmation(const member& from, std::span<const statem
   entry& voter = members_.at(from.key);
   voter.met_at = voter.met_at.value_or(now);
   for (const statement& statement : stated) {
-    // Skip a statement that is outdated, for example because the answer corrected it. Its revision then differs from
-    // that of the member's entry.
+    // Skip a statement that is outdated, for example because the voter's answer carried later news about its subject.
+    // The statement's revision then differs from that of the subject's entry.
     const auto subject = members_.find(statement.about->key);
     if (subject == members_.end() || subject->second.revision != statement.revision) continue;
     stance& known = voter.stances[statement.about->key];
@@ -141,7 +141,7 @@ bool vote_ledger::must_withhold_support(const member& from, instant now) const {
 
 template <typename Agrees>
 bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees) const {
-  int lead = 0;  // this participant and the rival vote for themselves
+  int lead = 0;  // our vote and the rival's cancel out: each votes for itself
   std::string_view lowest = std::min(own_address_, rival.member->address);
   bool has_lowest = lowest == own_address_;
   for (const auto& [key, voter] : members_) {

@@ -13,13 +13,13 @@
 
 namespace muster::membership {
 
-/// With `options::keep_majority`: decides by votes whether this participant or another member, its *rival*, may
-/// *serve*, that is, do work that only one side of a partition may do. Members vote in their answers to pings. A voter
-/// *supports* a member that it considers reachable, and *excludes* one that it has confirmed as unreachable or removed.
-/// This participant may *silence* a rival, that is, conclude that the rival has stopped serving, only while it wins the
-/// count of votes that exclude the rival. The rival may serve only while it wins its own count of votes that support
-/// it. They cannot both win at the same time, even if their member tables differ; docs/protocols/membership.md has the
-/// proof.
+/// With `options::keep_majority`: decides by votes whether this participant (the local member) or another member, its
+/// *rival*, may *serve*, that is, do work that only one side of a partition may do. Members vote in their answers to
+/// pings. A voter *supports* a member that it considers reachable, and *excludes* one that it has confirmed as
+/// unreachable or removed. This participant may *silence* a rival, that is, conclude that the rival has stopped
+/// serving, only while it wins the count of votes that exclude the rival. The rival may serve only while it wins its
+/// own count of votes that support it. They cannot both win at the same time, even if their member tables differ;
+/// docs/protocols/membership.md has the proof.
 ///
 /// Internal to this folder. All times come from the driver's clock, so they include pauses of the process.
 class vote_ledger {
@@ -50,7 +50,7 @@ class vote_ledger {
 
   /// The statements for the next ping to a member, most urgent first.
   [[nodiscard]] std::vector<statement> statements_for(const member& receiver, instant now) const;
-  /// A message with news went to this member, so it may now know every member known here.
+  /// Records that a message went to `to`. Any message may carry gossip, so `to` may now know every member known here.
   void note_sent(const member& to, instant now);
   /// `mentioned` holds the keys of the current members that the ping names.
   void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
