@@ -11,7 +11,7 @@ class InputStream;
 namespace muster::message {
 
 /// The interface that creates Ice input streams with a communicator. Such streams are needed to read proxies and Slice
-/// class instances. `cluster::join` provides an implementation. A reader without one fails on such values.
+/// class instances. `cluster::join` provides an implementation. A `message::reader` without one fails on such values.
 class ice_streams {
  public:
   ice_streams() = default;

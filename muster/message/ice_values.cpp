@@ -47,7 +47,8 @@ class instance_counter final : public Ice::ValueFactoryManager {
 
   void add(Ice::ValueFactory, const std::string&) override {}
   [[nodiscard]] Ice::ValueFactory find(const std::string& id) const noexcept override {
-    // `find` must not throw, so count in the default factory, which Ice asks for next.
+    // `count` may throw, but `find` must not. So count in the default factory, which Ice asks for next, with an empty
+    // id.
     if (!id.empty()) return {};
     return [this](const std::string&) {
       count();
@@ -195,7 +196,8 @@ void read_graph(reader& from, void* value, ice_reading read) {
     }
   });
   if (from.failed() || !has_unknown) return;
-  // The unknown classes may come from a later build. Read again, skipping their slices, if that is safe.
+  // The unknown classes may come from a newer version of the program. Read again, skipping their slices, if that is
+  // safe.
   if (nameless_instances(content) > instances_max) return from.set_failed();
   counter->begin_again();
   read_by_ice(from, content, read_all);

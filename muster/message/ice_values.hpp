@@ -59,9 +59,10 @@ void write_by_ice(writer& into, const void* value, ice_writing write);
 /// not call Ice.
 void read_proxy(reader& from, void* value, ice_reading read);
 
-/// Reads a graph of instances from all remaining bytes of `from`, and ignores any bytes after the graph. Calls `read` a
-/// second time if there are unknown classes. Fails if the instances are too many, too deeply nested, or need far more
-/// memory than their encoded size. docs/protocols/messages.md has the limits.
+/// Reads a graph of instances from all remaining bytes of `from`, and ignores any bytes after the graph. If the graph
+/// has classes that this program does not know, `read` is called a second time, with a stream that skips their slices.
+/// Fails if the instances are too many, too deeply nested, or need far more memory than their encoded size.
+/// docs/protocols/messages.md has the limits.
 void read_graph(reader& from, void* value, ice_reading read);
 
 }  // namespace muster::message

@@ -10,7 +10,7 @@
 namespace muster::message {
 
 /// A remote actor that accepts M. Messages that are not `sendable` become dead letters with the reason `unsendable`.
-/// Refs to it can be compared, printed and watched for any M.
+/// Refs to it can be compared, printed and watched even if M is not `sendable`.
 template <typename M>
 class remote_actor final : public actor_kernel::remote_target {
  public:
@@ -50,7 +50,7 @@ template <typename M>
 
 /// Reads the address of a ref. A null ref has an empty path.
 [[nodiscard]] actor_address read_address(reader& from);
-/// Returns the reader's system, or marks the reader as failed and returns null.
+/// Returns the reader's actor system. If it has none, marks the reader as failed and returns null.
 [[nodiscard]] const actor_system* system_of(reader& from) noexcept;
 
 template <typename M>
