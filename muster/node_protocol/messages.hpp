@@ -167,7 +167,8 @@ struct assignment {
   bool is_complete{false};                         ///< the node drops all servers that `servers` lacks
   std::vector<descriptor::server_plan> servers{};  ///< new and changed ones
   std::vector<std::string> dropped{};              ///< the node stops and forgets them, and keeps their data
-  /// The node deletes their data. Only a master fills this, and only from changes that it has committed itself.
+  /// The node deletes the data of these servers and services. Only a master fills this list, and only from changes that
+  /// it has committed itself.
   std::vector<removal> removed{};
 };
 
