@@ -64,7 +64,8 @@ void append_adapter_changes(notification_list& list, const std::string& node, co
 
 void append_server_changes(notification_list& list, const std::string& node, const server_status& before,
                            const server_status& after) {
-  // As in Ice 3.7, observers see adapters appear and disappear while their server is activating or deactivating.
+  // As in Ice 3.7, observers must see adapters appear and disappear while their server is activating or deactivating.
+  // So adapter changes are reported after the server enters one of these states, and before it enters any other.
   const bool is_in_transition = after.state == server_state::activating || after.state == server_state::deactivating;
   if (!is_in_transition) append_adapter_changes(list, node, before.adapters, after.adapters);
   if (summary_of(before) != summary_of(after)) append(list, server_changed{node, after.id, summary_of(after)});
