@@ -45,7 +45,7 @@ void pool_keeper::wake_at(instant when, std::shared_ptr<runnable> turn) {
   bool sooner = false;
   {
     const std::lock_guard lock{mutex_};
-    // A linear search is enough: each system has one alarm.
+    // A linear search is enough: each actor system that uses this pool has at most one alarm.
     const auto set =
         std::find_if(alarms_.begin(), alarms_.end(), [&](const auto& alarm) { return alarm.second == turn; });
     if (set != alarms_.end()) before = alarms_.extract(set);
@@ -71,7 +71,7 @@ void pool_keeper::keep(turn_threads& threads) noexcept {
     if (!alarms_.empty() && alarms_.begin()->first <= now) {
       auto turn = std::move(alarms_.extract(alarms_.begin()).mapped());
       lock.unlock();
-      // Run the alarm on a pool thread, so that one system's many timers do not delay another's.
+      // Run the alarm on a pool thread, so that an actor system with many timers does not delay the other systems.
       threads.execute(*std::make_unique<due_alarm>(std::move(turn)).release());
       lock.lock();
     } else if (needs_tending_ || tend_at <= now) {

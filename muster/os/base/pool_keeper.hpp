@@ -14,8 +14,9 @@ namespace muster::os {
 
 class turn_threads;
 
-/// The thread of an `actor_pool` that runs no actors. It queues alarms when they are due, and calls
-/// `turn_threads::tend`, which detects blocked threads and starts new ones. Thread-safe.
+/// The housekeeping thread of an `actor_pool`. It runs no actors. It passes each alarm set with `wake_at`, when due, to
+/// the pool's other threads. It also calls `turn_threads::tend`, which detects blocked threads and starts
+/// new ones. Thread-safe.
 class pool_keeper {
  public:
   /// Starts the thread. `threads` must live until `stop` returns.

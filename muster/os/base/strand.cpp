@@ -93,9 +93,9 @@ void strand::wake_at(instant when) {
 }
 
 void strand::run_due_timers(instant until) {
-  // Take timers one by one, so that a timer can cancel the next. New timers that are due by `until` run too. A timer
-  // that reschedules itself for the current time gets a deadline after `until`, so it waits for the next call of this
-  // function.
+  // Take timers one by one, so that a timer can cancel the next. New timers that are due by `until` run too. But
+  // `until` is already in the past, so a timer that reschedules itself for the current time waits for the next call of
+  // this function.
   while (true) {
     task due;
     {

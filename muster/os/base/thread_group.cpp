@@ -44,7 +44,7 @@ void thread_group::leave() noexcept {
   {
     const std::lock_guard lock{mutex_};
     before = std::exchange(last_ended_, pthread_self());
-    // Notify under the lock: the waiter may destroy the group as soon as it has joined this thread.
+    // Notify under the lock: of several waiters only one joins this thread, and another may destroy the group at once.
     if (--alive_ == 0) ended_.notify_all();
   }
   if (before) pthread_join(*before, nullptr);

@@ -30,7 +30,7 @@ class turn_threads {
     std::size_t shared{1};    ///< the most turns of ordinary user actors that run at once
     std::size_t blocking{1};  ///< the most turns of the kind `turn_kind::blocking` that run at once
     duration spin{0};         ///< see `actor_pool::options::spin`
-    /// An extra thread exits after being idle for this long.
+    /// A thread beyond those needed for `shared`, `blocking` and system turns exits after being idle for this long.
     duration spare_max{std::chrono::seconds{5}};
   };
   /// `pool` is the owner's address; `turn_chain` uses it to tell pools apart. `call_keeper` must make the keeper call
@@ -44,7 +44,7 @@ class turn_threads {
   void execute(runnable& turn);
   /// Waits until no turn runs or waits.
   void drain();
-  /// Called by the keeper. Returns when to call it again, unless `call_keeper` asks sooner.
+  /// Called by the keeper. Returns the time of the next call; `call_keeper` may ask for an earlier one.
   [[nodiscard]] instant tend();
 
  private:
@@ -54,7 +54,7 @@ class turn_threads {
     turn_schedule::slot at{turn_schedule::slot::none};
     std::uint64_t turn{0};             // counts this thread's turns
     std::uint64_t turn_seen{0};        // `turn` at the keeper's last check
-    bool lent_while_computing{false};  // the current turn lent its slot without being blocked
+    bool lent_while_computing{false};  // `lend_slots` took the current turn's slot while it was not blocked
     worker* next_idle{nullptr};
     thread_sleep asleep{};
   };
@@ -67,7 +67,7 @@ class turn_threads {
   [[nodiscard]] const thread_sleep* call_idle();
   /// Call this after each change of the schedule. Calls the keeper if needed, and returns a thread to wake, or null.
   [[nodiscard]] const thread_sleep* keep_up();
-  /// Returns false if the system refuses another thread.
+  /// Returns false if the operating system refuses another thread.
   [[nodiscard]] bool make_thread(std::unique_lock<std::mutex>& lock);
   /// A user turn needs one of a fixed number of *slots* to run (see `turn_schedule`). This function *lends* the slots
   /// of long turns to waiting turns, while the long turns keep running. Returns whether it lent any.

@@ -94,7 +94,7 @@ TEST_F(daemon_start, ends_the_command_with_success_once_the_daemon_is_ready) {
 TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_file) {
   int done[2];
   ASSERT_EQ(::pipe(done), 0);
-  // With --noclose the daemon keeps the pipe open, so the test can wait for the daemon's end.
+  // With `keeps_descriptors` the daemon keeps the pipe open, so the test can wait for the daemon's end.
   const outcome end =
       run({.pid_file = "x.pid", .keeps_descriptors = true, .keeps_directory = false}, [&](daemon_link& link) {
         write("in_file_before", content("x.pid"));

@@ -18,7 +18,7 @@ void notify(const std::string& state) {
 #endif
 }
 
-/// The protocol has one assignment in each line, so line feeds become spaces.
+/// sd_notify expects one NAME=value on each line, so line feeds in `status` become spaces.
 std::string status_line(std::string_view status) {
   std::string out = "STATUS=";
   for (const char c : status) out += c == '\n' ? ' ' : c;

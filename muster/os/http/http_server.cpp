@@ -176,7 +176,7 @@ result<tcp::endpoint> resolve(asio::io_context& context, const http_options& opt
 
 }  // namespace
 
-/// The server's thread and everything that it uses. Only `open`, `run` and the destructor are called from outside.
+/// The server's thread and everything that it uses. Other threads call only the public functions.
 class http_server::loop {
  public:
   loop(const http_options& options, http_routes routes) : options_{options}, routes_{std::move(routes)} {}

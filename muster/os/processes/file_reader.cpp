@@ -20,8 +20,8 @@ std::string_view stream_property(file_kind kind) {
   return kind == file_kind::standard_output ? "Ice.StdOut" : "Ice.StdErr";
 }
 
-/// As in IceGrid, the path of a log is relative to the node's directory. The path of a standard stream is relative to
-/// the server's working directory, because the server opens that file itself.
+/// As in IceGrid, the path of a log is relative to the node's working directory. The path of a standard stream is
+/// relative to the server's working directory, because the server opens that file itself.
 result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan,
                                              const node_protocol::file_read& wanted) {
   if (wanted.kind == file_kind::log) {

@@ -24,9 +24,9 @@ struct spawn_request {
   file_descriptor standard_output{};  ///< if not open, it is inherited from this process
   file_descriptor standard_error{};   ///< likewise
   rlimit open_files{};
-  /// The child appends its /proc/self/stat to this file before it closes the files that it has inherited. The inherited
-  /// files include the parent's file locks. So if the parent (a node daemon) is killed, a restarted node gets those
-  /// locks only after the child has written this file.
+  /// The file from which a restarted node daemon learns of the process. The child appends its /proc/self/stat to it
+  /// before it closes the inherited files, which hold the parent's file locks. So if the parent (the node daemon) is
+  /// killed, a restarted node gets those locks only after the child has written this file.
   file_descriptor record{};
   std::string configuration{};  ///< the program's configuration file; the child tests if it can read it
 };

@@ -63,7 +63,8 @@ result<file_descriptor> lock(const std::filesystem::path& directory) {
   return fd;
 }
 
-/// A stock registry takes a write lock on this file before it opens its database, so a read lock keeps it out.
+/// Ice's own ("stock") `icegridregistry` takes a write lock on `icedb.lock` before it opens its database, so a read
+/// lock keeps it out.
 result<file_descriptor> lock_out_stock(const std::filesystem::path& directory) {
   const std::filesystem::path name = directory / "icedb.lock";
   file_descriptor fd{::open(name.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, lock_mode)};

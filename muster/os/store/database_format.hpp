@@ -14,8 +14,8 @@
 ///   - `format`: the text "muster registry" and the format's `version`
 ///   - `generation` (u64): the generation of the current rows
 ///   - `state`: the `replication::durable_meta`, written with each commit; the store does not interpret it
-///   - `home`: the `file_identity` of the original database file, or of the copy that the replica last adopted. A file
-///     with another identity is a copy.
+///   - `home`: the `file_identity` of the original database file. A file with another identity is a copy, until
+///     `lmdb_store::commit_and_adopt` records it here as the original.
 ///   - `instance`: the IceGrid instance name with which the replica last started; may be missing
 /// - `log`, keyed by serial (MDB_INTEGERKEY): the recent changes.
 /// - `rows-<generation>-<table>`, keyed by u64 (MDB_INTEGERKEY): the data. A *replacement* of all rows, such as a

@@ -48,7 +48,7 @@ result<void> event_file_writer::append(std::string_view lines) {
   return write(lines);
 }
 
-// Also false if the open file has no links, because an operator has deleted it.
+// False if no file is open, if the open file is full, or if an operator has deleted it (it then has no hard links).
 bool event_file_writer::has_room() const {
   struct stat status {};
   return file_ && ::fstat(file_.get(), &status) == 0 && status.st_nlink > 0 &&

@@ -40,7 +40,8 @@ class event_file_writer {
   file_descriptor file_;
 };
 
-/// `not_found` if the directory has neither a database nor files of an event log.
+/// A replica keeps its event files in its database directory. Fails with `not_found` if `directory` has neither a
+/// database nor event files.
 [[nodiscard]] result<void> check_event_directory(const std::filesystem::path& directory);
 
 /// Reads all files of a directory, the oldest first, while another process may write them.

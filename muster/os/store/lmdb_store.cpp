@@ -44,8 +44,8 @@ constexpr std::uint64_t file_slack_bytes = mebibyte;
 /// small for the next step.
 constexpr std::uint64_t file_prefilled_bytes = mebibyte;
 /// A *replacement* writes a snapshot from another replica in place of all rows. Its transaction is committed when it
-/// reaches this size, because its pages stay in anonymous memory until then. The following transaction rewrites most of
-/// these pages, so the bound is high: a million small records stay below it.
+/// reaches this size, because its pages stay in anonymous memory until then. Each such commit is costly, since the next
+/// transaction rewrites most of these pages. So the bound is high: a million small records stay below it.
 constexpr std::uint64_t replacement_transaction_bytes = 192 * mebibyte;
 /// After a transaction of this size the environment is reopened, because LMDB otherwise keeps the memory that it
 /// allocated for the transaction's pages.

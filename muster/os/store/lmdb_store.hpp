@@ -29,11 +29,11 @@ namespace muster::os {
 ///   written. The file is always a little longer than needed, so deletions work on a full disk. The store fills the
 ///   next unused pages with zeros in advance. Writing to them later changes no file metadata, so a commit does not wait
 ///   for the file system's journal.
-/// - **Replacement**: a snapshot from another replica replaces all rows. The new rows are written in one transaction
-///   that stays open from step to step. The rows do not arrive in the order of their keys, so a separate transaction
-///   for each step would rewrite the whole tree every time. The transaction is committed early when it has become
-///   large, or when an ordinary change arrives between two steps of the replacement. The new rows stay invisible to
-///   `load` until the replacement is complete.
+/// - **Replacement**: a snapshot from another replica replaces all rows, in a series of steps. Unlike ordinary steps,
+///   these share one transaction, which stays open between them. The rows do not arrive in the order of their keys, so
+///   a separate transaction for each step would rewrite the whole B-tree every time. The transaction is committed early
+///   when it has become large, or when an ordinary change arrives between two steps of the replacement. The new rows
+///   stay invisible to `load` until the replacement is complete.
 ///
 /// Only the strand may call the store, except for `measure`. A process may have only one open store per file.
 class lmdb_store final : public replication::store {

@@ -41,7 +41,8 @@ result<void> become_reader(const std::filesystem::path& directory) {
   const auto name = directory / "lock.mdb";
   const file_descriptor locks{::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!locks) return {};
-  // On a read-only mount LMDB would read without registering, while the replica overwrites the pages.
+  // On a read-only mount LMDB would read without registering as a reader in the lock file, so a running replica could
+  // overwrite the pages that this process is reading.
   if (is_byte_locked(locks, 0) && ::access(name.c_str(), W_OK) != 0) {
     return fail(errc::permission_denied,
                 "cannot write '{}' ({}), where a reader has to register while the replica runs; run as the replica's "
