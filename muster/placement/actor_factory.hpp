@@ -11,7 +11,7 @@
 
 namespace muster::placement {
 
-/// The actor of this key has stopped, and its instance is destroyed.
+/// The actor of this key has stopped, and its instance is destroyed. A key names one entity or singleton.
 struct actor_ended {
   static constexpr bool dies_with_actor = true;
 

@@ -16,10 +16,10 @@
 
 namespace muster::placement {
 
-/// Passes each message to the local actor of its key, to the node that owns the key's slot (see slots.hpp), or to a
-/// bounded queue if neither can take it yet. This happens on the sender's thread, with no actor in between. Messages
-/// from other nodes reach the dispatcher because it is the `mount` for the path of its region, such as
-/// `/system/entities/NAME`.
+/// Routes the messages of a *region*: one node's share of a singleton or of one kind of entities. Each message goes to
+/// the local actor for its key, to the node that owns the key's slot (see slots.hpp), or to a bounded queue if neither
+/// can take it yet. This happens on the sender's thread, with no actor in between. Messages from other nodes reach the
+/// dispatcher because it is the `mount` for the path of its region, such as `/system/entities/NAME`.
 ///
 /// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
 /// more. No user code runs under that lock, not even the destructor of a message.
@@ -32,8 +32,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] const region_setup& setup() const noexcept { return setup_; }
   /// Returns the endpoint for a key, or null if the key is invalid.
   [[nodiscard]] actor_kernel::endpoint_ptr find(std::string_view key) override;
-  /// Routes a letter. If the outcome is `accepted`, the dispatcher may have taken ownership of `item`. With any other
-  /// outcome, the caller still owns `item`.
+  /// Routes a *letter*, a type-erased message. If the outcome is `accepted`, the dispatcher may have taken ownership of
+  /// `item`. With any other outcome, the caller still owns `item`.
   [[nodiscard]] actor_kernel::tell_outcome send(key_endpoint& to, letter_ptr& item);
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;

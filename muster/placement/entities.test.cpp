@@ -166,7 +166,7 @@ TEST_F(an_entity, does_not_deadlock_when_moving_encoding_or_destroying_a_message
   const entities<meddler> there{nodes_.system("B"), nodes_.at("B").handle, "sink", tight};
   meddler::meddle = [&] { EXPECT_LE(here.local_count() + there.local_count(), 1U); };
   here.host<sink>();
-  // In the first round the messages are queued until node A has taken over the key. In both rounds, some are refused.
+  // In the first round the messages are queued until node A may run entity "1". In both rounds, some are refused.
   for (int round = 0; round < 2; ++round) {
     for (const auto* from : {&here, &here, &here, &there}) from->tell("1", {});
     nodes_.run(seconds{1});

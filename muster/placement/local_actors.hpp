@@ -15,7 +15,8 @@
 namespace muster::placement {
 
 /// The actors that run on this node for one region (one singleton, or one kind of entities), by key. A key gets a new
-/// actor only after the former one has ended. Used under the dispatcher's lock.
+/// actor only after the former one has ended. Keys are hashed into *slots*, and each slot is assigned to one node
+/// (slots.hpp). Used under the dispatcher's lock.
 class local_actors {
  public:
   /// The number of times that `stop_idle` must be called in each `idle_timeout`.

@@ -116,8 +116,9 @@ void ownership::advance_slots() {
     claiming_ &= contested;
   }
 
-  // While this node is a host, it closes a slot that belongs elsewhere only after another node has claimed the slot.
-  // All peers must also be reachable, because the claiming node needs their confirmation before it can open the slot.
+  // While this node is a host (a node that may claim slots), it closes a slot outside its share only after another node
+  // has claimed the slot. All peers must also be reachable, because the claiming node needs their confirmation before
+  // it can open the slot.
   slot_set to_close = open_ & ~wanted;
   if (is_host()) to_close &= reaches_all() ? contested : slot_set{};
   if (to_close.any()) closed_in_ = version_ + 1;

@@ -55,7 +55,9 @@ class region_actor final : public actor<region_message> {
   bool is_leaving_{false};
   std::shared_ptr<void> leave_guard_;
   timer_id handover_timer_;
-  std::optional<timer_id> founding_timer_;  // set while the node has `lease_` and reaches enough members
+  // Ends this node's wait before it may become the first to run the region's actors (see `wait_for_members`). Set while
+  // the node has `lease_` and reaches enough members.
+  std::optional<timer_id> founding_timer_;
 };
 
 }  // namespace muster::placement

@@ -23,8 +23,8 @@ namespace muster::cluster {
 template <typename T>
 class singleton {
  public:
-  /// Throws `refused` for an invalid option, for a key that is not a valid actor name, or if the system has a singleton
-  /// with this key already.
+  /// Throws `refused` for an invalid option, for a key that is not a valid actor name, or if `system` already has a
+  /// singleton with this key.
   singleton(actor_system& system, const std::shared_ptr<node>& joined, receptionist::handle services,
             const service_key<T>& key, const placement_options& options = {})
       : region_{system, joined, placement::layout::singleton, key.id(), options, placement::region::acceptors_for<T>()},

@@ -8,9 +8,9 @@
 
 #include "muster/actor/actor_address.hpp"
 
-/// Decides which node runs the actor for a key. Keys are hashed into slots, and each slot is assigned to one of the
-/// *hosts*, the nodes that can run these actors. All nodes must compute the same results, so these functions are part
-/// of the protocol.
+/// Decides which node runs a singleton or an entity. An entity is an actor that is identified by a string, its *key*.
+/// Keys are hashed into slots, and each slot is assigned to one of the *hosts*, the nodes that can run these actors.
+/// All nodes must compute the same results, so these functions are part of the protocol.
 namespace muster::placement {
 
 inline constexpr std::size_t slots_max = 1024;

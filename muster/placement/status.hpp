@@ -8,7 +8,8 @@
 
 namespace muster::placement {
 
-/// What a node announces about itself. A *slot* is a group of keys whose actors run on the same node (slots.hpp).
+/// What a node announces about itself. Each placed actor is identified by a key, and a *slot* is a group of keys whose
+/// actors run on the same node (slots.hpp).
 struct announcement {
   bool is_host{false};
   std::uint64_t members_hash{0};  ///< a hash of the node itself and of its peers

@@ -27,7 +27,7 @@ struct note {
 };
 inline const service_key<note> note_key{"notes"};
 
-/// Records the actions of all actors of one key, on all nodes.
+/// Records the actions of all instances of one entity, or of the singleton, on all nodes.
 struct history {
   names running_on;
   std::size_t most_at_once{0};
