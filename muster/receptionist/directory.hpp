@@ -48,7 +48,8 @@ struct directory_news {
     bool is_failure{false};  ///< if true, the existing local registrations are not valid any more
   };
   std::optional<closing> closed{};
-  /// True if a closed directory accepts registrations again. It has forgotten the earlier local registrations.
+  /// True if a closed directory accepts registrations again. The earlier local registrations are gone from the cluster;
+  /// the receptionist calls `forget_own` and adds them again.
   bool reopened{false};
 };
 

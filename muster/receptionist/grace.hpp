@@ -15,8 +15,9 @@ namespace muster::receptionist {
 ///
 /// There are two columns of counters. A reader increments one counter, and decrements it when it has finished. A
 /// retired object can be freed once every counter has been seen at zero after its retirement. At any moment all new
-/// readers use the same column, so the counters of the other column eventually fall to zero. This follows McKenney's
-/// "Sleepable RCU" (LWN, 2006), except that the writer polls instead of waiting.
+/// readers use the same column, so the counters of the other column eventually fall to zero. The writer then swaps
+/// the roles of the columns. This follows McKenney's "Sleepable RCU" (LWN, 2006), except that the writer polls instead
+/// of waiting.
 class grace {
   struct alignas(64) stripe {
     std::array<std::atomic<std::uint64_t>, 2> reading{};

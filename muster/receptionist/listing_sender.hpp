@@ -27,7 +27,7 @@ class listing_channel {
   virtual ~listing_channel() = default;
   virtual void tell(const any_key& key, const roster_ptr& rows) const = 0;
   /// Sends a listing after the key's registrations have changed from `before` to `rows`. Sends nothing and returns
-  /// false if only registrations of other message types changed.
+  /// false if the change affects only message types that the subscriber did not ask for.
   virtual bool tell_change(const any_key& key, const roster_ptr& before, const roster_ptr& rows) const = 0;
 };
 

@@ -137,8 +137,8 @@ bool listing_table::handle_some(pending_news& batch, std::size_t changes_max) {
     }
   }
   if (batch.next < batch.news.changes.size()) return false;
-  // Apply reachability last. Removing a node also takes it out of the unreachable set, so any rows that it still had
-  // would appear reachable.
+  // Apply reachability last. Removing a node also takes it out of the unreachable set. If that happened before its rows
+  // were deleted, they would appear reachable.
   for (const reachability& update : batch.news.reach) set_reach(update);
   return true;
 }
@@ -310,7 +310,8 @@ void listing_table::collect(const any_key& key, const roster_ptr& before, const 
   if (found == subscriptions_.end()) return;
   notice of_key{key, now, {}};
   // A node can be removed and rejoin with the same registrations between two calls of `poll_notices`. The new roster
-  // then equals the old one. So while the rows of a removed node are hidden, the contents are always compared.
+  // is then a different object with the same content. So while the rows of a removed node are hidden, the contents are
+  // always compared.
   const bool hides = unreachable_ && !unreachable_->gone.empty();
   for (auto& [id, told] : found->second) {
     // If no rows are hidden and the subscriber last saw the published roster, comparing pointers is enough. For a

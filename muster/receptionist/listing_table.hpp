@@ -150,7 +150,7 @@ class listing_table {
   /// Records an edit. A removed row must exist, and an added row must not.
   void change(const any_key& key, row value, bool vanishes);
   changes& touch(const any_key& key);
-  /// Finds the origins that the news removes together with all their rows. Hides them and returns them.
+  /// Hides and returns each origin that the news reports as removed, provided that the news also deletes all its rows.
   [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_news& news);
   void hide(const origin_ptr& which);
   /// Called when the last row of the hidden origins has been deleted.

@@ -418,7 +418,7 @@ RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t 
     return out;
   };
   const std::vector<std::string> nodes{"n1", "n2", "own"};
-  const bool wide = random.chance(1, 4);  // many rows: several chunks
+  const bool wide = random.chance(1, 4);  // so many rows that a roster stores them in several chunks
   for (int step = 0; step < (tests::sanitized ? 150 : 400); ++step) {
     const std::string key = "k" + std::to_string(random.below(3));
     const std::string node = nodes[random.below(3)];

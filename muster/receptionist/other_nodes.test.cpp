@@ -119,7 +119,8 @@ TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
   receptionist_.tell(find{last_key, asker.ref()});
   t_.run();
   EXPECT_EQ(receptionist_.lookup(last_key).all_refs.size(), 1U);
-  // One registration of n2 stays, so the receptionist cannot hide the whole node and must remove the others one by one.
+  // The receptionist has a shortcut for a removed node: it hides all of that node's registrations at once. Here n2
+  // stays and keeps one registration, so the others must be removed one by one.
   cluster_->tell("k-stays", "n2", "/user/x");
   cluster_->tell(all(true));
   receptionist_.tell(find{last_key, asker.ref()});

@@ -52,8 +52,8 @@ const roster* published::find_in(table& in, const any_key& key, std::memory_orde
 roster_ptr published::find(const any_key& key) const {
   const grace::reading here{grace_};
   roster_ptr rows{find_in(*table_.load(std::memory_order_seq_cst), key, std::memory_order_seq_cst)};
-  // Load the set of unreachable nodes after the rows. The writer publishes a set before any rows that are built with
-  // it, so the loaded set is at least as new as the rows.
+  // Load the set of unreachable cluster members after the rows. The writer publishes a set before any rows that are
+  // built with it, so the loaded set is at least as new as the rows.
   const unreachable_origins* const now = unreachable_.load(std::memory_order_seq_cst);
   if (!rows || !reach_differs(*rows, now)) return rows;
   return with_unreachable(rows, unreachable_ptr{now});

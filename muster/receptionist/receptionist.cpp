@@ -17,7 +17,7 @@ constexpr std::string_view receptionist_path = "/system/cluster/receptionist";
 constexpr std::string_view name = "cluster/receptionist";
 
 /// The receptionists of this process, so that a second `start` returns the running receptionist. An expired entry
-/// belongs to a destroyed system, whose memory address may have been reused.
+/// belongs to a destroyed actor system, whose memory address may have been reused.
 using running_map = std::map<const actor_kernel::kernel_state*, std::weak_ptr<shared_state>>;
 
 actor_kernel::guarded<running_map>& running_receptionists() {

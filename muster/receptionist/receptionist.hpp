@@ -66,7 +66,7 @@ class handle {
 /// - `unavailable`: the system is stopping.
 [[nodiscard]] result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& joined,
                                        const options& requested = {});
-/// The same with a custom directory, for tests and other kinds of cluster.
+/// The same with a custom `directory`, which holds the registrations. It is for tests and other kinds of cluster.
 [[nodiscard]] result<handle> try_start(actor_system& system, std::shared_ptr<directory> registrations,
                                        const options& requested = {});
 [[nodiscard]] result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested = {});

@@ -11,8 +11,9 @@ namespace muster::receptionist {
 
 namespace {
 
-/// A turn ends after this many changes even if more messages are queued, so that acknowledgements are not delayed.
-/// Larger batches are split into pieces of this size.
+/// The receptionist handles several messages in one *turn*, and acknowledges them when the turn ends. So that they do
+/// not wait long, a turn ends after this many changes even if more messages are queued. A `directory_news` with more
+/// changes is applied in pieces of this size.
 constexpr std::size_t turn_changes_max = 1024;
 /// Publishing the listings at the end of a turn costs more when there are many registrations. So the limit above grows
 /// with their number, up to this value.

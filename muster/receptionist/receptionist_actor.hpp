@@ -31,7 +31,8 @@ struct continue_job {
 using message = std::variant<register_, deregister, find, subscribe, unsubscribe, directory_news, continue_job>;
 
 /// The actor at /system/cluster/receptionist. It updates `listing_table` from the requests of actors, and from the
-/// `directory_news` that report changes in the cluster.
+/// `directory_news` that report changes in the cluster. The `directory` is its interface to the registrations of all
+/// nodes.
 ///
 /// It handles several messages in one *turn*. At the end of a turn it commits local changes to the directory, makes the
 /// changes visible to `lookup`, acknowledges requests and notifies subscribers, in that order. So after `registered`

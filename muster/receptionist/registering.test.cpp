@@ -70,8 +70,8 @@ TEST_F(registering, is_not_acknowledged_before_lookup_shows_the_actor) {
 
 using acknowledgement = std::variant<registered, deregistered>;
 
-/// A `reply_to` that calls `look` inside each `tell`. An actor would look in a later turn, when the receptionist has
-/// finished its work in any case.
+/// A `reply_to` that calls `look` inside each `tell`. An actor as `reply_to` could not detect an early
+/// acknowledgement, because it would run only after the receptionist has finished its turn.
 class looking_endpoint final : public actor_kernel::departed_target {
  public:
   looking_endpoint(const actor_system& owner, std::function<void()> look)

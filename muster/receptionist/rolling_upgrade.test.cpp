@@ -1,4 +1,4 @@
-// Nodes of two builds of one program in one cluster: the later build has added a member to the messages of a service.
+// Nodes of two builds of one program in one cluster: the later build has added a field to a service's message type.
 
 #include "muster/receptionist/test_receptionists.hpp"
 

@@ -100,8 +100,8 @@ class roster_view {
 /// rows can be published after every change. Most keys have a single row, which is stored inline without a chunk.
 class roster final : public counted_array<roster, chunk_ptr> {
  public:
-  /// Applies sorted `edits` to `base`, and drops the rows of removed origins. A removed row must be in `base`, and an
-  /// added row must not. Returns null if no row is left.
+  /// Applies sorted `edits` to `base`, and drops the rows of removed origins. A row that an edit removes must be in
+  /// `base`, and a row that an edit adds must not. Returns null if no row is left.
   [[nodiscard]] static pointer merged(const gossip::shared_text& key, const pointer& base, std::span<const edit> edits,
                                       unreachable_ptr unreachable);
   /// The same for a single edit, the common case.

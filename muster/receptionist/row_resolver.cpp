@@ -13,7 +13,8 @@ actor_kernel::endpoint_ptr row_resolver::find_own(const row& which) const {
 }
 
 actor_address row_resolver::address_of(const row& which) const {
-  // This node may have received its name, or a new incarnation, after the actor was registered.
+  // For a local actor, ask the actor system for the node's identity. The row's copy may be stale: this node may have
+  // received its name, or a new incarnation, after the actor was registered.
   actor_node node = which.origin->is_own ? system_->node()
                                          : actor_node{std::string{which.origin->id.node.view()},
                                                       node_incarnation{which.origin->id.incarnation.value()}};

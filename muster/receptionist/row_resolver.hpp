@@ -21,8 +21,9 @@ struct counters {
   std::uint64_t deregistered{0};  ///< removed registrations of this node, for any reason
   std::uint64_t refused{0};       ///< registrations that were refused
   std::uint64_t subscriptions_rejected{0};
-  std::uint64_t listings_told{0};         ///< listings sent, in answer to `find` or to a subscriber
-  std::uint64_t mismatched_types{0};      ///< type mismatches, counted once per combination of key and types
+  std::uint64_t listings_told{0};  ///< listings sent, in answer to `find` or to a subscriber
+  /// Combinations of key, requested message type and registered message type in which the two types differ.
+  std::uint64_t mismatched_types{0};
   std::uint64_t messages_without_use{0};  ///< `find` or `subscribe` with a null ref
   std::uint64_t failures{0};              ///< exceptions while handling a message; each is logged as an error
 };

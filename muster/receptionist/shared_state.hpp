@@ -27,7 +27,7 @@ struct shared_state {
   std::shared_ptr<row_resolver> resolver;
   std::shared_ptr<published> rosters;
   std::shared_ptr<receptionist::directory> directory;
-  bool is_local{true};  ///< true if it was started without a cluster
+  bool is_local{true};  ///< true if the receptionist was started without a cluster
   atomic_counters counted;
 };
 
