@@ -157,7 +157,7 @@ void administration::roll_out(const std::string& application, replication::seria
                     .with("message", "the node has not confirmed the change; it applies it when it answers again"));
     }
     if (outcome.failures.empty()) return answer({});
-    // The change is not undone: removing the servers that it added would delete their data.
+    // The change is not undone: removing the servers that it added would delete any data that they already have.
     auto reason =
         fmt::format("the change of application `{}' is stored, but not all of its servers could be installed:\n{}",
                     application, join_some(outcome.failures, "\n"));

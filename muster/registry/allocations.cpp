@@ -127,8 +127,9 @@ bytes allocations::proxy_of(const Ice::Identity& id) const {
 
 // --- Servers with session activation ---
 
-// The node gets the `server_plan` with the new owner first, and then the `start_server` command, on the same link. So
-// after the node's answer, no locate request finds the process of the previous owner.
+// A node stops a server when the owner in its `server_plan` changes. The node gets the plan with the new owner first,
+// and then the `start_server` command, on the same link. So after the node's answer, no locate request finds the
+// process of the previous owner.
 void allocations::start_server(session::session_id asker, const Ice::Identity& id, allocated done) {
   const auto* server = find_session_server(offered_->view.state, table_.server_of(id));
   if (server == nullptr) return done(proxy_of(id));

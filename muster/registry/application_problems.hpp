@@ -5,9 +5,9 @@
 
 namespace muster::registry {
 
-/// Logs each problem of a stored application once, as `application_invalid`, whether the application comes from the
-/// database, from a snapshot, or from the log of a master that runs an older version. Only the replica's strand uses
-/// this object.
+/// Logs each problem (invalid part) of a stored application once, as `application_invalid`. A master refuses an
+/// application with problems, but an older version of Muster may have accepted it. It may then come from the database,
+/// from a snapshot, or from the changes that an older master sends. Only the replica's strand uses this object.
 class application_problems {
  public:
   /// O(1) if no application has changed since the last call.

@@ -38,8 +38,8 @@ class audit_trail {
   audit_trail(const executor& strand, audit_sink sink) : strand_{strand}, sink_{std::move(sink)} {}
 
   void add(audit_record record);
-  /// Records nothing if `outcome` says that the request was refused. With such an outcome any thread may call it; with
-  /// any other outcome, only the strand may.
+  /// Records nothing if `outcome` says that the request was refused. Only in that case may this function be called off
+  /// the strand.
   void add(audit_record record, const result<replication::serial>& outcome);
 
   /// Flushes if the deadline has come.

@@ -65,11 +65,12 @@ class node_registry {
 
   /// Activates these adapters, unless their activation is already in progress. Failures are logged.
   void activate(std::vector<std::string> adapters);
-  /// Activates adapters for the locate request for `id`, and waits until one is active or none is left to try. It fails
-  /// only if this replica is stopping or has too many requests (`failure_origin::replica`).
+  /// Activates the adapters in `demand`, and waits until one is active or none is left to try. `id` is the adapter or
+  /// replica group that a client wants to locate. The call fails only if this replica is stopping or has too many
+  /// requests (`failure_origin::replica`).
   void await_active(std::string id, locator::demand demand, request_done done);
 
-  // The service calls these on the strand.
+  // `registry::service` calls these on the strand.
   /// Passes the replica's state to the `node_tracker`. Then sends the messages and runs the callbacks that have become
   /// due since the previous `turn`.
   void turn(const std::shared_ptr<const published>& state, const replication::history& history);

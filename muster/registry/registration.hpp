@@ -26,7 +26,8 @@ struct process_registration {
   catalog::encoded_proxy process;
 };
 
-/// Why a registration failed. The server receives the exception named beside the value.
+/// Why a registration failed. The server receives the exception named beside the value, or `Ice::UnknownException`
+/// if none is named.
 enum class registration_failure {
   adapter_unknown,        ///< Ice::AdapterNotFoundException
   adapter_active,         ///< Ice::AdapterAlreadyActiveException

@@ -12,7 +12,7 @@ namespace muster::registry {
 class replication_driver;
 
 /// Routes an *inspection* (an administrator's request to call an admin facet or to read a file) to its target replica.
-/// Only a master reaches other replicas, and a slave answers only its master. Any thread may call it.
+/// Only a master reaches other replicas, and a slave answers only its master. Any thread may use this class.
 ///
 /// `outcome_unknown` means that the replica was not reached. Other errors are the replica's answer.
 class replica_inspections {

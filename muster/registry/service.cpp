@@ -90,7 +90,8 @@ void service::stop(std::function<void()> done) {
 
 void service::turn() {
   if (stopped_) {
-    // A call accepted before the stop may arrive only now. It needs an answer, because the Ice run time waits for it.
+    // A call that was accepted before the stop can reach the strand after the stop. It needs an answer, because the Ice
+    // run time waits for it.
     driver_.answer_only();
     nodes_.turn(current(), driver_.replica().history());
     observers_.turn();
@@ -104,8 +105,8 @@ void service::turn() {
   publisher_.republish_if_trouble_changed();
   const bool opens = !opened_ && driver_.serves();
   if (opens) publisher_.republish();
-  // Do this before `on_serving` admits clients. The first client must already see which nodes are expected to report
-  // soon.
+  // Do this before `on_serving` admits clients. It marks the nodes that are expected to report soon, so that even the
+  // first client's request waits for such a node instead of failing.
   nodes_.turn(current(), driver_.replica().history());
   allocations_->turn();
   if (opens) {

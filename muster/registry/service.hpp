@@ -46,8 +46,8 @@ class listener {
 
   /// `published::serves` has become true, so the process may open the client endpoints. Called once.
   virtual void on_serving() = 0;
-  /// The process must end, because this replica cannot serve correctly any more. The sentence says why and what to do;
-  /// it is empty after a request to shut down.
+  /// The process must end. Either this replica cannot serve correctly any more, and `sentence` says why and what to do,
+  /// or the replica was asked to shut down, and `sentence` is empty.
   virtual void on_must_end(std::string sentence) = 0;
 };
 
@@ -89,7 +89,7 @@ class service {
   /// The published state. Never null.
   [[nodiscard]] std::shared_ptr<const published> current() const noexcept { return publisher_.current(); }
 
-  /// Proposes a change. `done` gets its serial once the change is durable here and visible on every active replica.
+  /// Proposes a change. Once it is durable here and visible on every active replica, `done` gets its serial number.
   /// Errors: the catalog's refusals, `not_master` (names the master), `unavailable`, `limit_exceeded`, `storage_full`,
   /// `outcome_unknown`.
   void propose(catalog::change change, change_done done);
