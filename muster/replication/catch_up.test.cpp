@@ -57,7 +57,7 @@ TEST_F(catch_up, begins_when_the_master_returns_even_if_the_slave_searches_rarel
   start_slave("A");
   ASSERT_TRUE(active("A"));
   g_.crash("M");
-  g_.run(seconds{60});  // until the pauses between its searches have their maximum length
+  g_.run(seconds{60});  // until the pauses between the slave's searches have their maximum length
   start_master();
   EXPECT_TRUE(g_.run_until([&] { return g_.is("A", phase::active); }, milliseconds{500}));
 }
@@ -292,7 +292,7 @@ TEST_F(catch_up, a_former_master_saves_its_unacknowledged_tail_of_changes_before
   ASSERT_TRUE(active("A"));
   write("M", 0, 10);
   g_.run(seconds{2});
-  // The master commits a change that never reaches the slave, so it answers no caller.
+  // The master commits two changes that never reach the slave, so it does not answer their callers.
   g_.pause("A");
   g_.propose_together("M", {"lost1=x", "lost2=x"});
   g_.crash("M");

@@ -13,7 +13,7 @@ namespace muster::replication {
 
 /// An in-memory copy of the recent changes in the store. They are numbered without gaps up to the last change of the
 /// database. A slave that missed a few changes catches up from the master's log. A replica that must discard its last
-/// changes, because the master does not have them, reads them from its own log to save them.
+/// changes, because the master does not have them, first saves them from its own log to a file.
 class change_log {
  public:
   /// An empty log after change `last`.

@@ -112,8 +112,8 @@ std::optional<discovery::answer> follower::choose(instant now) {
       return std::nullopt;
     }
   }
-  // The slave asks this master even if it knows that its own history does not allow it to follow. The master then
-  // refuses, and both replicas log the reason.
+  // Ask this master even if the slave already knows that their histories are incompatible. The master then refuses,
+  // and both replicas log the reason.
   return *best;
 }
 

@@ -21,9 +21,9 @@ namespace muster::replication {
 /// master's period in office; each promotion begins a new one) and follows it. With `copy_from`, any replica copies the
 /// database of another one, once.
 ///
-/// It applies changes in order, acknowledges only durable and published ones, and refuses a master that lacks
-/// acknowledged changes which both this replica and another one have held. After a session it pauses and searches
-/// again.
+/// The follower applies changes in order, and acknowledges only durable and published ones. It refuses a master that
+/// lacks a change whose success may have been reported to a caller, if both this replica and another one have held that
+/// change. After a session it pauses and searches again.
 class follower {
  public:
   explicit follower(shared_state& shared) : shared_{shared} {}
@@ -84,7 +84,7 @@ class follower {
     std::uint64_t roster_version{0};
     instant heard{};
     instant sent{};
-    serial acknowledged{};         ///< the master's acknowledged serial
+    serial acknowledged{};         ///< the last change that the master may have reported as done
     bool moved{false};             ///< this replica's endpoints have changed since `open`
     std::optional<append> next{};  ///< arrived while an earlier message was being stored
   };

@@ -36,15 +36,16 @@ class journal {
   /// A step is in progress, so no other one may begin.
   [[nodiscard]] bool busy() const noexcept { return pending_.has_value(); }
 
-  /// Callers may be told that the changes up to `upto` succeeded. A lower value than before has no effect.
+  /// Records that the changes up to `upto` may be reported as successful to those who proposed them. A lower value than
+  /// before has no effect.
   void note_acknowledged(serial upto, instant now);
   /// Another replica also holds all changes up to `upto`. A lower value than before has no effect.
   void note_replicated(serial upto, instant now);
   /// This replica has met `replica`, or has learned its new endpoints. `replica` becomes the last of the known
   /// replicas. This is stored immediately, because the next start needs it and it happens rarely.
   void note_replica(const replica_info& replica, instant now);
-  /// A slave follows this master in its present term. So the term must stay in this replica's history, even if the
-  /// replica restarts as a slave (see `durable_meta::terms_before`).
+  /// Records that a slave follows this master in its present term. That slave depends on the term, so the term must
+  /// stay in this replica's history, even if this replica restarts as a slave (see `durable_meta::terms_before`).
   void note_followed(instant now);
   /// When to begin a step that stores the values passed to `note_*`; `instant_never` if all are stored.
   [[nodiscard]] instant flush_due() const noexcept;

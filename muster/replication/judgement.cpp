@@ -64,8 +64,8 @@ std::string objection(const self_description& self, const durable_meta& known, c
     if (theirs == own) return running_master_sentence(other);
   }
   const bool is_older = theirs.number < own.number;
-  // `terms_before` is cleared once this replica's term has a change or a slave. From then on the decision to replace
-  // the master of the older term is final.
+  // `terms_before` lets this replica undo its term. It is cleared once a change is made in that term or a slave follows
+  // this replica. From then on the decision to replace the master of the older term is final.
   const bool is_settled = is_older && !known.terms_before;
   if (is_older && !is_settled && is_serving_master(other)) return running_master_sentence(other);
   if (is_older && known.last_role == role::master && known.given_up && theirs.number <= known.given_up->term &&
@@ -177,8 +177,8 @@ start_verdict judge_start(const self_description& self, const durable_meta& know
     const bool other_steps_down = reason.empty() && is_predecessor(other, self);
     if (other.name == self.name && !is_forced_read_only && !other_steps_down) {
       // All masters have the same name, so a replaced master meets its successor here. In that case `reason` explains
-      // the conflict better, so it takes precedence. Even with --force, two replicas may have the same name only if
-      // `other` will step down.
+      // the conflict better than the message below, so it takes precedence. Even with --force, two replicas may have
+      // the same name only if `other` will step down.
       if (options.force) reason.clear();
       out.refused = reason.empty() ? fmt::format(
                                          "'{}' is already running, and --force does not stop it. Stop it first, or "

@@ -22,7 +22,7 @@ namespace muster::replication {
 struct follow_verdict {
   /// The reason of a refusal; nothing if the slave may follow.
   std::optional<refusal> refused;
-  /// The reason for the operator, and what to do.
+  /// Tells the operator why the slave is refused, and what to do.
   std::string sentence;
   /// The last change that both have in common; 0 for a slave that has no database yet.
   serial fork;

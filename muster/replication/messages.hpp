@@ -36,7 +36,7 @@ enum class phase : std::uint8_t {
   searching,      ///< slave: looks for the master of the highest term
   opening,        ///< slave: has asked a master for a session
   catching_up,    ///< slave: receives the changes that it missed, one by one or as a snapshot
-  active,         ///< slave: holds every change that the master has answered
+  active,         ///< slave: holds every change whose success the master has reported to a caller
   refused,        ///< slave: the master refused it, or it refused the master; reports why, and tries again at intervals
   start_refused,  ///< both: may not start; the process ends and logs the reason
   failed,         ///< both: the storage failed; the process ends
@@ -126,7 +126,7 @@ enum class refusal : std::uint8_t {
   other_database,     ///< the two replicas hold different databases
   lost_acknowledged,  ///< the master lacks changes that the slave knows to be acknowledged
   lower_term,         ///< the master's term is lower than the slave's
-  split_brain,        ///< the terms have the same number and different ids
+  split_brain,        ///< two slaves were promoted at once: their terms have the same number but different ids
   duplicate_name,     ///< another replica with this name is running
   missed_bound,       ///< an acknowledgement came too late: open a new session
   log_overrun,        ///< the slave fell behind the start of the log: open a new session
@@ -173,7 +173,7 @@ struct append {
   term current;                    ///< the master's term
   serial previous;                 ///< the serial before the first entry
   std::vector<log_entry> entries;  ///< numbered from next(previous) on without a gap
-  serial acknowledged;             ///< the master's acknowledged serial; may exceed this slave's last change
+  serial acknowledged;             ///< the master's `history::acknowledged`; may exceed this slave's last change
   bool active{false};              ///< the master counts this slave as active
   std::optional<roster> replicas;  ///< omitted if the slave is known to have this roster version
   std::uint64_t roster_version{0};

@@ -19,8 +19,8 @@ struct options {
   std::string name;  ///< unique among the replicas; not empty
   replication::role role{role::master};
   bytes endpoints;  ///< how others reach this replica, encoded by the registry
-  /// Turns encoded endpoints into text. All masters have the same name, so log messages also say where a replica runs.
-  /// If this function is not set, the messages omit the place.
+  /// Turns encoded endpoints into text. Log messages say where a replica runs, because its name is not enough: an old
+  /// master and its successor have the same name. If this function is not set, the messages omit the place.
   std::function<std::string(byte_view endpoints)> describe_place;
   /// --force: a master starts even if other replicas have a higher term or more changes. It begins a term above all
   /// known terms. A *term* is the numbered period in which one master writes the database.
@@ -28,7 +28,7 @@ struct options {
   /// --initdb-from-replica: before anything else, replace the database with a copy of that replica's.
   std::optional<std::string> initdb_from_replica;
   /// --readonly: a master that accepts no changes and no slaves. Other replicas may still copy its database. Starting
-  /// in this mode begins no term, and a slave's database stays marked as a slave's.
+  /// in this mode begins no term. If the replica last ran as a slave, its database stays marked as a slave's.
   bool read_only{false};
   /// The master accepts changes only while at least this many slaves are active.
   std::size_t active_slaves_min{0};
@@ -38,11 +38,11 @@ struct options {
 
   /// How long a starting master waits for the answers of other replicas.
   duration startup_check_timeout{std::chrono::seconds{2}};
-  /// How long a searching slave waits for the answers of other replicas.
+  /// How long a slave that searches for a master waits for the answers of other replicas.
   duration discovery_timeout{std::chrono::seconds{2}};
   /// After a suitable master has answered, how long the slave waits for one with a higher term.
   duration discovery_grace{std::chrono::milliseconds{200}};
-  /// How long a slave waits for the answer to `open`.
+  /// How long a slave waits for the answer to `open`, its request for a session with the master.
   duration open_timeout{std::chrono::seconds{2}};
   /// The master answers a change when every active slave has acknowledged it. It drops a slave that takes longer than
   /// this.
@@ -64,8 +64,8 @@ struct options {
   duration retry_delay_max{std::chrono::seconds{5}};
   /// How often a master announces itself to other replicas and looks for other masters.
   duration watch_interval{std::chrono::seconds{10}};
-  /// The serials `history::acknowledged` and `history::replicated` are usually stored with the next commit. Without one
-  /// they are stored after this delay.
+  /// The serials `history::acknowledged` and `history::replicated` are usually stored with the next commit. If no
+  /// commit comes within this delay, they are stored on their own.
   duration idle_flush_delay{std::chrono::seconds{1}};
 
   /// The master commits changes in batches. It delays a batch for at most this long while slaves have not acknowledged

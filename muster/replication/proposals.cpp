@@ -73,7 +73,8 @@ void proposals::batch_succeeded() {
 
 void proposals::batch_failed(const error& cause) {
   for (auto& call : staged_) {
-    // A call that was staged before the first change of the failed batch does not depend on it, and keeps its answer.
+    // A call that was staged before the batch's first log entry wrote nothing and does not depend on the failed batch,
+    // so it keeps its answer.
     if (call.after == shared_.position().last) {
       waiting_.push_back(std::move(call));
     } else {

@@ -58,7 +58,7 @@ enum class event_kind : std::uint8_t {
   master_serving,      ///< this replica serves as master; serial = its last change
   term_begun,          ///< a new term begins, after a promotion, with a new database or because of --force
   startup_unanswered,  ///< a known replica did not answer the starting master's question
-  start_forced,        ///< the master starts only because of --force; the sentence gives the objection
+  start_forced,        ///< the master starts only because of --force; `event::sentence` says what was overridden
   start_refused,       ///< the process must end; the sentence says why and what to do
   stepped_down,        ///< this master accepts no more changes
   other_master_seen,   ///< a master of another database answers, or any master while this one is read-only

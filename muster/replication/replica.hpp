@@ -43,13 +43,14 @@ struct loaded {
 /// These rules always hold:
 /// - The master persists each change, then publishes it (shows it to local readers), then sends it to the slaves, then
 ///   answers the caller. A slave acknowledges only durable changes.
-/// - A change that a completion reports as done is durable here and published on every slave that is active at that
-///   time. No slave delays an answer for longer than its time limit.
+/// - A change that a completion reports as done is durable here and published on every slave that is *active* (caught
+///   up) at that time. The master waits for a slave only up to a time limit.
 /// - `history().terms` names the term of each change. A term is the period of one master, and a serial is the number of
 ///   a change. Within a term, no serial is used twice.
 /// - This replica replaces its history only in three cases. First, the new history continues the old one. Second, the
 ///   changes that the new history lacks were saved to a file (a *diverged tail*), and all of them come after
-///   `history::replicated`. Third, the operator asked for `initdb_from_replica`.
+///   `history::replicated`, the last change that another replica is known to have stored. Third, the operator asked for
+///   `initdb_from_replica`.
 class replica {
  public:
   /// `machine` must hold the rows of the store that `from` was loaded from. `machine` and `random` must outlive the
@@ -106,7 +107,8 @@ class replica {
   [[nodiscard]] const std::vector<replica_info>& known_replicas() const noexcept;
   /// The peer of this slave's session; nothing on a master, or without a session.
   [[nodiscard]] std::optional<peer_id> master_peer() const;
-  /// On a master: whether this peer is an active slave. Only active slaves may forward registrations.
+  /// On a master: whether this peer is an active slave. Only active slaves may forward the adapter and process
+  /// registrations of servers.
   [[nodiscard]] bool is_active_slave(peer_id peer) const;
   /// On a master: the peer of the active slave with this name.
   [[nodiscard]] std::optional<peer_id> slave_peer(std::string_view name) const;

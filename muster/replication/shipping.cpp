@@ -85,9 +85,9 @@ void shipping::handle_snapshot_received(peer_id from, const snapshot_received& r
 
 void shipping::start_snapshot(slave_session& slave, instant now) {
   std::vector<log_entry> recent;
-  // The snapshot is sent with all changes after the acknowledged serial. The log always has them (see
-  // `journal::begin_changes`). No size limit is needed here: the queue of proposals limits their number, and their
-  // bytes are shared with the log, not copied.
+  // The snapshot is sent with all changes after `acknowledged`, that is, those not yet confirmed to their callers. The
+  // log always has them (see `journal::begin_changes`). No size limit is needed here: the queue of proposals limits
+  // their number, and their bytes are shared with the log, not copied.
   shared_.journal.log().copy_after(shared_.position().acknowledged, std::numeric_limits<std::size_t>::max(), recent);
   slave.snapshot = std::make_unique<snapshot_sender>(shared_.machine.capture(), shared_.position(), std::move(recent),
                                                      shared_.options);

@@ -42,8 +42,8 @@ class shipping {
   void refresh_roster(instant now);
   void close_all(refusal reason, const std::string& sentence);
 
-  /// The master answers the caller of a change only when its active and joining slaves hold that change. This is the
-  /// last change that all these slaves hold. Without such slaves, it is this replica's last change.
+  /// The master answers the caller of a change only when its active and joining slaves (see `session_stage`) hold that
+  /// change. Returns the last change that all these slaves hold, or this replica's last change if there are none.
   [[nodiscard]] serial held_by_all() const;
   [[nodiscard]] bool answers_wait_for_slaves() const;
   [[nodiscard]] std::size_t active_count() const;

@@ -38,10 +38,11 @@ struct slave_session {
 
   session_stage stage{session_stage::waiting};
   serial matched;  ///< the last change that is durable on the slave; while `copying`, the snapshot's last change
-  /// Set when the slave fails to keep up. Before this time, callers wait for it only if it has every change.
+  /// Set to a future time when the slave fails to keep up. Until that time, callers wait for the slave only if it has
+  /// every change.
   instant join_from{};
 
-  /// At most one message with changes is in flight. This is its last change, if there is one.
+  /// The last change of the message in flight; empty if there is none. At most one message with changes is in flight.
   std::optional<serial> sent_through;
   /// When the slave was first sent the changes that it has not acknowledged yet.
   instant sent_first{};

@@ -29,7 +29,8 @@ class snapshot_receiver {
   void stored() { early_.erase(next_index_++); }
 
   [[nodiscard]] result<std::vector<row_write>> rows_of(const snapshot_chunk& chunk);
-  /// Checks the history in the last chunk, and then the new state as a whole. `corrupt` if either is inconsistent.
+  /// Checks that `last.history` agrees with `last.recent`, and then checks the new state as a whole. Fails with
+  /// `corrupt` if either check fails.
   [[nodiscard]] result<void> finish(const snapshot_chunk& last);
   [[nodiscard]] std::unique_ptr<snapshot_sink> take_sink() && { return std::move(sink_); }
 

@@ -18,8 +18,7 @@ namespace muster::replication {
 /// makes room for new ones. Chunks are kept only until they are acknowledged.
 class snapshot_sender {
  public:
-  /// `position`: the terms and serials that the snapshot's state has reached. `recent`: the changes after
-  /// `position.acknowledged`.
+  /// `position` says which changes the snapshot contains. `recent` holds the changes after `position.acknowledged`.
   snapshot_sender(std::unique_ptr<snapshot_source> source, history position, std::vector<log_entry> recent,
                   const options& options);
 

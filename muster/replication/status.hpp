@@ -15,7 +15,7 @@ struct slave_status {
   std::string name;
   bool active{false};
   bool by_snapshot{false};  ///< the slave is receiving a snapshot
-  serial matched;           ///< the last change that is durable on the slave; with `by_snapshot`, the snapshot's
+  serial matched;           ///< the slave's last durable change; with `by_snapshot`, the snapshot's last change
 };
 
 /// The state of a replica, for metrics, health and administrators. A copy, cheap enough for every scrape.

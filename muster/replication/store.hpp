@@ -30,9 +30,9 @@ struct log_entry {
 
 /// One atomic write to the store, called a step.
 ///
-/// The store holds a *present copy* (rows, log, meta). While a snapshot arrives, it also holds a *replacement* (only
-/// rows). After a crash at any instant, the present copy is as it was before or after a whole step, and an unfinished
-/// replacement is dropped when the store is opened.
+/// The store holds a *present copy* of the database: rows, log and `meta` (an encoded `durable_meta`). While a snapshot
+/// arrives, it also holds a *replacement* (only rows). After a crash at any instant, the present copy is as it was
+/// before or after a whole step, and an unfinished replacement is dropped when the store is opened.
 struct commit {
   enum class kind : std::uint8_t {
     /// Changes the present copy in one transaction, which is durable on return: writes `rows` in order, appends
