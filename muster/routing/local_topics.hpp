@@ -13,10 +13,11 @@
 
 namespace muster::routing {
 
-/// The key under which the relays of a topic are registered. Throws `refused` for an invalid name.
+/// The key under which the relays of a topic (see `local_topics`) are registered. Throws `refused` for an invalid name.
 [[nodiscard]] any_key relay_key(std::string_view topic_name);
 
-/// Tells the `topic_registrar` that a subscription has begun or ended.
+/// Tells the `topic_registrar` that a subscription has begun or ended. That actor keeps a topic's relay registered with
+/// the receptionist as long as the topic has local subscribers.
 struct subscription_changed {
   static constexpr bool dies_with_actor = true;
   topic_id id;

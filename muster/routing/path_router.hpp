@@ -34,8 +34,8 @@ class well_known_path {
   std::string text_;
 };
 
-/// Sends messages to the actors at a well-known path on all cluster members, including this node. It skips members that
-/// have no such actor, are unreachable or are leaving. The base class `router` has the functions that send.
+/// Spreads messages over the actors at a well-known path on all cluster members, including this node. It skips members
+/// that have no such actor, are unreachable or are leaving. The base class `router` has the functions that send.
 ///
 ///     muster::path_router<job> workers{system, node, worker_path, "worker"};  // members with the role "worker"
 ///     workers.tell(job{...});

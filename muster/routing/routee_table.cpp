@@ -46,7 +46,8 @@ void routee_table::handle_members(const cluster::member_news& news) {
 void routee_table::handle_answer(const actor_address& answer) {
   const auto found = candidates_.find(answer.node);
   if (found == candidates_.end() || !is_awaited(answer.node, found->second)) return;
-  // Normally a watch ends because the member's answer has changed. But it also ends if the member refuses the watch,
+  // The answer says which actor, if any, the member has at `path_`. The table watches that answer, and asks again when
+  // the watch ends. Normally it ends because the answer has changed. But it also ends if the member refuses the watch,
   // and then the next question gets the same answer. Ignore that answer until the next retry, or questions and watches
   // would alternate in a tight loop.
   if (found->second.last_answer == answer.incarnation) return;

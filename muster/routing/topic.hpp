@@ -48,7 +48,7 @@ class topic {
   /// node has subscribers. The errors are:
   /// - `limit_exceeded`: a bound on subscribers is reached (`receptionist::options`); the message names it.
   /// - `invalid_argument`: the ref is null, stopped or remote.
-  /// - `unavailable`: the system is stopping.
+  /// - `unavailable`: the actor system is stopping.
   [[nodiscard]] result<void> subscribe(const actor_ref<T>& subscriber) const {
     return local_->subscribe(id_, subscriber, [this](const spawn_options& options) { return spawn_relay(options); });
   }
