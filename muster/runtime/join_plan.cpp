@@ -233,7 +233,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   }
 
   std::vector<std::string> all_seeds = std::exchange(out.node.seeds, {});
-  // Explicit seeds replace those of the property. Seeds from a file are added.
+  // Seeds in `settings.seeds` replace those of the property `cluster.seeds`. Seeds from a file are added.
   std::ranges::move(settings.seeds.empty() ? pieces(seeds, ',') : std::move(settings.seeds),
                     std::back_inserter(all_seeds));
   if (const auto& file = settings.seeds_file.empty() ? seeds_file : settings.seeds_file; !file.empty()) {

@@ -53,7 +53,7 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
   /// Records this node's own addresses, so that it sends no frames to itself.
   void exclude(const std::string& address);
 
-  const std::shared_ptr<event_log> log_;  // declared first, because the transport writes to it
+  const std::shared_ptr<event_log> log_;  // declared first, so that it outlives `over_`, which writes to it
   const std::shared_ptr<transport> over_;
   const lookup look_up_;
   mutable std::mutex mutex_;  // never held during a call to another object
