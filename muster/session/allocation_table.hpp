@@ -27,8 +27,8 @@ struct allocation_limits {
   std::size_t waiting_per_session_max{10'000};
 };
 
-/// The caller performs the effects in the order of this struct's members. So a server is assigned to the session that
-/// has allocated it before that session gets its answer.
+/// The caller performs the effects in the order of this struct's members. So when a session allocates a server, the
+/// server is assigned to the session before the session gets its answer.
 struct allocation_effects {
   struct owner_change {
     std::string server;
