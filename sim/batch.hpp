@@ -34,8 +34,8 @@ struct batch_outcome {
   std::vector<batch_failure> failures;  ///< sorted by seed
 };
 
-/// Runs the seeds first, first + 1, ... in `jobs` child processes. A broken invariant aborts only one child, so its
-/// seed is known and the batch continues.
+/// Runs the seeds first, first + 1, ... in `jobs` child processes. A broken invariant aborts only one child: the seed
+/// that the child was running counts as a failure, and the batch continues.
 [[nodiscard]] batch_outcome run_batch(const batch_options& options);
 
 }  // namespace muster::sim

@@ -23,9 +23,9 @@ std::string_view flaw_of(const node_protocol::server_status& status, const inten
     if (status.is_enabled && wanted.activation == "always") {
       return "is not running, although its activation mode is 'always'";
     }
-    // An operator may start a manual or disabled server by hand. To the node, the registration of such a process looks
-    // the same as a very late registration of a process that has ended. So endpoints without a process are a flaw only
-    // for an enabled server that starts on demand.
+    // An operator may run a manual or disabled server outside the node, so the node accepts its endpoints without
+    // having a process for it. A very late registration by a process that has ended looks the same, and is accepted
+    // too. So endpoints without a process are a flaw only for an enabled server that starts on demand.
     return status.is_enabled && status.starts_on_demand && !status.adapters.empty() ? "has endpoints but no process"
                                                                                     : "";
   }

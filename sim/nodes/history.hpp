@@ -16,7 +16,7 @@ namespace muster::sim::nodes {
 struct intent {
   std::string node;
   std::string activation;
-  /// Increases each time a server with this id is added. The node sees it as the server's first option.
+  /// Increases each time a server with this id is added. The node sees it as the server's first command-line option.
   std::uint64_t generation{0};
   std::string executable;  ///< a change restarts the server
   std::string setting;     ///< the value of the property `setting_name`; a change is delivered to the running server

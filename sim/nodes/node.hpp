@@ -58,8 +58,8 @@ class node {
   std::unique_ptr<grid_node::node> core_;
   std::uint64_t life_{0};  ///< how often the process has ended
   std::map<node_protocol::link_id, open_link> links_;
-  std::map<std::string, instant> actions_;  ///< by server: the time of the host's last action
-  std::map<std::string, instant> events_;   ///< by server: the time of the host's last event
+  std::map<std::string, instant> actions_;  ///< by server: when the machine performs the core's latest action
+  std::map<std::string, instant> events_;   ///< by server: when the core gets the machine's latest event
 };
 
 }  // namespace muster::sim::nodes

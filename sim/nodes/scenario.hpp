@@ -47,7 +47,8 @@ struct scenario {
   duration host_delay_max{};
   duration slave_lag_max{};
   duration disable_on_failure{};
-  std::uint64_t failure_percent{};  ///< the chance that an action of a host, or a server's start or stop, fails
+  /// The chance that an action on a node's machine fails, or that a server stalls as it starts or stops.
+  std::uint64_t failure_percent{};
   duration call_interval{};
   duration fault_interval{};
   duration fault_phase{};

@@ -65,7 +65,7 @@ class checker {
 
   /// Describes the first violation; empty if there is none.
   [[nodiscard]] const std::string& violation() const noexcept { return violation_; }
-  /// The listing checker of the process on this machine.
+  /// The listing checker of the process on the simulated machine `at`.
   [[nodiscard]] listing_checker& listings(node_index at) { return *views_[at].listings; }
   [[nodiscard]] std::uint64_t listings_told() const noexcept;
   /// The address of a current or past incarnation.
@@ -75,7 +75,7 @@ class checker {
   /// The number of occurrences of each `situation`.
   [[nodiscard]] const std::vector<std::uint64_t>& coverage() const noexcept { return coverage_; }
 
-  /// The situations that the seeds must reach. Otherwise some rules would never be tested.
+  /// Each of these situations must occur with some random seed. Otherwise some rules would never be tested.
   enum class situation : std::uint8_t {
     up,
     unreachable,

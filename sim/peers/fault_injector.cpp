@@ -166,7 +166,7 @@ void fault_injector::move_some() {
       other_seed_stays |= site_.resident(host).has_value();
     }
   }
-  // An operator keeps at least one seed address in use.
+  // Like a real operator, never move the last node that is at a seed address.
   if (free.empty() || (site_.at(index).host() < site_.settings().seeds && !other_seed_stays)) return;
   const node_index to = free[site_.random().below(free.size())];
   site_.at(index).kill(site_.random().chance(1, 2));

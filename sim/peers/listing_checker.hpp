@@ -43,7 +43,7 @@ class listing_checker {
   void on_unsubscribed(const any_key& key, subscriber_id subscriber);
   void on_found(const any_key& key, const receptionist::roster_ptr& rows);
   void on_listing_told(const any_key& key, subscriber_id subscriber, const receptionist::roster_ptr& rows);
-  /// Called after all notifications of a turn.
+  /// Called when the receptionist has handled a batch of inputs and notified its subscribers.
   void on_turn(const receptionist::published& shown);
 
   /// Compares all published listings with the model. Takes O(rows).

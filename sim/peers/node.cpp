@@ -65,8 +65,8 @@ struct node::process {
   instant tick_planned{instant_never};
   instant last_to_node{};
   instant last_to_receptionist{};
-  receptionist::directory_news held_back;  ///< only for a sabotage
-  std::map<actor_node, instant> met;       ///< only for a sabotage: when each member was added
+  receptionist::directory_news held_back;  ///< only for `sabotage::reverses_news`
+  std::map<actor_node, instant> met;       ///< only for `sabotage::ignores_newcomers`: when each member was added
 };
 
 node::node(node_index index, environment& env) : index_{index}, host_{index}, name_{name_of(index)}, env_{env} {}

@@ -46,7 +46,7 @@ void receptionist_driver::remove(const any_key& key, const gossip::entry& entry)
 }
 
 void receptionist_driver::refuse(const step& step) {
-  // The registration may have been withdrawn, or registered again, in the meantime.
+  // The registration may have been withdrawn, or registered again, since this step was passed to the node.
   if (last_added_[step.registration] != step.number || own_.erase(step.registration) == 0) return;
   checker_.on_own(any_key{step.registration.key}, step.registration.entry, true);
   (void)table_.remove_own(any_key{step.registration.key}, step.registration.entry);

@@ -26,7 +26,7 @@ duration leaves_within(const scenario& settings) {
   return settings.node_options.drain_timeout + settings.node_options.membership.leave_timeout + seconds{1};
 }
 
-/// A node that has left out registrations because of a limit asks for them again once a minute.
+/// If a limit has made a node skip some registrations, the node asks for them again once a minute.
 constexpr duration fills_within = minutes{2};
 constexpr duration stays_quiet_for = seconds{15};
 constexpr duration comes_up_within = seconds{3};
@@ -173,8 +173,8 @@ void recovery::run() {
 
 void recovery::serve_listings() {
   site_.checks().messages().on_settled();
-  // Send one message between each pair of nodes. A receiver then notices which earlier messages were lost, and stops
-  // waiting for them after a timeout.
+  // Send one message between each pair of nodes. Messages are numbered, so this one shows its receiver which earlier
+  // ones are missing. The receiver stops waiting for those after `gap_timeout`.
   for (node_index to = 0; to < site_.size(); ++to) {
     const auto own = site_.at(to).driver()->own();
     for (node_index from = 0; from < site_.size() && !own.empty(); ++from) {
@@ -192,7 +192,7 @@ void recovery::serve_listings() {
   site_.log().line(site_.clock().now(), "sim", "** {} leaves while others send messages to it",
                    site_.at(leaver).name());
   for (std::size_t k = 0; k < site_.settings().keys; ++k) site_.at(leaver).tell_by_listing(any_key{key_of(k)});
-  // These messages pass through the receptionist and the cluster node of `leaver`. Let them do so before it leaves.
+  // Before `leaver` leaves, let the messages that it has just sent pass through its receptionist and cluster node.
   const duration hops = 2 * site_.settings().hop_time_max;
   static_cast<void>(step_until(
       site_, [] { return false; }, hops, hops));

@@ -130,7 +130,8 @@ struct scenario {
 [[nodiscard]] std::string name_of(node_index index);
 /// The inverse of `name_of`. Empty for other names.
 [[nodiscard]] std::optional<node_index> index_of_name(std::string_view name);
-/// A host's address, and its name in the trace. Machine n is on host n until it moves.
+/// A host's address, and its name in the trace. A *host* is a place in the network. A *machine* is a simulated node,
+/// which keeps its name when it moves to another host. Machine n starts on host n.
 [[nodiscard]] std::string address_of(node_index host);
 [[nodiscard]] std::string host_name_of(node_index host);
 /// The inverse of `address_of`.

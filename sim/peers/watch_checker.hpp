@@ -25,7 +25,7 @@ namespace muster::sim::peers {
 ///    - the actor's node has left, was removed or replaced, or stayed unknown for `unknown_node_timeout`;
 ///    - the watching node has ended;
 ///    - the scenario has a low `watches_per_node_max`, so watches may exceed it.
-/// 3. A node that is no longer a member has no watches.
+/// 3. When the watching node is no longer a member, all its watches have ended.
 /// 4. Eventually every watch of an ended actor yields `terminated`, and no node keeps any state for it.
 class watch_checker {
  public:
@@ -92,7 +92,7 @@ class watch_checker {
   const scheduler& clock_;
   std::function<void(node_index, std::string)> on_violation_;
   std::vector<process> processes_;
-  std::map<actor_node, std::uint64_t> lives_;                       ///< the process of each incarnation
+  std::map<actor_node, std::uint64_t> lives_;                       ///< `process::life` of each incarnation
   std::map<std::string, std::uint64_t> latest_;                     ///< the greatest incarnation of each name
   std::set<std::pair<std::uint64_t, cluster::actor_key>> stopped_;  ///< the stopped actors of each process
   std::uint64_t lives_given_{0};

@@ -12,8 +12,8 @@ std::size_t checker::handle_start(const std::string& key, const programs::proces
   site_.log.line(now, on.name, "starts actor {} for {}", number, key);
   const auto [latest, is_first] = latest_actor_.try_emplace(key, number);
   const instance& former = actors_[std::exchange(latest->second, number)];
-  // After a fault, the former actor may still exist in a paused process. If that actor runs again although it must not,
-  // `handle_turn` reports it.
+  // After a fault, the former actor may still exist in a paused process. If `is_exclusive_` is set, that actor must
+  // never run again; `handle_turn` checks this.
   if (!is_first && former.is_alive() && site_.is_fault_free(now, now)) {
     site_.violate("{} has two actors, on {} and {}", key, former.host->name, on.name);
   }

@@ -46,7 +46,7 @@ class senders final : public programs::workload {
   }
 
   void start(process& started) override {
-    // Some processes of node E take no part. Some processes of node D send messages but host nothing.
+    // At each start, node E may be chosen to take no part, and node D to send messages but host nothing.
     if (started.name == "E" && site_.random.chance(1, 3)) return;
     const auto services = receptionist::start(*started.system, started.node);
     const handles made{services,

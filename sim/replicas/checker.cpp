@@ -327,9 +327,10 @@ void checker::on_turn(node_index at) {
 }
 
 void checker::check_log_bound(node_index at, const durable_step& step) {
-  // The bound exempts two kinds of changes. First, changes not known to be acknowledged are always kept, because they
-  // may have to be saved to a file as a diverged tail; the queue of proposals limits their number. Second, the changes
-  // that the current commit appends fill at most one message, and the next commit trims them.
+  // Two kinds of changes do not count towards the log's size limit. First, changes not known to be acknowledged are
+  // always kept, because they may have to be saved to a file as a diverged tail; the queue of proposals limits their
+  // number. Second, a commit never trims the changes that it appends, which fill at most one message; the next commit
+  // trims any excess.
   const std::uint64_t end = std::min(views_[at].history.acknowledged.value() + 1, step.appended.front().number.value());
   std::size_t kept_bytes = 0;
   for (const auto& [number, change] : nodes_[at]->storage().durable().log) {

@@ -66,9 +66,10 @@ class checker {
   [[nodiscard]] bool holds_all_answered(node_index at) const;
   /// Whether the two histories justify that `master` refuses `slave`.
   [[nodiscard]] bool may_be_refused(node_index slave, node_index master) const;
-  /// Compares the published state with the disk and the ledger. O(state).
+  /// Compares the published state with the disk and with the `ledger` of all durable changes. O(state).
   void check_deeply(node_index at);
-  /// Called at the end: replays the history of `at` through the model, and checks that no caller still waits.
+  /// Called at the end: replays the history of `at` through `model`, an independent implementation of the catalog, and
+  /// checks that no caller still waits.
   void check_finally(node_index at, bool nothing_answered_may_be_lost);
 
   /// The last roster (list of replicas) that the replica at `at` has reported.

@@ -57,7 +57,7 @@ class cluster final : private network::receiver, private node_observer {
   /// Whether this call has succeeded.
   [[nodiscard]] bool succeeded(ticket id) const { return succeeded_.contains(id); }
 
-  /// Runs the next event. False if the checker has found a violation, or if there are no more events.
+  /// Runs the scheduler's next event. False if the checker has found a violation, or if there are no more events.
   bool step();
 
  private:

@@ -51,7 +51,7 @@ class node_observer {
   virtual void on_turn(node_index at) = 0;
   /// The process has ended. `refused_to_start`: it ended itself in phase `start_refused`.
   virtual void on_ended(node_index at, bool refused_to_start) = 0;
-  /// A promise is broken.
+  /// The node has detected a bug, such as an unreadable message. `sentence` describes it.
   virtual void on_violation(std::string sentence) = 0;
 };
 

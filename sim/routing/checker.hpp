@@ -11,7 +11,7 @@
 
 namespace muster::sim::routing {
 
-/// An actor that gets numbered messages: a worker at the well-known path, or a subscriber.
+/// An actor that gets numbered messages: a worker at the path that the routers send to, or a subscriber to the topic.
 struct receiver {
   const programs::process* host{nullptr};
   bool is_worker{false};
@@ -28,8 +28,8 @@ struct receiver {
 ///   dead letter instead.
 /// - Without a fault, a publication reaches every established subscriber, and a router lists every established worker.
 ///   A receiver is *established* once it has existed long enough for the sender to know it.
-/// - Once the cluster is quiet, a router lists only the running workers on members with its role, and publications go
-///   only to nodes with subscribers.
+/// - Once the faults are over and the cluster has settled, a router lists only the running workers on members with its
+///   role, and publications go only to nodes with subscribers.
 class checker {
  public:
   explicit checker(programs::site& run) noexcept : site_{run} {}
