@@ -52,7 +52,7 @@ class LikeStockTest(unittest.TestCase):
         registry.setAdapterDirectProxy("brief", None)
 
     def change_applications(self, session: IceGrid.AdminSessionPrx) -> None:
-        session.startUpdate()  # without the lock, the stock registry names no user for a sync
+        session.startUpdate()  # without the update lock, the stock registry records no user for a sync
         admin = admin_of(session)
         gated = server("a", {"Test.StartGate": GATE})
         admin.addApplication(application(node1=[gated, server("b")]))

@@ -125,7 +125,7 @@ class FailingDiskTest(unittest.TestCase):
         # would not end the master.
         with Grid(properties={"Muster.Registry.EventLogSizeMax": "0"}) as grid:
             master, slave = grid.add("Master"), grid.add("slave1")
-            # The start needs fewer writes and syncs than this, so the failure happens during a change.
+            # The 400th write or sync fails. The start needs fewer, so the failure happens during a change.
             master.start(env={**CutDisk(master, 0).environment(), "POWER_CUT_FAIL_AT": "400"})
             slave.start()
             wait_active_slaves(master, 1)

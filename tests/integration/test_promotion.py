@@ -188,7 +188,7 @@ class PromotionTest(unittest.TestCase):
 
     def test_a_master_that_resumes_after_a_promotion_accepts_no_changes(self):
         # After this restart the master has a connection to the slave, from its search for other replicas. That
-        # connection closes while the master is suspended.
+        # connection closes while the master is suspended, so the master needs a new one to learn of the promotion.
         self.old.stop()
         self.old.start(**{"Muster.Registry.MasterSilenceTimeout": "1000"})
         wait_active_slaves(self.old, 1)

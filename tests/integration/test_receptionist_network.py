@@ -39,7 +39,7 @@ class LossTest(NetworkTest):
 
 
 class PartitionTest(NetworkTest):
-    """Partitions the nodes with `BadNetwork`, whose proxies need no privileges."""
+    """Partitions the nodes with `BadNetwork`, whose TCP proxies need no privileges."""
 
     @staticmethod
     def make_network():

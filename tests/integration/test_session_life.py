@@ -1,4 +1,4 @@
-"""The traffic that keeps a session alive, for each version of Ice, and how the sessions of a router end.
+"""The traffic that keeps a session alive, for each version of Ice, and how the sessions of a Glacier2 router end.
 
 All clients use Ice 3.7. They imitate other versions with those versions' settings and call patterns.
 """

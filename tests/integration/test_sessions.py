@@ -163,7 +163,7 @@ class SessionsTest(unittest.TestCase):
         before = self.master.anonymous_kb()
         cycles(CYCLES)
         self.assertEqual(open_sessions(self.master), 0)
-        # Memory may grow by less than 50 bytes for each session that was created and destroyed.
+        # Any growth in memory must stay below 50 bytes for each session that was created and destroyed.
         self.assertLess(self.master.anonymous_kb() - before, CYCLES * 50 // 1000)
 
     def test_sessions_over_the_limit_are_denied_and_the_reason_names_the_limit(self):

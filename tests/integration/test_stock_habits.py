@@ -1,4 +1,4 @@
-"""The directories, configurations and clients that users bring from the stock registry."""
+"""The directories, configurations and clients that users bring from the stock registry, icegridregistry."""
 
 import fcntl
 import unittest

@@ -51,7 +51,8 @@ class ClusterTest(unittest.TestCase):
         for number, old in enumerate(nodes):
             old.process.send_signal(signal.SIGTERM)
             self.assertEqual(old.wait_end(), 0)
-            self.cluster.nodes.remove(old)  # The first node of this list is the seed, so it must be running.
+            # A new node uses the first node of this list as its seed, so the stopped node must not stay in the list.
+            self.cluster.nodes.remove(old)
             nodes[number] = self.start(old.name, MUSTER, old.port)
             self.check(nodes)
 

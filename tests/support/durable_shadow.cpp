@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::uint64_t sector_bytes = 512;
 
-/// Splitmix64. This library is loaded into the programs under test, so it uses none of their code.
+/// Splitmix64. This file is part of a library that is preloaded into the programs under test and does not link
+/// Muster's libraries, so it cannot use their random number generator.
 class random_bits {
  public:
   explicit random_bits(std::uint64_t seed) noexcept : state_{seed} {}

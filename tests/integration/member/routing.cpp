@@ -21,7 +21,7 @@ void add_router_commands(member& self) {
                                   [name = self.node->self().name](const routed_job& job) { job.reply_to.tell(name); });
     return "null";
   };
-  // Makes a router, and adds the commands that use it: "routees", "load jobs" and "load brief-jobs".
+  // Makes a router. Adds the command "routees", and the requests "jobs" and "brief-jobs" for the command "load".
   self.commands["route"] = [&self](const std::string& role) {
     const path_router<routed_job> workers{self.system, self.node, well_known_path<routed_job>{"/user/worker"}, role};
     self.commands["routees"] = [workers](const std::string&) -> std::string {
@@ -47,7 +47,8 @@ void add_topic_commands(member& self) {
     const auto reader = self.system.spawn<std::string>("reader", [](const std::string& json) { report("news", json); });
     return fmt::to_string(news.subscribe(reader).has_value());
   };
-  // Each subscriber of "subscribe-stuck" blocks its thread until `self.commands` and this promise are destroyed.
+  // Each subscriber of "subscribe-stuck" blocks its thread until this promise is destroyed, which happens when
+  // `self.commands` is destroyed.
   const auto release = std::make_shared<std::promise<void>>();
   self.commands["subscribe-stuck"] = [&self, news, release,
                                       released = release->get_future().share()](const std::string&) {

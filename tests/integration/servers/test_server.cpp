@@ -2,7 +2,7 @@
 //
 //   Test.Journal=FILE       appends a line for each event: "started", "signal N", "shutdown", "ended"
 //   Test.ExitCode=N         exits with N before it registers anything
-//   Test.StartGate=FILE     registers its process, and activates its adapters only when FILE exists
+//   Test.StartGate=FILE     registers its process, then waits until FILE exists before it activates its adapters
 //   Test.StopGate=FILE      after a shutdown or SIGTERM, ends only when FILE exists
 //   Test.SkipAdapter=NAME   never activates this adapter
 

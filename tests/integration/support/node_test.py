@@ -1,4 +1,4 @@
-"""The base class of the tests of nodes. With MUSTER_TEST_STOCK=1 the tests run the stock programs, for comparison."""
+"""The base class of the tests of nodes. With MUSTER_TEST_STOCK=1 they run IceGrid's own programs, for comparison."""
 
 import contextlib
 import os

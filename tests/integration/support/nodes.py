@@ -1,4 +1,7 @@
-"""A grid with nodes, and the clients that a test needs for it. The grid runs either muster or the stock programs."""
+"""A grid with nodes, and the clients that a test needs for it.
+
+The grid runs either muster or IceGrid's own (*stock*) programs.
+"""
 
 import contextlib
 import os
