@@ -65,7 +65,7 @@ class node_registry {
 
   /// Activates these adapters, unless their activation is already in progress. Failures are logged.
   void activate(std::vector<std::string> adapters);
-  /// Activates the adapters in `demand`, and waits until one is active or none is left to try. `id` is the adapter or
+  /// Activates adapters from `demand`, and waits until one is active or none is left to try. `id` is the adapter or
   /// replica group that a client wants to locate. The call fails only if this replica is stopping or has too many
   /// requests (`failure_origin::replica`).
   void await_active(std::string id, locator::demand demand, request_done done);
