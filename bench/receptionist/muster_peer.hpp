@@ -31,7 +31,7 @@ namespace muster::bench {
 ///     lookup KEY N       does N lookups; returns nanoseconds and the number of actors
 ///     find KEY N         sends N find messages, one at a time; returns nanoseconds
 ///     churn N M          registers and deregisters N times, up to M at a time; returns nanoseconds
-///     settle             returns free memory to the system
+///     settle             releases free heap memory to the operating system
 ///     heap               returns the bytes in use
 ///     traffic            returns the frames, bytes and gossip bytes sent so far (muster only)
 ///     clock              registers an actor that answers with each message's arrival time (muster only)
