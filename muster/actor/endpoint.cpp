@@ -11,7 +11,7 @@ bool same(const endpoint& a, const endpoint& b) {
 
 std::strong_ordering order(const endpoint& a, const endpoint& b) {
   if (&a == &b) return std::strong_ordering::equal;
-  // Most comparisons are within one system, where the nodes are equal and need no lookup.
+  // Most comparisons are within one actor system, where the nodes are equal and need no lookup.
   if (a.is_remote() || b.is_remote() || &a.kernel() != &b.kernel()) {
     if (const auto nodes = a.node() <=> b.node(); nodes != 0) return nodes;
   }
