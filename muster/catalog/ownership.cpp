@@ -14,7 +14,7 @@ namespace muster::catalog {
 
 namespace {
 
-/// An application, and the entries that it has been granted so far.
+/// An application, and the entries (servers, adapters, replica groups and objects) that it has been granted so far.
 struct claimant {
   ref<application> stored;
   descriptor::contents granted{};
@@ -22,8 +22,8 @@ struct claimant {
   bool has_lost{false};
 };
 
-/// Grants each name to the first entry that claims it. An owner is the name of an application, or empty for a dynamic
-/// registration.
+/// Grants each id to the first entry that claims it. The maps record the owner of each id: the name of an application,
+/// or an empty string for a dynamic registration.
 class name_grants {
  public:
   name_grants(const state& dynamic, disputed_names& disputed) : dynamic_{dynamic}, disputed_{disputed} {}
