@@ -40,7 +40,8 @@ void assignments::note_removals(const by_name<std::vector<server_change>>& chang
   }
   for (const auto& [node, of_node] : changes) {
     const bool is_away = !subscribers_.contains(node);
-    // A removal that exceeds the limits is not recorded, so its data stays on the node.
+    // A removal tells a node to delete the data of a removed server or service. Removals beyond the limits below are
+    // not recorded, so that data stays on the node.
     const bool has_room = !is_away || removals_.size() < shared_.settings.nodes_max;
     auto& pending = removals_[node];
     auto& unsent = never_sent_[node];
