@@ -52,7 +52,7 @@ class replica_sessions {
   struct replica {
     catalog::encoded_proxy internal;
     backoff retries;
-    bool is_found{false};      ///< a search has found it since the last attempt
+    bool is_found{false};      ///< a search has found it since the last attempt to connect
     bool is_just_lost{false};  ///< the last attempt led to a session, which has ended
     std::optional<link_id> link{};
     /// With a link, the time when the link counts as silent; without one, the time of the next attempt.
