@@ -126,7 +126,7 @@ void participant::protocol::fire(const timer& due) {
     case timer_kind::removal:
       if (const auto found = removals_.find(index); found != removals_.end() && found->second <= now_) {
         if (majority_at_ != instant_never) {
-          decide_majority();  // while all members from before the split are still in the table
+          decide_majority();  // decide now, while the table still has all members from before the partition
         }
         if (phase_ != phase::ended) remove(index, standing::removed);
       }
@@ -215,8 +215,8 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   for (const claim& item : more) {
     put_first(item);
   }
-  // With keep_majority, an `ack` confirms every claim of the ping that it does not correct. So if a correction does not
-  // fit, the message is sent as plain gossip instead.
+  // With keep_majority, an `ack` confirms each claim (news about a member) in the ping, unless the `ack` corrects
+  // that claim. So if a correction does not fit, the message is sent as plain gossip instead.
   if (is_vote && !all_fit) out.body = gossip{};
   news_.take(out.news, space);
   bytes content = encode(out);
