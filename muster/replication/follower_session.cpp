@@ -28,8 +28,8 @@ void follower::begin_steps(instant now) {
   } else if (step_ == step::following && session_->next) {
     apply(*std::exchange(session_->next, std::nullopt), now);
   } else if (step_ == step::adopting) {
-    // This replica must store the master's term before it acknowledges any change of it. Otherwise it could follow a
-    // lower term after a restart.
+    // This replica must store the master's term before it acknowledges any change from that master. Otherwise it could
+    // follow a lower term after a restart.
     durable_meta after = shared_.journal.meta();
     after.last_role = role::slave;
     after.history.terms = session_->master.history.terms;
