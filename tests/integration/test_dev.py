@@ -58,7 +58,7 @@ class Run(Program):
         return [found[1] for line in self.lines if (found := re.match(r"  (\d)\. ", line))]
 
     def run_suggestion(self, number: int) -> str:
-        """Runs the commands of one suggestion in a shell, and returns their output."""
+        """Runs in a shell the commands that `./dev run` suggests under this number, and returns their output."""
         commands = re.search(rf"^  {number}\. .*\n((?: {{7}}.*\n)+)", "\n".join(self.lines), re.MULTILINE)[1]
         return subprocess.check_output(["bash", "-ec", commands], stdin=subprocess.DEVNULL, text=True,
                                        timeout=PATIENCE_S)
@@ -195,7 +195,10 @@ class RefusalTest(DevTest):
 
 
 class ListsTest(unittest.TestCase):
-    """The lists of names in ./dev. These tests read the script, because running it would build the project."""
+    """./dev lists the examples to build and the scripts to check, and these lists must be complete.
+
+    The tests read ./dev, because running it would build the project.
+    """
 
     sources = pathlib.Path(SOURCES)
 

@@ -1,4 +1,4 @@
-"""Types each command from icegridadmin's help into two terminals. One uses muster, the other the stock programs.
+"""Types each command from icegridadmin's help into two terminals. One uses muster, the other stock IceGrid.
 
 The result of the comparison must match the table in docs/compatibility.md. MUSTER_REWRITE_EXPECTED=1 rewrites the
 table.
