@@ -40,7 +40,7 @@ MASTER, SLAVE = 0, 1
 
 def description(name, versions, role=SLAVE):
     """The description of a replica that has never had a copy of the database."""
-    phase_searching = 4
+    phase_searching = 5
     no_history = bytes(16) + bytes(1) + bytes(3)  # no database, no term; last, acknowledged and replicated are 0
     return (bytes(versions) + text(name) + uuid.uuid4().bytes + bytes([role, phase_searching]) + no_history +
             text(""))
