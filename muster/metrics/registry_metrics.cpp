@@ -286,7 +286,8 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
   collect_replication(*this, out);
 
   const std::lock_guard guard{slaves_mutex_};
-  out.begin("muster_slave_lag_changes", "Changes that a connected slave does not have yet.",
+  out.begin("muster_slave_lag_changes",
+            "Changes that a connected slave does not have yet, not counting a snapshot on its way.",
             prometheus::MetricType::Gauge);
   for (const auto& [name, now] : slaves_) out.sample(now.lag_changes, {{"slave", name}});
   out.begin("muster_slave_active",
