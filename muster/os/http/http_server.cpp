@@ -216,7 +216,8 @@ class http_server::loop {
   }
 
   void on_accepted(failure failed, tcp::socket socket) {
-    if (failed == asio::error::operation_aborted) return;
+    // `stop` cannot cancel an accept or a retry that has already completed, so `failed` may not show the stop.
+    if (!acceptor_.is_open()) return;
     if (failed) {
       // Most likely the process has no free descriptors. An immediate retry would only waste processor time.
       constexpr std::chrono::milliseconds pause{100};

@@ -1,6 +1,7 @@
 #include "muster/os/http/http_server.hpp"
 
 #include <future>
+#include <list>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -187,6 +188,33 @@ TEST_F(http, stops_while_connections_are_open) {
   (void)client.read_until_it_ends_with("muster_up 1\n");
   server_.reset();
   EXPECT_EQ(client.read_to_end(), "");
+}
+
+TEST_F(http, does_not_hang_when_it_stops_while_connections_wait_to_be_accepted) {
+  http_options options;
+  options.host = "127.0.0.1";
+  for (int attempt = 0; attempt < 20; ++attempt) {
+    // A request blocks the server's thread, so that the later connections queue up.
+    std::promise<void> entered;
+    std::promise<void> released;
+    const std::future<void> has_entered = entered.get_future();
+    const std::future<void> is_released = released.get_future();
+    http_routes routes;
+    routes["/block"] = [&] {
+      entered.set_value();
+      is_released.wait();
+      return http_response{200, "text/plain", ""};
+    };
+    auto started = http_server::start(options, std::move(routes));
+    ASSERT_TRUE(started) << started.error().message;
+    server_ = std::move(*started);
+    std::list<raw_client> clients;
+    clients.emplace_back(server_->port()).send("GET /block HTTP/1.1\r\nHost: x\r\n\r\n");
+    has_entered.wait();
+    for (int i = 0; i < 32; ++i) clients.emplace_back(server_->port());
+    released.set_value();
+    server_.reset();
+  }
 }
 
 TEST_F(http, names_the_address_that_it_cannot_open) {
