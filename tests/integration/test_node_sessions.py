@@ -168,6 +168,13 @@ class TlsTest(NodeTest):
         self.master.start(**{"IceGrid.Registry.RequireNodeCertCN": "1"})
         self.check_refused(self.authority.issue("impostor"), "RequireNodeCertCN")
 
+    def test_a_node_without_a_common_name_is_not_told_about_the_property_for_replicas(self) -> None:
+        self.master.start(**{"IceGrid.Registry.RequireNodeCertCN": "1"})
+        node = self.grid.add_node("node1", **self.authority.issue("")).start(wait=False)
+        node.wait_log("certificate has no CN")
+        self.assertIn("RequireNodeCertCN", node.log())
+        self.assertNotIn("RequireReplicaCertCN", node.log())
+
     def test_a_node_needs_a_certificate_though_clients_do_not(self) -> None:
         self.master.start(**{"IceSSL.VerifyPeer": "1"})
         self.check_refused(self.authority.trust(), "certificate")

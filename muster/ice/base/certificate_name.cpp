@@ -97,15 +97,10 @@ result<IceSSL::CertificatePtr> received_certificate(const Ice::ConnectionPtr& co
 }
 
 result<std::string> peer_common_name(const Ice::ConnectionPtr& connection) {
-  const auto refuse = [](std::string_view why) {
-    return fail(errc::permission_denied,
-                "{}; IceGrid.Registry.RequireReplicaCertCN requires the replica's name as the CN of its certificate",
-                why);
-  };
   const auto received = received_certificate(connection);
-  if (!received) return refuse(received.error().message);
+  if (!received) return fail(received.error());
   auto name = common_name_of(static_cast<std::string>((*received)->getSubjectDN()));
-  if (name.empty()) return refuse("the peer's certificate has no CN");
+  if (name.empty()) return fail(errc::permission_denied, "the peer's certificate has no CN");
   return name;
 }
 

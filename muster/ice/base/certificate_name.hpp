@@ -13,9 +13,8 @@ namespace muster::ice {
 /// certificate, or is closed.
 [[nodiscard]] result<IceSSL::CertificatePtr> received_certificate(const Ice::ConnectionPtr& connection);
 
-/// The common name (CN) in the certificate that the peer has sent. `IceGrid.Registry.RequireReplicaCertCN` compares it
-/// with the replica name that the peer claims. `permission_denied` for a connection without TLS, a peer without a
-/// certificate, and a certificate without a CN.
+/// The common name (CN) in the certificate that the peer has sent. `permission_denied` for a connection without TLS, a
+/// peer without a certificate, and a certificate without a CN.
 [[nodiscard]] result<std::string> peer_common_name(const Ice::ConnectionPtr& connection);
 
 /// Whether the peer uses TLS and has sent no certificate. Also true once the connection is closed.

@@ -510,7 +510,11 @@ std::optional<std::string> replica_transport::certificate_problem(const Ice::Con
     return "the peer has sent no certificate; over TLS, replicas accept only peers that have one";
   }
   const auto name = peer_common_name(connection);
-  if (!name) return name.error().message;
+  if (!name) {
+    return fmt::format(
+        "{}; IceGrid.Registry.RequireReplicaCertCN requires the replica's name as the CN of its certificate",
+        name.error().message);
+  }
   if (*name != claims.name) {
     return fmt::format(
         "the peer calls itself '{}', but its certificate is for '{}'; IceGrid.Registry.RequireReplicaCertCN requires "
