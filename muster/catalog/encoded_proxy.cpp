@@ -204,7 +204,8 @@ std::string endpoints_text(const proxy_view& of) {
   ice_reader all{of.endpoints};
   for (std::size_t i = 0; i != of.endpoint_count; ++i) {
     ice_reader endpoint{all.endpoint()};
-    const std::size_t type = endpoint.octet() + std::size_t{256} * endpoint.octet();
+    const std::size_t low_byte = endpoint.octet();
+    const std::size_t type = low_byte + std::size_t{256} * endpoint.octet();
     endpoint.take(encapsulation_bytes_min);
     if (!out.empty()) out += ':';
     if (type == 0 || type > transports.size()) {

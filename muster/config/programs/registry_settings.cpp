@@ -92,8 +92,8 @@ replication_settings read_replication(value_reader& from) {
       .acknowledge_timeout = from.milliseconds("Muster.Registry.ReplicationTimeout"),
       .heartbeat_interval = from.milliseconds("Muster.Registry.HeartbeatInterval"),
       .master_silence_timeout =
-          std::min<std::chrono::milliseconds>(from.milliseconds("Muster.Registry.MasterSilenceTimeout"),
-                                              from.seconds("IceGrid.Registry.ReplicaSessionTimeout")),
+          std::min<std::chrono::milliseconds>({from.milliseconds("Muster.Registry.MasterSilenceTimeout"),
+                                               from.seconds("IceGrid.Registry.ReplicaSessionTimeout")}),
       .discovery_timeout = from.milliseconds("Muster.Registry.DiscoveryTimeout"),
       .active_slaves_min = from.count<std::size_t>("Muster.Registry.MinActiveSlaves"),
       .slaves_max = from.count<std::size_t>("Muster.Registry.SlavesMax"),
