@@ -65,6 +65,8 @@ void checker::on_turn(node_index at, const cluster::node_core& core, const ready
   state.just_gone.clear();
   state.just_met.clear();
   note_verdicts(at, core, effects);
+  // A rejoin comes after the deliveries of its turn, so check them before `check_name` changes `state.self`.
+  check_deliveries(state, effects);
   check_name(state, core, effects);
   if (effects.renamed) {
     addresses_[state.self] = core.address();
@@ -74,7 +76,6 @@ void checker::on_turn(node_index at, const cluster::node_core& core, const ready
   check_reach(state, core, effects);
   check_changes(state, core, effects.news);
   check_frames(state, effects);
-  check_deliveries(state, effects);
   check_bounds(state, core);
   count(state, core, effects);
   messages_.check();
@@ -112,6 +113,12 @@ void checker::on_terminated(node_index at, const cluster::node_core& core, watch
     case cause::given_up: note(situation::watch_given_up); return;
     case cause::other: return;
   }
+}
+
+std::uint64_t checker::on_tell(const cluster::node_core& from, const actor_node& to) {
+  auto& receivers = receivers_[from.self()];
+  receivers.push_back(to);
+  return receivers.size();
 }
 
 void checker::on_told_by_listing(node_index at, std::uint64_t number, const actor_address& to) {
@@ -432,9 +439,15 @@ void checker::check_deliveries(view& state, const ready& effects) {
             delivery.from.incarnation, last);
     last = number;
     messages_.on_delivered(delivery.from, number);
-    const auto last_sent = last_sent_.find(delivery.from);
-    require(last_sent != last_sent_.end() && number <= last_sent->second, state,
-            "a message of {}#{} is delivered but was never sent", delivery.from.name, delivery.from.incarnation);
+    const auto& receivers = receivers_[delivery.from];
+    const bool was_sent = number >= 1 && number <= receivers.size();
+    require(was_sent, state, "a message of {}#{} is delivered but was never sent", delivery.from.name,
+            delivery.from.incarnation);
+    if (!was_sent) continue;
+    const actor_node& intended = receivers[number - 1];
+    require(intended == state.self, state, "message {} of {}#{} is for {}#{}, but is delivered to {}#{}", number,
+            delivery.from.name, delivery.from.incarnation, intended.name, intended.incarnation, state.self.name,
+            state.self.incarnation);
     note(situation::message_delivered);
   }
 }

@@ -57,8 +57,8 @@ class checker {
   /// A watch got `terminated` in the last reported turn.
   void on_terminated(node_index at, const cluster::node_core& core, watch_number number);
   void on_ended(node_index at);
-  /// Returns the number for the next message that this incarnation sends.
-  [[nodiscard]] std::uint64_t on_tell(const cluster::node_core& from) { return ++last_sent_[from.self()]; }
+  /// Records that `from` sends its next message to an actor of `to`. Returns the number for that message.
+  [[nodiscard]] std::uint64_t on_tell(const cluster::node_core& from, const actor_node& to);
   /// Tracks a message that travels over lossless links to an actor which the sender's receptionist lists as reachable.
   void on_told_by_listing(node_index at, std::uint64_t number, const actor_address& to);
   void on_violation(node_index at, std::string text);
@@ -167,7 +167,8 @@ class checker {
   ledger ledger_;
   std::map<actor_node, std::string> addresses_;  ///< of all incarnations so far
   std::vector<view> views_;
-  std::map<actor_node, std::uint64_t> last_sent_;  ///< the number of each sender's last message
+  /// For each sender, the intended receiver of each of its messages. Message 1 is at index 0.
+  std::map<actor_node, std::vector<actor_node>> receivers_;
   std::uint64_t listings_told_{0};
   std::vector<std::uint64_t> coverage_ = std::vector<std::uint64_t>(situations);
   std::string violation_;

@@ -38,5 +38,31 @@ TEST(checker_of_peers, counts_only_the_registrations_of_an_unknown_origin_when_r
   EXPECT_TRUE(tested.violation().starts_with("a: 1 registrations of b")) << tested.violation();
 }
 
+TEST(checker_of_peers, does_not_overlook_a_message_that_is_delivered_to_the_wrong_node_or_incarnation) {
+  const scenario settings{};
+  const scheduler clock{};
+  prng random{1};
+  cluster::options chosen = settings.node_options;
+  chosen.name = "a";
+  chosen.cluster = "site";
+  const auto made = cluster::node_core::make(chosen, "at-a", 1'000'000, random, clock.now());
+  ASSERT_TRUE(made) << made.error().message;
+  cluster::node_core& core = **made;
+  const actor_node self = core.self();
+  // The checker does not mind that the node is also the sender.
+  const auto violation_if_sent_to = [&](const actor_node& intended) {
+    checker tested{settings, clock};
+    tested.on_started(0, core);
+    const auto number = static_cast<std::uint8_t>(tested.on_tell(core, intended));
+    cluster::ready effects;
+    effects.deliveries.push_back({self, cluster::tell{{"/user/actor", 1}, "sim.numbered", bytes(1, number)}});
+    tested.on_turn(0, core, effects);
+    return std::string{tested.violation()};
+  };
+  EXPECT_EQ(violation_if_sent_to(self), "");
+  EXPECT_NE(violation_if_sent_to({"b", self.incarnation}).find("is for b#"), std::string::npos);
+  EXPECT_NE(violation_if_sent_to({"a", node_incarnation{7}}).find("is for a#7,"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace muster::sim::peers

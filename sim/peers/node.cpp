@@ -436,7 +436,7 @@ void node::take_step(const receptionist_driver::step& step) {
 void node::tell(const actor_node& node) {
   if (!process_ || paused_) return;
   run_node([this, node](process& p) {
-    tell(p, {node, "/user/actor", actor_incarnation{1}}, env_.checks.on_tell(*p.core));
+    tell(p, {node, "/user/actor", actor_incarnation{1}}, env_.checks.on_tell(*p.core, node));
   });
 }
 
@@ -457,7 +457,7 @@ void node::tell_by_listing(const any_key& key, const std::string& name) {
 
 void node::tell_listed(const actor_address& target) {
   post_to_node([this, target](process& p) {
-    const std::uint64_t number = env_.checks.on_tell(*p.core);
+    const std::uint64_t number = env_.checks.on_tell(*p.core, target.node);
     env_.log.line(env_.clock.now(), name_, "sends the listed actor {} its message {}", target, number);
     if (has_lossless_link(index_of_address(env_.checks.address_of(target.node)))) {
       env_.checks.on_told_by_listing(index_, number, target);
