@@ -86,5 +86,20 @@ TEST(node, does_not_drop_a_frame_of_the_largest_allowed_size_while_the_queue_is_
   EXPECT_TRUE(c.at("A").log.values("frames_dropped", "count").empty());
 }
 
+TEST(node, does_not_drop_a_large_membership_frame_while_the_urgent_queue_is_empty) {
+  test_cluster c;
+  c.settings.frame_bytes_max = frame_bytes_least;
+  c.settings.arrived_bytes_max = frame_bytes_least;
+  c.start_all(1);
+  c.run(seconds{1});
+  // The frame is larger than the urgent queue's share. It is malformed, so the node counts it when it arrives.
+  bytes frame(c.settings.membership.message_bytes_max);
+  frame.at(1) = static_cast<std::uint8_t>(channel::membership);
+  c.network.inject("at-A", frame, "B");
+  c.run(seconds{1});
+  EXPECT_EQ(c.look("A", [](const node_core& n) { return n.counted().malformed; }), 1U);
+  EXPECT_TRUE(c.at("A").log.values("frames_dropped", "count").empty());
+}
+
 }  // namespace
 }  // namespace muster::cluster::testing

@@ -72,10 +72,11 @@ void route::begin_leave(std::function<void()> then) {
 
 bool node_state::tell_urgent(node_input::urgent&& input, std::size_t size_bytes) {
   // Urgent inputs (membership frames and broken connections) have an eighth of `arrived_bytes_max` to themselves, so
-  // that a node flooded with other frames is not declared dead.
+  // that a node flooded with other frames is not declared dead. An empty queue accepts any input, because a
+  // membership frame may exceed that share.
   const std::size_t most = arrived_bytes_max / 8;
   const bool has_room = urgent.with([&](urgent_inputs& waiting) {
-    if (waiting.bytes + size_bytes > most) return false;
+    if (!waiting.all.empty() && waiting.bytes + size_bytes > most) return false;
     waiting.bytes += size_bytes;
     waiting.all.push_back(std::move(input));
     return true;
