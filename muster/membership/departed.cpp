@@ -10,7 +10,7 @@ void departed::add(member_ptr member, standing state, instant forget_at) {
   const std::uint64_t key = member->key;
   const auto at =
       records_.emplace(key, record{.member = std::move(member), .state = state, .forget_at = forget_at, .told_at = {}});
-  by_time_.emplace(std::pair{forget_at, ++arrivals_}, at);
+  by_time_.emplace(std::pair{forget_at, ++arrivals_}, &at->second);
 }
 
 departed::record* departed::find(std::string_view name, incarnation number) {
@@ -37,7 +37,10 @@ void departed::forget_until(instant now) {
 instant departed::next_to_forget() const { return by_time_.empty() ? instant_never : by_time_.begin()->first.first; }
 
 void departed::forget_first() {
-  records_.erase(by_time_.begin()->second);
+  const record* const first = by_time_.begin()->second;
+  auto at = records_.equal_range(first->member->key).first;
+  while (&at->second != first) ++at;
+  records_.erase(at);
   by_time_.erase(by_time_.begin());
 }
 

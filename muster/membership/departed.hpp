@@ -51,8 +51,9 @@ class departed {
 
   std::size_t count_max_;
   by_key records_;
-  // The arrival number breaks ties between equal times deterministically.
-  std::map<std::pair<instant, std::uint64_t>, by_key::iterator> by_time_;
+  // The arrival number breaks ties between equal times deterministically. The values are pointers, because a rehash
+  // of `records_` invalidates iterators.
+  std::map<std::pair<instant, std::uint64_t>, const record*> by_time_;
   std::uint64_t arrivals_{0};
 };
 
