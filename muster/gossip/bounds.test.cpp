@@ -235,6 +235,24 @@ TEST_F(bounds, all_origins_arrive_although_concurrent_transfers_are_limited) {
   EXPECT_EQ(net_.gossip("A").registration_count(), 1800U);
 }
 
+TEST_F(bounds, a_request_for_many_origins_with_long_names_does_not_exceed_the_message_size) {
+  net_.settings.message_bytes_max = 8192;
+  net_.start_all(2);
+  digest offered{place{0}, place{~std::uint64_t{0}}, {}};
+  for (int i = 0; i < 100; ++i) {
+    const origin_id origin = make_origin(fmt::format("{:0>128}", i), 1);
+    net_.gossip("B").handle_member_up(origin, net_.now());
+    offered.lines.push_back({origin, version{1}, false});
+  }
+  std::size_t asked = 0;
+  net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
+    if (const auto* const question = std::get_if<want>(&content)) asked += question->lines.size();
+  };
+  net_.inject("B", net_.at("A").id, offered);
+  EXPECT_EQ(asked, offered.lines.size());
+  EXPECT_LE(net_.at("B").longest_message, net_.settings.message_bytes_max);
+}
+
 TEST_F(bounds, options_and_names_that_make_no_sense_are_refused) {
   prng random{1};
   options settings;

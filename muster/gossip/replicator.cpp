@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/gossip/message_codec.hpp"
 #include "muster/gossip/replicator_state.hpp"
 
 namespace muster::gossip {
@@ -223,11 +224,16 @@ ready replicator::state::poll_ready() {
   open_answer_bytes_ = 0;
   for (auto& [to, lines] : std::exchange(wants_, {})) {
     constexpr std::size_t lines_in_a_message_max = 256;
-    for (std::size_t i = 0; i < lines.size(); i += lines_in_a_message_max) {
-      const std::size_t end = std::min(lines.size(), i + lines_in_a_message_max);
-      out.messages.push_back(
-          {{to},
-           want{{lines.begin() + static_cast<std::ptrdiff_t>(i), lines.begin() + static_cast<std::ptrdiff_t>(end)}}});
+    constexpr std::size_t version_bytes_max = 10;
+    for (std::size_t i = 0; i < lines.size();) {
+      want part;
+      std::size_t filled = message_overhead_bytes;
+      for (; i < lines.size() && part.lines.size() < lines_in_a_message_max; ++i) {
+        filled += encoded_bytes_max(lines[i].origin) + version_bytes_max;
+        if (filled > options_.message_bytes_max && !part.lines.empty()) break;
+        part.lines.push_back(std::move(lines[i]));
+      }
+      out.messages.push_back({{to}, std::move(part)});
     }
   }
   out.forgotten_self = std::exchange(forgotten_self_, std::nullopt);
