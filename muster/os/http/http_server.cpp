@@ -68,6 +68,7 @@ class connection : public std::enable_shared_from_this<connection> {
 
  private:
   void read(std::chrono::milliseconds timeout) {
+    is_head_ = false;
     parser_.emplace();
     parser_->header_limit(static_cast<std::uint32_t>(options_.header_bytes_max));
     parser_->body_limit(boost::none);  // a body is never read

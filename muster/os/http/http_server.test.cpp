@@ -136,6 +136,12 @@ TEST_F(http, refuses_malformed_and_oversized_requests) {
   EXPECT_THAT(ask("GET /metrics HTTP/1.1\r\nX: " + std::string(20'000, 'x') + "\r\n\r\n"), StartsWith("HTTP/1.1 431 "));
 }
 
+TEST_F(http, does_not_omit_the_body_of_an_error_that_follows_a_head_request) {
+  start();
+  EXPECT_THAT(ask("HEAD /metrics HTTP/1.1\r\nHost: x\r\n\r\n\x16\x03\x01 hello\r\n\r\n"),
+              HasSubstr("this is not an HTTP request"));
+}
+
 TEST_F(http, answers_several_requests_on_one_connection) {
   start();
   raw_client client{server_->port()};
