@@ -53,14 +53,15 @@ class fetch {
   std::shared_ptr<slot<M>> from_;
 };
 
-/// A dead letter names the message, not its token. If M declares `static constexpr bool is_subscription_update = true`,
-/// an M sent to a stopped actor makes no dead letter, because the sender cannot know of the stop in time.
+/// True if M declares `static constexpr bool is_subscription_update = true;`. If a `conflated_ref` sends such a message
+/// to a stopped actor, it makes no dead letter, because the sender cannot know of the stop in time.
+template <typename M>
+concept subscription_update = M::is_subscription_update;
+
+/// A dead letter names the message, not its token.
 template <typename M>
 inline constexpr message_type type_of<fetch<M>>{type_of<M>.in_log, type_of<M>.name,
-                                                dies_with_actor<M>() || requires {requires M::is_subscription_update;
-}  // namespace actor_kernel
-, teller_may_handle<M>()
-};  // namespace muster
+                                                dies_with_actor<M>() || subscription_update<M>, teller_may_handle<M>()};
 
 }  // namespace actor_kernel
 

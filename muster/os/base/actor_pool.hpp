@@ -12,10 +12,10 @@
 
 namespace muster::os {
 
-/// The threads that run actor systems. One thread always stays free for system actors and timers, so user actors cannot
-/// delay them. A blocked actor delays other user actors by about 10 ms. Then the pool adds a thread, up to 256
-/// extra threads. So an actor can safely block until another actor answers. A *turn* is one call of `runnable::run`, in
-/// which an actor handles queued messages.
+/// The threads that run actor systems. One thread always stays free for timers and for system actors that never block
+/// (`spawn_options::is_brief`), so user actors cannot delay them. A blocked actor delays other user actors by about 10
+/// ms. Then the pool adds a thread, up to 256 extra threads. So an actor can safely block until another actor answers.
+/// A *turn* is one call of `runnable::run`, in which an actor handles queued messages.
 ///
 /// One more thread, the keeper, queues the turns of `wake_at` when they are due, detects blocked threads and starts new
 /// ones.
