@@ -41,7 +41,7 @@ class traversal {
     std::string identity;
     std::set<std::string> targets;  ///< selected for this file and for the files that it includes
     position included_at{};         ///< the position of the <include> in the including file
-    std::size_t target_bytes{};     ///< total size of `targets` in the includes that lead to this file
+    std::size_t target_bytes{};     ///< total length of the `targets` attributes that lead to this file
   };
 
   void visit_file(open_file file, std::string_view content, const scope& inside);

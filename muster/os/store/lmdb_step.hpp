@@ -14,8 +14,8 @@
 namespace muster::os::lmdb {
 
 /// Writes and erases `rows`, in their order, in the tables of one generation. A *generation* is a numbered set of
-/// tables that holds all rows (database_format.hpp). `tree_pages` may be null; otherwise it gets the size in pages of
-/// each changed table.
+/// tables (database_format.hpp). One holds the current rows; a snapshot is received into another. `tree_pages` may be
+/// null; otherwise it gets the size in pages of each changed table.
 [[nodiscard]] int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
                              std::map<std::uint8_t, std::uint64_t>* tree_pages);
 
