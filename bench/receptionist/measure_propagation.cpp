@@ -62,8 +62,9 @@ std::vector<double> raw_one_way(receptionist_context& env) {
 std::vector<row> variant_rows(std::string_view variant) {
   std::vector<row> rows;
   for (const auto* part : {"p50", "p99"}) {
-    rows.push_back(
-        {.measurement = "one-change", .label = fmt::format("the same, with {}, {}", variant, part), .unit = "µs"});
+    rows.push_back({.measurement = "one-change",
+                    .label = fmt::format("register → listing with {}, {}", variant, part),
+                    .unit = "µs"});
   }
   return rows;
 }
