@@ -22,9 +22,10 @@ using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 ///
 ///     free -> claiming -> open -> closing -> stopping -> free
 ///
-/// The *peers* are the other members of the cluster, except the *silenced* ones. Those are taken to have stopped, so
-/// this node may take over their work (`cluster::tenant_news::silenced`). A *host* is a node that may claim slots.
-/// Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot itself.
+/// The *peers* are the other members of the cluster, except the *silenced* ones. Those are taken to have stopped their
+/// actors, so this node may take over their work (`cluster::tenant_news::silenced`). A *host* is a node that may claim
+/// slots. Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot
+/// itself.
 class ownership {
  public:
   explicit ownership(layout kind) noexcept : kind_{kind} {}

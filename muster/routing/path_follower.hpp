@@ -17,7 +17,7 @@ namespace muster::routing {
 /// which the router chooses.
 class path_follower {
  public:
-  /// Receives the routees, and `is_settled`, which is true once every reachable cluster member has answered whether it
+  /// Receives the routees, and `is_settled`, which is true if every reachable cluster member has answered whether it
   /// has an actor at the path. The constructor calls the listener once; all later calls come from the system actor.
   using listener = std::function<void(std::span<const actor_address> routees, bool is_settled)>;
 
