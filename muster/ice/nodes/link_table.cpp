@@ -38,7 +38,7 @@ struct link_table::link {
   std::atomic<bool> is_closing{false};
   std::string close_reason;  ///< guarded by the table's mutex
 
-  // Only the thread that dispatches the connection's requests uses these two members.
+  // Only the connection's requests use these two members, and Ice dispatches those one at a time.
   bytes incoming;
   std::size_t incoming_bytes_max{first_message_bytes_max};
 };

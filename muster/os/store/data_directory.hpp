@@ -15,8 +15,8 @@ namespace muster::os {
 /// clean up.
 class data_directory {
  public:
-  /// Locks the directory, and creates it first if only its parent exists. An error leaves its content unchanged. The
-  /// errors are:
+  /// Locks the directory, and creates it first if only its parent exists. An error leaves its content unchanged,
+  /// except for lock files. The errors include:
   /// - `invalid_argument`: it cannot be a data directory (the parent is missing, it is a file, or permission is
   ///   denied).
   /// - `locked`: another process owns it.
