@@ -207,7 +207,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   };
   put_first(first);
   if (const slot index = table_.find(*to); index != none) {
-    put_first(accusation_of(index));  // lets a suspect refute the claim (Lifeguard, section IV-C: the buddy system)
+    put_first(accusation_of(index));  // lets the receiver refute it (Lifeguard, section IV-C: the buddy system)
     if (lease_) lease_->votes().note_sent(*to, driver_now_);
   }
   const bool is_vote = lease_ && std::holds_alternative<ack>(out.body);

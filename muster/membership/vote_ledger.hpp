@@ -50,7 +50,7 @@ class vote_ledger {
 
   /// The statements for the next ping to a member, most urgent first.
   [[nodiscard]] std::vector<statement> statements_for(const member& receiver, instant now) const;
-  /// Records that a message went to `to`. Any message may carry gossip, so `to` may now know every member known here.
+  /// Records that a message that can carry gossip went to `to`, so `to` may now know every member known here.
   void note_sent(const member& to, instant now);
   /// `mentioned` holds the keys of the current members that the ping names.
   void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
