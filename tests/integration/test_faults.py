@@ -192,7 +192,7 @@ class FullMapTest(unittest.TestCase):
     SETTINGS = {
         "IceGrid.Registry.LMDB.MapSize": "1",
         "Muster.Registry.LMDB.MapSizeMax": "4",
-        # This percentage refers to 3 MiB: the 4 MiB of MapSizeMax, minus 1 MiB that is reserved for deletions.
+        # This percentage refers to about 3 MiB: the 4 MiB of MapSizeMax, minus the reserve for deletions.
         "Muster.Registry.LMDB.MapWarnPercent": "50",
         "Ice.MessageSizeMax": "0",
         "Muster.Registry.Log.MaxBytes": "65536",
@@ -425,7 +425,7 @@ class BackupTest(unittest.TestCase):
             wait_active_slaves(master, 1)
             copy = os.path.join(grid.directory, "copy")
             self.db("backup", master.database, copy)
-            # Make two changes, because only the second change tells the slave that the first is acknowledged.
+            # Make two changes, because the second tells the slave that the first is acknowledged.
             for name in ("lost", "lost as well"):
                 add(master, name)
             master.kill()

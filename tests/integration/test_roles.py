@@ -121,7 +121,7 @@ class TwoMastersTest(unittest.TestCase):
         grid, master, complete, behind = self.start_three()
         behind.stop()
         wait_active_slaves(master, 1)
-        # Make two changes, because only the second change tells the running slave that the first is acknowledged.
+        # Make two changes, because the second tells the running slave that the first is acknowledged.
         for name in ("acknowledged", "after"):
             add(master, name)
         master.kill()
