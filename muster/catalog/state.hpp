@@ -32,7 +32,7 @@ struct objects_of_type final : counted<objects_of_type> {
 };
 using type_map = persistent_map<by_id<objects_of_type>>;
 
-/// The ids and object names that a stored application defines but cannot use, because another definition or a direct
+/// The ids and object names that a stored application defines but cannot use, because another definition or a dynamic
 /// registration has taken them. The set also holds the ids of replica groups that an application refers to, but that do
 /// not exist. See ownership.hpp.
 using disputed_names = std::set<std::string, std::less<>>;

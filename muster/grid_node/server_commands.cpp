@@ -128,7 +128,7 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
     return {};
   }
   // While the server is inactive, a registration comes from a process that has ended, or from one that the node did not
-  // start and cannot watch. Refuse it, because stale endpoints would prevent a start on demand.
+  // start and cannot watch. Refuse it if the server can start on demand, because stale endpoints would prevent that.
   if (state_ == state::inactive && starts_on_demand() && is_enabled()) {
     return fail(errc::not_found,
                 "the node did not start the process that registers adapter '{}'; to run server '{}' by hand, disable "

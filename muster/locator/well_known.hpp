@@ -24,8 +24,8 @@ struct own_object {
 
 /// The well-known objects of the registry itself, the same as in Ice 3.7, for one set of active replicas. Immutable; a
 /// new one is made when the replicas change. These objects are not part of the catalog and take precedence over it.
-/// Their category is the instance name. That whole category is reserved, so no other object can take the identity of an
-/// inactive replica's object.
+/// Their category is the instance name. That whole category is reserved, so an administrator cannot add an object with
+/// the identity of an inactive replica's object.
 ///
 ///     Locator, Query, LocatorRegistry         with the endpoints of all replicas: master first, then slaves by name
 ///     Registry                                of the master. If no master is active, it is not listed and has the last

@@ -212,7 +212,7 @@ struct enable_server {
 };
 
 /// A null proxy removes the registration. Fails with `already_exists` if the server is active and has registered the
-/// adapter with other endpoints.
+/// adapter with other endpoints, unless IceGrid.Node.AllowEndpointsOverride is set.
 struct register_adapter {
   std::string server{};  ///< empty: the running server that has this adapter
   std::string adapter{};

@@ -74,8 +74,8 @@ void registrar::register_or_forward(Registration registration, registration_done
 }
 
 registration_outcome registrar::may_forward(const adapter_registration& registration) const {
-  // While this slave catches up, it may not know yet which adapters the applications describe. So it forwards every
-  // registration, and the master decides.
+  // While this slave catches up, it may not know yet which adapters the applications describe. So it also forwards the
+  // registration of an unknown adapter, and the master decides.
   const bool is_up_to_date = driver_.replica().current_phase() == replication::phase::active;
   return may_be_known(driver_.machine().published(), registration.adapter_id,
                       options_.dynamic_registration || !is_up_to_date);

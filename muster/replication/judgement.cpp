@@ -178,7 +178,7 @@ start_verdict judge_start(const self_description& self, const durable_meta& know
     if (other.name == self.name && !is_forced_read_only && !other_steps_down) {
       // All masters have the same name, so a replaced master meets its successor here. In that case `reason` explains
       // the conflict better than the message below, so it takes precedence. Even with --force, two replicas may have
-      // the same name only if `other` will step down.
+      // the same name only if `other` will step down or this replica is read-only.
       if (options.force) reason.clear();
       out.refused = reason.empty() ? fmt::format(
                                          "'{}' is already running, and --force does not stop it. Stop it first, or "

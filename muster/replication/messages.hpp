@@ -126,7 +126,7 @@ enum class refusal : std::uint8_t {
   other_database,     ///< the two replicas hold different databases
   lost_acknowledged,  ///< the master lacks changes that the slave knows to be acknowledged
   lower_term,         ///< the master's term is lower than the slave's
-  split_brain,        ///< two slaves were promoted at once: their terms have the same number but different ids
+  split_brain,        ///< two masters began terms independently: the terms have the same number but different ids
   duplicate_name,     ///< another replica with this name is running
   missed_bound,       ///< an acknowledgement came too late: open a new session
   log_overrun,        ///< the slave fell behind the start of the log: open a new session

@@ -49,8 +49,8 @@ struct loaded {
 ///   a change. Within a term, no serial is used twice.
 /// - This replica replaces its history only in three cases. First, the new history continues the old one. Second, the
 ///   changes that the new history lacks were saved to a file (a *diverged tail*), and all of them come after
-///   `history::replicated`, the last change that another replica is known to have stored. Third, the operator asked for
-///   `initdb_from_replica`.
+///   `history::replicated`, the last acknowledged change that another replica is known to have stored. Third, the
+///   operator asked for `initdb_from_replica`.
 class replica {
  public:
   /// `machine` must hold the rows of the store that `from` was loaded from. `machine` and `random` must outlive the

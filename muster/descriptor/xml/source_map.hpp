@@ -19,8 +19,8 @@ class source_map {
     places_.emplace(part, place{files_.size() - 1, at});
   }
 
-  /// Returns `file:line:column: sentence`. A part without a recorded position, such as an imported default template,
-  /// gets the position of the application element.
+  /// Returns `file:line:column: sentence`. A part without a recorded position gets the position of the application
+  /// element.
   [[nodiscard]] std::string locate(const application_part& part, std::string_view sentence) const {
     const place& found = places_.at(places_.contains(part) ? part : application_part{});
     return located(files_[found.file], found.at, sentence);
