@@ -24,7 +24,7 @@ result<std::string> read_text_file(const std::filesystem::path& file, std::size_
 
 result<file_descriptor> file_in_memory(std::string_view text) {
   file_descriptor file{::memfd_create("text", MFD_CLOEXEC)};
-  if (!file) return storage_failure(errno, "cannot make a file in memory");
+  if (!file) return storage_failure(errno, "cannot create a file in memory");
   const auto written =
       write_all(file.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, "memory");
   if (!written) return fail(written.error());

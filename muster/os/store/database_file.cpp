@@ -162,7 +162,7 @@ result<database_probe> probe_database(const std::filesystem::path& directory) {
   if (::stat(data_file(directory).c_str(), &found) != 0) {
     if (errno == ENOENT) return database_probe{};
     if (errno == EACCES) {
-      return fail(errc::invalid_argument, "cannot list the database directory '{}': {}", directory.string(),
+      return fail(errc::invalid_argument, "cannot access the database directory '{}': {}", directory.string(),
                   system_message(errno));
     }
     return storage_failure(errno, fmt::format("cannot access '{}'", data_file(directory).string()));
