@@ -92,7 +92,12 @@ void node_actor::on_stop(context& self) {
   tenancy_.end();
   finish_drain(self);
   // Announce the leave once, without waiting. Peers that miss it find out through failure detection.
-  core_->handle_leave(self.now());
+  if (state_->is_shutting_down) {
+    core_->handle_leave(self.now());
+  } else {
+    // The program keeps running, so it must learn that its node is gone.
+    core_->handle_abort(fmt::format("the actor {} has failed or was stopped", node_path), self.now());
+  }
   take(self, core_->poll_ready(self.now()));
   state_->actor.with([](auto& ref) { ref = {}; });
   state_->routes.with([](auto& routes) { routes.clear(); });

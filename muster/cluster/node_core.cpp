@@ -204,6 +204,13 @@ void node_core::handle_leave(instant now) {
   participant_->handle_leave(now);
 }
 
+void node_core::handle_abort(std::string why, instant now) {
+  if (phase_ == phase::ended) return;
+  handle_leave(now);
+  take_membership(now);
+  if (phase_ != phase::ended) end(std::move(why), now);
+}
+
 void node_core::handle_tick(instant now) {
   if (phase_ == phase::ended) return;
   if (participant_->next_deadline() <= now) participant_->handle_tick(now);

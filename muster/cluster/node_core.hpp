@@ -80,6 +80,9 @@ class node_core {
   /// Leaves gracefully. The node notifies its peers, and `members->phase` becomes `ended` within
   /// `membership::options::leave_timeout`.
   void handle_leave(instant now);
+  /// The driver cannot continue. The node announces its leave once, and ends without waiting for its peers. `why`
+  /// becomes `members->why_ended`.
+  void handle_abort(std::string why, instant now);
   void handle_tick(instant now);
   [[nodiscard]] ready poll_ready(instant now);
   /// When to call `handle_tick` next, or `instant_never` if only an input can change anything.

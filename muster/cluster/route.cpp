@@ -65,6 +65,7 @@ void route::stop(const actor_address& address, stop_when when) {
 }
 
 void route::begin_leave(std::function<void()> then) {
+  state_->is_shutting_down = true;
   if (!state_->tell(node_input::drain{then})) then();
 }
 

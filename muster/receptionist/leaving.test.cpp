@@ -125,6 +125,21 @@ TEST_F(leaving, allows_joining_again) {
   EXPECT_EQ(refusal_of_registration("C"), "");
 }
 
+TEST_F(leaving, does_not_freeze_the_listings_if_the_actor_of_the_node_is_stopped) {
+  begin();
+  r_.c.system("C").stop(r_.c.system("C").find("/system/cluster/node"));
+  ASSERT_TRUE(r_.c.run_until([&] { return r_.c.at("C").last_phase == cluster::phase::ended; }, seconds{1}));
+  r_.c.run(milliseconds{100});
+  EXPECT_EQ(r_.all_refs("C"), paths{});
+  EXPECT_TRUE(r_.told("C").back().all_refs.empty());
+  const std::string why = refusal_of_registration("C");
+  EXPECT_NE(why.find("/system/cluster/node has failed or was stopped"), std::string::npos) << why;
+  EXPECT_EQ(r_.refs("A").size(), 2U);
+
+  r_.c.join_again("C", {"A"});
+  EXPECT_TRUE(r_.c.run_until([&] { return r_.everywhere(3); }, seconds{10}));
+}
+
 TEST_F(leaving, by_force_empties_the_listings_of_the_node_until_it_has_rejoined) {
   r_.c.settings.membership.keep_majority = true;
   r_.c.settings.membership.majority_delay = seconds{2};
