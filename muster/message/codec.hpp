@@ -16,6 +16,8 @@ namespace muster {
 ///       static money read(muster::message::reader& from) { return money{from.u64()}; }
 ///     };
 ///
+/// `read` must not block, because it runs in the cluster node's actor, which also answers the probes of other nodes.
+///
 /// `read` rejects invalid input with `from.set_failed()`, and may then return any value. Bytes that it leaves unread
 /// are skipped, so a later build can append fields; `from.at_end()` is false if more fields follow. For members that
 /// are already serialisable, use `message::write(into, member)` and `message::read<Member>(from)`.
