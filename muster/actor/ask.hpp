@@ -85,8 +85,8 @@ class typed_question final : public question {
     self.complete_(result<Reply>{Reply(std::forward<A>(answer))});
     return tell_outcome::accepted;
   }
-  [[nodiscard]] erased_acceptor find_acceptor(const message_type& wanted) const noexcept override {
-    return acceptor_among<Reply, typed_question>(wanted);
+  [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
+    return acceptor_among<Reply, typed_question>(type);
   }
 
  private:
@@ -112,8 +112,8 @@ class reply_endpoint final : public endpoint {
   static tell_outcome accept(endpoint& to, A&& answer, on_refusal otherwise) {
     return Asked::accept(*static_cast<reply_endpoint&>(to).to_, std::forward<A>(answer), otherwise);
   }
-  [[nodiscard]] erased_acceptor find_acceptor(const message_type& wanted) const noexcept override {
-    return acceptor_among<Reply, reply_endpoint>(wanted);
+  [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
+    return acceptor_among<Reply, reply_endpoint>(type);
   }
   [[nodiscard]] actor_node node() const override { return to_->node(); }
   [[nodiscard]] const kernel_state& kernel() const noexcept override { return to_->kernel(); }

@@ -39,8 +39,8 @@ class departed final : public departed_target {
   static tell_outcome accept(endpoint& to, A&&, on_refusal otherwise) {
     return static_cast<departed&>(to).refuse(type_of<A>, otherwise);
   }
-  [[nodiscard]] erased_acceptor find_acceptor(const message_type& wanted) const noexcept override {
-    return acceptor_among<M, departed>(wanted);
+  [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
+    return acceptor_among<M, departed>(type);
   }
 };
 

@@ -66,8 +66,8 @@ class endpoint {
     return static_cast<std::size_t>(number.value() * 0x9e3779b97f4a7c15U);
   }
 
-  /// Returns the `acceptor` for the wanted type, or null if this endpoint does not accept that type.
-  [[nodiscard]] virtual erased_acceptor find_acceptor(const message_type& wanted) const noexcept = 0;
+  /// Returns the `acceptor` for `type`, or null if this endpoint does not accept that type.
+  [[nodiscard]] virtual erased_acceptor find_acceptor(const message_type& type) const noexcept = 0;
 
   /// True if the endpoint is known to have stopped.
   [[nodiscard]] virtual bool is_stopped() const noexcept = 0;
@@ -116,14 +116,14 @@ class endpoint {
 [[nodiscard]] bool same(const endpoint& a, const endpoint& b);
 
 /// Implements `find_acceptor` for an Endpoint that accepts M and, if M is a variant, each of its alternatives. Returns
-/// `Endpoint::accept<A>` for the wanted type A, or null.
+/// `Endpoint::accept<A>` for the accepted type A that `type` describes, or null.
 template <typename M, typename Endpoint>
-[[nodiscard]] erased_acceptor acceptor_among(const message_type& wanted) noexcept {
-  if (&wanted == &type_of<M>) return reinterpret_cast<erased_acceptor>(&Endpoint::template accept<M>);
+[[nodiscard]] erased_acceptor acceptor_among(const message_type& type) noexcept {
+  if (&type == &type_of<M>) return reinterpret_cast<erased_acceptor>(&Endpoint::template accept<M>);
   if constexpr (is_variant<M>) {
     return [&]<typename... As>(const std::variant<As...>*) {
       erased_acceptor found = nullptr;
-      (void)((&wanted == &type_of<As> &&
+      (void)((&type == &type_of<As> &&
               (found = reinterpret_cast<erased_acceptor>(&Endpoint::template accept<As>), true)) ||
              ...);
       return found;

@@ -43,8 +43,8 @@ class remote_endpoint final : public remote_target {
     const M whole = widened<M>(std::forward<A>(message));
     return static_cast<remote_endpoint&>(to).send(outbound<M, Codec>{whole}, type_of<A>, otherwise);
   }
-  [[nodiscard]] erased_acceptor find_acceptor(const message_type& wanted) const noexcept override {
-    return acceptor_among<M, remote_endpoint>(wanted);
+  [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
+    return acceptor_among<M, remote_endpoint>(type);
   }
 };
 

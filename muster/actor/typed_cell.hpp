@@ -105,10 +105,10 @@ class typed_cell final : public cell {
     return static_cast<typed_cell&>(to).template post<fetch_envelope<M, A>>(type_of<A>, otherwise, std::move(token));
   }
 
-  [[nodiscard]] erased_acceptor find_acceptor(const message_type& wanted) const noexcept override {
-    if (const auto found = acceptor_among<M, typed_cell>(wanted)) return found;
-    if (&wanted == &type_of<fetch<M>>) return reinterpret_cast<erased_acceptor>(&typed_cell::template accept_fetch<M>);
-    if constexpr (is_variant<M>) return find_fetch(wanted, static_cast<const M*>(nullptr));
+  [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
+    if (const auto found = acceptor_among<M, typed_cell>(type)) return found;
+    if (&type == &type_of<fetch<M>>) return reinterpret_cast<erased_acceptor>(&typed_cell::template accept_fetch<M>);
+    if constexpr (is_variant<M>) return find_fetch(type, static_cast<const M*>(nullptr));
     return nullptr;
   }
 
@@ -119,9 +119,9 @@ class typed_cell final : public cell {
 
  private:
   template <typename... As>
-  [[nodiscard]] static erased_acceptor find_fetch(const message_type& wanted, const std::variant<As...>*) noexcept {
+  [[nodiscard]] static erased_acceptor find_fetch(const message_type& type, const std::variant<As...>*) noexcept {
     erased_acceptor found = nullptr;
-    (void)((&wanted == &type_of<fetch<As>> &&
+    (void)((&type == &type_of<fetch<As>> &&
             (found = reinterpret_cast<erased_acceptor>(&typed_cell::template accept_fetch<As>), true)) ||
            ...);
     return found;

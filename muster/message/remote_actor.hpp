@@ -34,8 +34,8 @@ class remote_actor final : public actor_kernel::remote_target {
     }
   }
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
-      const actor_kernel::message_type& wanted) const noexcept override {
-    return actor_kernel::acceptor_among<M, remote_actor>(wanted);
+      const actor_kernel::message_type& type) const noexcept override {
+    return actor_kernel::acceptor_among<M, remote_actor>(type);
   }
 };
 

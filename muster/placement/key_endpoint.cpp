@@ -25,8 +25,8 @@ actor_node key_endpoint::node() const { return kernel().node(); }
 
 const actor_kernel::kernel_state& key_endpoint::kernel() const noexcept { return *dispatcher_->setup().kernel; }
 
-actor_kernel::erased_acceptor key_endpoint::find_acceptor(const actor_kernel::message_type& wanted) const noexcept {
-  return dispatcher_->setup().find_acceptor(wanted);
+actor_kernel::erased_acceptor key_endpoint::find_acceptor(const actor_kernel::message_type& type) const noexcept {
+  return dispatcher_->setup().find_acceptor(type);
 }
 
 actor_kernel::tell_outcome key_endpoint::send(letter_ptr& item, actor_kernel::on_refusal otherwise) {

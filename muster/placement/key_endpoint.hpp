@@ -35,7 +35,7 @@ class key_endpoint final : public actor_kernel::endpoint {
   [[nodiscard]] actor_node node() const override;
   [[nodiscard]] const actor_kernel::kernel_state& kernel() const noexcept override;
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
-      const actor_kernel::message_type& wanted) const noexcept override;
+      const actor_kernel::message_type& type) const noexcept override;
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }
   void add_watcher(const actor_kernel::endpoint_ptr&) override {}
   void remove_watcher(const actor_kernel::endpoint_ptr&) override {}

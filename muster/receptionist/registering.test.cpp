@@ -84,8 +84,8 @@ class looking_endpoint final : public actor_kernel::departed_target {
     return actor_kernel::tell_outcome::accepted;
   }
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
-      const actor_kernel::message_type& wanted) const noexcept override {
-    return actor_kernel::acceptor_among<acknowledgement, looking_endpoint>(wanted);
+      const actor_kernel::message_type& type) const noexcept override {
+    return actor_kernel::acceptor_among<acknowledgement, looking_endpoint>(type);
   }
 
  private:
