@@ -39,12 +39,12 @@ void byte_writer::id(const uuid& value) { raw(value.octets()); }
 
 void byte_writer::raw(byte_view content) { out_.insert(out_.end(), content.begin(), content.end()); }
 
-byte_view byte_reader::take(std::uint64_t wanted) noexcept {
-  if (wanted > rest_.size()) {
+byte_view byte_reader::take(std::uint64_t byte_count) noexcept {
+  if (byte_count > rest_.size()) {
     set_failed();
     return {};
   }
-  const auto taken = rest_.first(static_cast<std::size_t>(wanted));
+  const auto taken = rest_.first(static_cast<std::size_t>(byte_count));
   rest_ = rest_.subspan(taken.size());
   return taken;
 }

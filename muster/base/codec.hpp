@@ -66,7 +66,7 @@ class byte_reader {
   [[nodiscard]] result<void> finish(std::string_view subject) const;
 
  private:
-  [[nodiscard]] byte_view take(std::uint64_t wanted) noexcept;
+  [[nodiscard]] byte_view take(std::uint64_t byte_count) noexcept;
 
   byte_view rest_;
   bool failed_{false};

@@ -11,13 +11,13 @@ void reader::set_failed() noexcept {
   rest_ = {};
 }
 
-byte_view reader::raw(std::size_t wanted) noexcept {
-  if (wanted > rest_.size()) {
+byte_view reader::raw(std::size_t byte_count) noexcept {
+  if (byte_count > rest_.size()) {
     set_failed();
     return {};
   }
-  const byte_view taken = rest_.first(wanted);
-  rest_ = rest_.subspan(wanted);
+  const byte_view taken = rest_.first(byte_count);
+  rest_ = rest_.subspan(byte_count);
   return taken;
 }
 

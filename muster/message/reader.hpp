@@ -50,7 +50,7 @@ class reader {
   void keep(std::size_t item_memory_bytes) noexcept;
   /// These two return views into the input.
   [[nodiscard]] std::string_view string() noexcept;
-  [[nodiscard]] byte_view raw(std::size_t wanted) noexcept;
+  [[nodiscard]] byte_view raw(std::size_t byte_count) noexcept;
 
   /// Limits the reader to a length-prefixed block. The destructor skips any unread bytes, such as fields that a later
   /// build of the program has added.
