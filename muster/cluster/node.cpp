@@ -98,28 +98,28 @@ duration node::gossip_interval() const noexcept {
   return duration{state()->gossip_interval.load(std::memory_order_relaxed)};
 }
 
-result<void> node::set_gossip_interval(duration wanted) const {
+result<void> node::set_gossip_interval(duration interval) const {
   const auto ms = [](duration time) { return std::chrono::duration_cast<std::chrono::milliseconds>(time).count(); };
   const duration given = state()->bounds.gossip_interval;
-  if (given != wanted && given != gossip::options{}.gossip_interval) {
+  if (given != interval && given != gossip::options{}.gossip_interval) {
     return fail(errc::conflict,
                 "a gossip interval of {} ms was requested, but the node '{}' was given {} ms when it joined: set the "
                 "interval in only one place",
-                ms(wanted), self().name, ms(given));
+                ms(interval), self().name, ms(given));
   }
   // Gossip refuses a removed incarnation for at least ten intervals. With too long an interval, it would still refuse
   // an incarnation that the membership protocol already accepts again.
-  if (wanted > state()->gossip_interval_max) {
+  if (interval > state()->gossip_interval_max) {
     return fail(errc::invalid_argument,
                 "cluster.receptionist.gossip-interval is {}; it must be from 1ms to {} (a twelfth of "
                 "cluster.removed-horizon, or 1s if that is longer)",
-                to_duration_text(wanted), to_duration_text(state()->gossip_interval_max));
+                to_duration_text(interval), to_duration_text(state()->gossip_interval_max));
   }
   gossip::options checked = state()->bounds;
-  checked.gossip_interval = wanted;
+  checked.gossip_interval = interval;
   if (auto valid = checked.check(); !valid) return valid;
-  state()->gossip_interval.store(wanted.count(), std::memory_order_relaxed);
-  (void)state()->tell(node_input::gossip_interval{wanted});
+  state()->gossip_interval.store(interval.count(), std::memory_order_relaxed);
+  (void)state()->tell(node_input::gossip_interval{interval});
   return {};
 }
 
@@ -142,8 +142,10 @@ std::shared_ptr<node_state> await_former(const actor_system& system) {
 
 }  // namespace
 
-result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment by) {
-  if (by.over == nullptr) return fail(errc::invalid_argument, "the node of '{}' has no transport", system.name());
+result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment dependencies) {
+  if (dependencies.over == nullptr) {
+    return fail(errc::invalid_argument, "the node of '{}' has no transport", system.name());
+  }
   if (options.name.empty()) options.name = system.node().name;
   if (options.cluster.empty()) options.cluster = system.name();
   if (auto valid = validate(options); !valid) return fail(std::move(valid).error());
@@ -155,21 +157,22 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
   }
   if (former) options.membership.former_size = former->size_to_remember;
   auto state = std::make_shared<node_state>();
-  state->over = by.over;
+  state->over = dependencies.over;
   state->frame_bytes_max = options.frame_bytes_max;
   state->waiting_bytes_max = options.waiting_bytes_max;
   state->arrived_bytes_max = options.arrived_bytes_max;
   state->gossip_interval_max = std::max(gossip::options{}.gossip_interval, options.membership.removed_horizon / 12);
   state->urgent_frame_bytes_max = options.membership.message_bytes_max + frame_overhead_bytes_max;
-  auto address = by.over->start(std::make_shared<frame_inlet>(state));
+  auto address = dependencies.over->start(std::make_shared<frame_inlet>(state));
   if (!address) return fail(std::move(address).error());
   state->address = *std::move(address);
 
   node_parts parts;
-  parts.random = std::make_unique<prng>(by.seed);
-  auto core = node_core::make(std::move(options), state->address, by.wall_clock_ms, *parts.random, system.now());
+  parts.random = std::make_unique<prng>(dependencies.seed);
+  auto core =
+      node_core::make(std::move(options), state->address, dependencies.wall_clock_ms, *parts.random, system.now());
   if (!core) {
-    by.over->stop();
+    dependencies.over->stop();
     return fail(std::move(core).error());
   }
   parts.core = *std::move(core);
@@ -183,9 +186,9 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
 
   if (former) former->followers.with([&](node_followers& left) { parts.followers = std::exchange(left, {}); });
   auto made = system.try_spawn_system<node_actor>({.name = std::string{node_name}, .is_brief = true}, std::ref(system),
-                                                  state, std::move(by.codecs), std::move(parts));
+                                                  state, std::move(dependencies.codecs), std::move(parts));
   if (!made) {
-    by.over->stop();
+    dependencies.over->stop();
     system.set_node(before);
     return fail(std::move(made).error());
   }
@@ -202,8 +205,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
   return handle;
 }
 
-std::shared_ptr<node> join(actor_system& system, options options, attachment by) {
-  auto joined = try_join(system, std::move(options), std::move(by));
+std::shared_ptr<node> join(actor_system& system, options options, attachment dependencies) {
+  auto joined = try_join(system, std::move(options), std::move(dependencies));
   if (!joined) throw refused{std::move(joined).error()};
   return *std::move(joined);
 }

@@ -61,16 +61,16 @@ class node {
   [[nodiscard]] const gossip::options& bounds() const noexcept;
   /// How often this node compares its registrations with those of a random member.
   [[nodiscard]] duration gossip_interval() const noexcept;
-  /// Takes effect when the node's actor next runs. Fails with `invalid_argument` if `wanted` is out of bounds, or with
-  /// `conflict` if the node joined with an interval that is neither `wanted` nor the default.
-  [[nodiscard]] result<void> set_gossip_interval(duration wanted) const;
+  /// Takes effect when the node's actor next runs. Fails with `invalid_argument` if `interval` is out of bounds, or
+  /// with `conflict` if the node joined with an interval that is neither `interval` nor the default.
+  [[nodiscard]] result<void> set_gossip_interval(duration interval) const;
 
  private:
   friend class registrar;
   /// Like `post`, for a function that calls no user code.
   void change(std::function<void(registrations&)> callback) const;
 
-  friend result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment by);
+  friend result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment dependencies);
   [[nodiscard]] std::shared_ptr<node_state> state() const;
   void set_state(std::shared_ptr<node_state> state);
 
@@ -93,8 +93,8 @@ struct attachment {
 ///
 /// Does not wait for the cluster. Registrations and members can be used immediately, and `member_news` reports when the
 /// cluster is found. Fails with `invalid_argument` for bad options, or with the transport's error.
-[[nodiscard]] result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment by);
+[[nodiscard]] result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment dependencies);
 /// Like `try_join`, but throws `refused`.
-[[nodiscard]] std::shared_ptr<node> join(actor_system& system, options options, attachment by);
+[[nodiscard]] std::shared_ptr<node> join(actor_system& system, options options, attachment dependencies);
 
 }  // namespace muster::cluster

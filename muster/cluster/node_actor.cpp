@@ -222,7 +222,7 @@ void node_actor::subscribe(context& self, const actor_ref<member_news>& subscrib
 }
 
 void node_actor::handle(context& self, node_input::gossip_interval& input) {
-  core_->set_gossip_interval(input.wanted, self.now());
+  core_->set_gossip_interval(input.interval, self.now());
 }
 
 void node_actor::handle(context& self, node_input::new_tenant& input) {

@@ -104,7 +104,7 @@ class node_core {
   /// The effective options, which may differ from the requested ones.
   [[nodiscard]] const gossip::options& gossip_options() const noexcept { return options_.gossip; }
   /// The value must pass `gossip::options::check`.
-  void set_gossip_interval(duration wanted, instant now) { gossip_->set_gossip_interval(wanted, now); }
+  void set_gossip_interval(duration interval, instant now) { gossip_->set_gossip_interval(interval, now); }
 
   // --- from this node's actors ---
 

@@ -132,7 +132,7 @@ struct handed_over {
   static constexpr bool dies_with_actor = true;
 };
 struct gossip_interval {
-  duration wanted{};
+  duration interval{};
 };
 /// Starts the drain period, in which a node that is about to leave waits for its last messages. `then` is called when
 /// it ends.

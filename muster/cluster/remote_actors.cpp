@@ -85,12 +85,12 @@ void remote_actors::handle_alone() {
   }
 }
 
-void remote_actors::end_watches(const actor_node& node, conversation& with) {
-  for (auto& [target, state] : std::exchange(with.watches, {})) {
+void remote_actors::end_watches(const actor_node& node, conversation& peer_state) {
+  for (auto& [target, state] : std::exchange(peer_state.watches, {})) {
     std::ranges::move(state.watchers, std::back_inserter(out_.terminated));
   }
-  with.unconfirmed.clear();
-  drop_watched_by(node, with);
+  peer_state.unconfirmed.clear();
+  drop_watched_by(node, peer_state);
 }
 
 void remote_actors::end_waiting(instant now) {
@@ -99,11 +99,11 @@ void remote_actors::end_waiting(instant now) {
   }
 }
 
-void remote_actors::end_waiting(conversations::iterator with, instant now) {
+void remote_actors::end_waiting(conversations::iterator peer, instant now) {
   std::vector<actor_message> due;
-  with->second.inbox.handle_end(due);
+  peer->second.inbox.handle_end(due);
   for (actor_message& message : due) {
-    take(with, message, now);
+    take(peer, message, now);
   }
 }
 
@@ -329,9 +329,9 @@ void remote_actors::handle(conversations::iterator from, cluster::watch& message
   send(from, watching{message.target, message.round});
 }
 
-remote_actors::watched* remote_actors::find_asked(conversation& with, const actor_key& key, std::uint64_t round) {
-  const auto known = with.watches.find(key);
-  return known != with.watches.end() && known->second.round == round ? &known->second : nullptr;
+remote_actors::watched* remote_actors::find_asked(conversation& peer_state, const actor_key& key, std::uint64_t round) {
+  const auto known = peer_state.watches.find(key);
+  return known != peer_state.watches.end() && known->second.round == round ? &known->second : nullptr;
 }
 
 void remote_actors::handle(conversations::iterator from, watching& message, instant) {
@@ -386,14 +386,14 @@ void remote_actors::handle(conversations::iterator, stop_request& message, insta
 
 // --- watches ---
 
-void remote_actors::add_watch(conversations::iterator with, const death_watch& watcher, instant now) {
+void remote_actors::add_watch(conversations::iterator peer, const death_watch& watcher, instant now) {
   const actor_key key = key_of(watcher.target());
-  auto& watches = with->second.watches;
+  auto& watches = peer->second.watches;
   auto known = watches.find(key);
   if (known == watches.end()) {
     if (watches.size() >= options_.watches_per_node_max) {
       ++counted_.watches_refused;
-      out_.over_bound.push_back(with->first);
+      out_.over_bound.push_back(peer->first);
       out_.terminated.push_back(watcher);
       return;
     }
@@ -405,39 +405,39 @@ void remote_actors::add_watch(conversations::iterator with, const death_watch& w
   }
   known->second.is_wanted = true;
   known->second.watchers.push_back(watcher);
-  negotiate(with, key, now);
+  negotiate(peer, key, now);
 }
 
-void remote_actors::negotiate(conversations::iterator with, const actor_key& key, instant now) {
-  with->second.unconfirmed.insert(key);
-  with->second.watches.at(key).round = ++with->second.rounds;
-  if (!with->second.is_reachable) return;
-  expect_answer(with->second, now + options_.watch_retry);
-  send_request(with, key);
+void remote_actors::negotiate(conversations::iterator peer, const actor_key& key, instant now) {
+  peer->second.unconfirmed.insert(key);
+  peer->second.watches.at(key).round = ++peer->second.rounds;
+  if (!peer->second.is_reachable) return;
+  expect_answer(peer->second, now + options_.watch_retry);
+  send_request(peer, key);
 }
 
-void remote_actors::send_request(conversations::iterator with, const actor_key& key) {
-  const watched& state = with->second.watches.at(key);
+void remote_actors::send_request(conversations::iterator peer, const actor_key& key) {
+  const watched& state = peer->second.watches.at(key);
   if (state.is_wanted) {
-    send(with, cluster::watch{key, state.round});
+    send(peer, cluster::watch{key, state.round});
   } else {
-    send(with, cluster::unwatch{key, state.round});
+    send(peer, cluster::unwatch{key, state.round});
   }
 }
 
-void remote_actors::retry(conversations::iterator with, instant now) {
-  conversation& state = with->second;
+void remote_actors::retry(conversations::iterator peer, instant now) {
+  conversation& state = peer->second;
   state.retry_at =
       state.unconfirmed.empty() && state.unconfirmed_ends.empty() ? instant_never : now + options_.watch_retry;
   wake_at(state.retry_at);
   std::size_t sent = 0;
   for (const auto& [target, round] : state.unconfirmed_ends) {
     if (++sent > retries_at_once_max) break;
-    send(with, ended{target, round});
+    send(peer, ended{target, round});
   }
   for (const actor_key& key : state.unconfirmed) {
     if (++sent > retries_at_once_max) break;
-    send_request(with, key);
+    send_request(peer, key);
   }
 }
 
@@ -450,20 +450,20 @@ void remote_actors::terminate_awaited_before(const actor_node& node) {
   awaited_.erase(first, last);
 }
 
-void remote_actors::terminate_watch(conversation& with, const actor_key& key) {
-  const auto known = with.watches.find(key);
-  if (known == with.watches.end()) return;
+void remote_actors::terminate_watch(conversation& peer_state, const actor_key& key) {
+  const auto known = peer_state.watches.find(key);
+  if (known == peer_state.watches.end()) return;
   std::ranges::move(known->second.watchers, std::back_inserter(out_.terminated));
-  with.unconfirmed.erase(key);
-  with.watches.erase(known);
+  peer_state.unconfirmed.erase(key);
+  peer_state.watches.erase(known);
 }
 
-void remote_actors::drop_watched_by(const actor_node& node, conversation& with) {
-  for (const auto& [target, state] : with.watched_by) {
+void remote_actors::drop_watched_by(const actor_node& node, conversation& peer_state) {
+  for (const auto& [target, state] : peer_state.watched_by) {
     release_local(node, target);
   }
-  with.watched_by.clear();
-  with.unconfirmed_ends.clear();
+  peer_state.watched_by.clear();
+  peer_state.unconfirmed_ends.clear();
 }
 
 void remote_actors::release_local(const actor_node& watcher, const actor_key& key) {

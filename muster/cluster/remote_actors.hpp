@@ -135,7 +135,7 @@ class remote_actors {
   [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
   void send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient = {});
   void take(conversations::iterator from, actor_message& message, instant now);
-  void end_waiting(conversations::iterator with, instant now);
+  void end_waiting(conversations::iterator peer, instant now);
   void handle(conversations::iterator from, cluster::tell& message, instant now);
   void handle(conversations::iterator from, undelivered& message, instant now);
   void handle(conversations::iterator from, cluster::watch& message, instant now);
@@ -148,24 +148,24 @@ class remote_actors {
   void handle(conversations::iterator from, stop_request& message, instant now);
 
   /// Starts a new round for a watch, and repeats the request until it is confirmed.
-  void negotiate(conversations::iterator with, const actor_key& key, instant now);
+  void negotiate(conversations::iterator peer, const actor_key& key, instant now);
   /// Sends or resends the current `watch` or `unwatch` request.
-  void send_request(conversations::iterator with, const actor_key& key);
-  void retry(conversations::iterator with, instant now);
+  void send_request(conversations::iterator peer, const actor_key& key);
+  void retry(conversations::iterator peer, instant now);
   void expect_answer(conversation& from, instant at) {
     from.retry_at = std::min(from.retry_at, at);
     wake_at(at);
   }
   void wake_at(instant at) { earliest_ = std::min(earliest_, at); }
   /// Returns the watch of `key` if `round` is its current round, and null otherwise.
-  [[nodiscard]] static watched* find_asked(conversation& with, const actor_key& key, std::uint64_t round);
+  [[nodiscard]] static watched* find_asked(conversation& peer_state, const actor_key& key, std::uint64_t round);
   /// Reports `terminated` to all local watchers and removes the watch.
-  void terminate_watch(conversation& with, const actor_key& key);
+  void terminate_watch(conversation& peer_state, const actor_key& key);
   /// Ends the watches that wait for earlier incarnations of `node`.
   void terminate_awaited_before(const actor_node& node);
-  void end_watches(const actor_node& node, conversation& with);
-  void add_watch(conversations::iterator with, const death_watch& watcher, instant now);
-  void drop_watched_by(const actor_node& node, conversation& with);
+  void end_watches(const actor_node& node, conversation& peer_state);
+  void add_watch(conversations::iterator peer, const death_watch& watcher, instant now);
+  void drop_watched_by(const actor_node& node, conversation& peer_state);
   void release_local(const actor_node& watcher, const actor_key& key);
 
   const options& options_;

@@ -38,10 +38,10 @@ void replicator::state::check_own_identity(const origin_id& from, const origin_i
                                  to_string(*reason), refused_above_)});
 }
 
-void replicator::state::supersede(const origin_id& older, const origin_id& by, instant now) {
+void replicator::state::supersede(const origin_id& older, const origin_id& newer, instant now) {
   const origin_record* const known = table_.find(older.node);
   report(event_kind::origin_superseded, older,
-         fmt::format("{} replaced {}, whose {} registrations were dropped", by, older,
+         fmt::format("{} replaced {}, whose {} registrations were dropped", newer, older,
                      known == nullptr ? 0 : known->held.count),
          now);
   drop_origin(older.node);
@@ -68,7 +68,7 @@ void replicator::state::drop_origin(const node_id& node) {
   table_.drop(node);
   frozen_.drop(node);
   assemblies_.drop(node);
-  asked_.erase(node);
+  request_deadlines_.erase(node);
   std::erase_if(to_relay_, [&](const pending_relay& pending) { return pending.part.origin.node == node; });
 }
 

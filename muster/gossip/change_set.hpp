@@ -40,7 +40,7 @@ class change_set {
     using is_transparent = void;
     const std::vector<noted>* all;
     std::size_t operator()(std::uint32_t number) const noexcept { return (*all)[number].hash; }
-    std::size_t operator()(const probe& asked) const noexcept { return asked.hash; }
+    std::size_t operator()(const probe& lookup_key) const noexcept { return lookup_key.hash; }
   };
   struct number_equal {
     using is_transparent = void;

@@ -103,7 +103,7 @@ class registration_table {
     using is_avalanching = void;
     const registration_table* table;
     std::size_t operator()(slot_number index) const noexcept { return mixed(table->at(index).hash); }
-    std::size_t operator()(const probe& asked) const noexcept { return mixed(asked.hash); }
+    std::size_t operator()(const probe& lookup_key) const noexcept { return mixed(lookup_key.hash); }
   };
   struct slot_equal {
     using is_transparent = void;

@@ -153,7 +153,7 @@ void replicator::state::handle(const origin_id& from, const forgotten& message, 
 
 void replicator::state::ask(const origin_id& from, const origin_id& origin, version have, instant now) {
   if (assemblies_.is_receiving(origin.node)) return;
-  const auto [until, is_first] = asked_.try_emplace(origin.node, now + options_.want_timeout);
+  const auto [until, is_first] = request_deadlines_.try_emplace(origin.node, now + options_.want_timeout);
   if (!is_first && until->second > now) return;
   until->second = now + options_.want_timeout;
   wants_[from].push_back({origin, have});
@@ -249,7 +249,7 @@ void replicator::state::heal(instant now) {
     instant& not_before = (i++)->second;
     const std::size_t lacking =
         record->current.count - std::min<std::uint64_t>(record->current.count, record->held.count);
-    if (not_before > now || asked_.contains(record->id.node) ||
+    if (not_before > now || request_deadlines_.contains(record->id.node) ||
         record->current.count > options_.registrations_per_origin_max ||
         table_.registrations().size() + lacking > options_.registrations_max ||
         table_.registrations().key_count() + lacking > options_.keys_max) {

@@ -196,7 +196,7 @@ void replicator::state::handle_tick(instant now) {
   if (now < next_comparison_) return;
   members_.expire(now);
   frozen_.expire(now);
-  std::erase_if(asked_, [&](const auto& entry) { return entry.second <= now; });
+  std::erase_if(request_deadlines_, [&](const auto& entry) { return entry.second <= now; });
   remind_refused_members(now);
   heal(now);
   if (const auto peer = members_.pick(1, random_, self_, self_); !peer.empty()) compare_with(peer.front());
@@ -206,9 +206,9 @@ void replicator::state::handle_tick(instant now) {
       now + duration{static_cast<duration::rep>(interval - interval / 10 + random_.below(interval / 5 + 1))};
 }
 
-void replicator::state::set_gossip_interval(duration wanted, instant now) {
-  options_.gossip_interval = wanted;
-  next_comparison_ = std::min(next_comparison_, now + wanted);
+void replicator::state::set_gossip_interval(duration interval, instant now) {
+  options_.gossip_interval = interval;
+  next_comparison_ = std::min(next_comparison_, now + interval);
 }
 
 instant replicator::state::next_deadline() const { return std::min(next_comparison_, assemblies_.next_deadline()); }
@@ -281,7 +281,7 @@ void replicator::handle_message(const origin_id& from, const message& content, i
   state_->handle_message(from, content, now);
 }
 void replicator::handle_tick(instant now) { state_->handle_tick(now); }
-void replicator::set_gossip_interval(duration wanted, instant now) { state_->set_gossip_interval(wanted, now); }
+void replicator::set_gossip_interval(duration interval, instant now) { state_->set_gossip_interval(interval, now); }
 instant replicator::next_deadline() const { return state_->next_deadline(); }
 ready replicator::poll_ready() { return state_->poll_ready(); }
 

@@ -104,7 +104,7 @@ class replicator {
   void handle_message(const origin_id& from, const message& content, instant now);
   void handle_tick(instant now);
   /// Sets how often this node compares its `root_hash` with a peer's. The value must pass `options::check`.
-  void set_gossip_interval(duration wanted, instant now);
+  void set_gossip_interval(duration interval, instant now);
   /// When to call `handle_tick` next; `instant_never` if no timer is pending.
   [[nodiscard]] instant next_deadline() const;
   [[nodiscard]] ready poll_ready();

@@ -37,7 +37,7 @@ class replicator::state {
   void drop_member(const origin_id& origin);
   void handle_message(const origin_id& from, const message& content, instant now);
   void handle_tick(instant now);
-  void set_gossip_interval(duration wanted, instant now);
+  void set_gossip_interval(duration interval, instant now);
   [[nodiscard]] instant next_deadline() const;
   [[nodiscard]] ready poll_ready();
 
@@ -95,7 +95,7 @@ class replicator::state {
   }
   /// A peer mentioned this node's name. Reports `forgotten_self` if this incarnation can no longer be used.
   void check_own_identity(const origin_id& from, const origin_id& mentioned, version at, bool is_forgotten);
-  void supersede(const origin_id& older, const origin_id& by, instant now);
+  void supersede(const origin_id& older, const origin_id& newer, instant now);
   /// Sends `forgotten` again to `refused_members_`. Accepts a member once `options::forgotten_horizon` has passed.
   void remind_refused_members(instant now);
   /// Stops the reminders to a refused member that is no longer up.
@@ -127,7 +127,7 @@ class replicator::state {
   /// other exchange nothing else.
   std::map<node_id, incarnation> refused_members_;
   /// The expiry of the pending request for each origin.
-  std::map<node_id, instant> asked_;
+  std::map<node_id, instant> request_deadlines_;
   std::map<node_id, instant> to_heal_;  ///< incomplete origins, and when to request each again
   std::map<std::pair<event_kind, node_id>, instant> reported_at_;
 

@@ -56,7 +56,7 @@ void replicator::state::take(const origin_id& from, const origin_update& part, s
     report_outcome(from, *origin, table_.apply(*origin, news, part.after), now);
   }
   if (version_of(part.origin) == have) return;
-  asked_.erase(part.origin.node);
+  request_deadlines_.erase(part.origin.node);
   if (part.more > 0) ask(from, part.origin, version_of(part.origin), now);
   if (hops > 0) to_relay_.push_back({part, static_cast<std::uint8_t>(hops - 1), from});
 }
@@ -118,7 +118,7 @@ void replicator::state::handle(const origin_id& from, const chunk& chunk, instan
   }
   install_whole(from, whole.origin, whole.at, whole.content, now);
   // The origin's registrations have probably changed since the snapshot, so ask for the later operations.
-  asked_.erase(whole.origin.node);
+  request_deadlines_.erase(whole.origin.node);
   ask(from, whole.origin, whole.at.at, now);
 }
 
