@@ -166,21 +166,21 @@ std::vector<majority_lease::slot> majority_lease::due(instant now) const {
   return out;
 }
 
-void majority_lease::note_asked(slot index, question asked) {
+void majority_lease::note_asked(slot index, question sent) {
   voter& voter = voters_.at(index);
-  voter.due_at = asked.at + lease_ / 3;
-  std::erase_if(voter.asked, [&](const question& old) { return old.at + lease_ < asked.at; });
-  constexpr std::size_t asked_max = 16;
-  if (voter.asked.size() == asked_max) voter.asked.erase(voter.asked.begin());
-  voter.asked.push_back(std::move(asked));
+  voter.due_at = sent.at + lease_ / 3;
+  std::erase_if(voter.unanswered, [&](const question& old) { return old.at + lease_ < sent.at; });
+  constexpr std::size_t unanswered_max = 16;
+  if (voter.unanswered.size() == unanswered_max) voter.unanswered.erase(voter.unanswered.begin());
+  voter.unanswered.push_back(std::move(sent));
 }
 
 void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls_us_unreachable, instant now) {
   const auto found = voters_.find(from);
   if (found == voters_.end()) return;
   voter& voter = found->second;
-  const auto answered = std::ranges::find(voter.asked, sequence, &question::sequence);
-  if (answered == voter.asked.end()) return;
+  const auto answered = std::ranges::find(voter.unanswered, sequence, &question::sequence);
+  if (answered == voter.unanswered.end()) return;
   voter.has_answered = true;
   if (answered->is_ping) votes_.handle_confirmation(*voter.member, answered->stated, answered->at, now);
   if (!calls_us_unreachable) {
@@ -192,7 +192,7 @@ void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls
   if (calls_us_unreachable || answered->is_partial) {
     voter.due_at = std::min(voter.due_at, answered->at + retry_interval());
   }
-  voter.asked.erase(answered);
+  voter.unanswered.erase(answered);
 }
 
 // --- decisions ---

@@ -59,7 +59,7 @@ class majority_lease {
   };
   /// The members to ask for their vote now. Call `note_asked` for each.
   [[nodiscard]] std::vector<slot> due(instant now) const;
-  void note_asked(slot index, question asked);
+  void note_asked(slot index, question sent);
   void handle_answer(slot from, std::uint64_t sequence, bool calls_us_unreachable, instant now);
 
   struct changes {
@@ -84,7 +84,7 @@ class majority_lease {
     bool has_answered{false};
     bool is_stopped{false};
     bool is_silenced{false};  ///< already reported to the driver as silenced
-    std::vector<question> asked;
+    std::vector<question> unanswered;
     instant due_at{instant::min()};
     instant supported_at{instant::min()};  ///< send time of the latest ping that it answered with support
     std::optional<instant> lost_at;        ///< since when it is unreachable

@@ -24,7 +24,7 @@ class suspicion {
   instant began_;
   duration min_;
   duration max_;
-  std::size_t wanted_;
+  std::size_t confirmations_needed_;
   std::vector<incarnation> accusers_;
 };
 

@@ -5,9 +5,9 @@
 
 namespace muster::membership {
 
-vote_ledger::stance vote_ledger::entry::stance_on(const entry& other) const {
-  const auto found = stances.find(other.member->key);
-  return found == stances.end() ? stance{} : found->second;
+vote_ledger::voter_view vote_ledger::entry::view_of(const entry& other) const {
+  const auto found = views.find(other.member->key);
+  return found == views.end() ? voter_view{} : found->second;
 }
 
 // --- changes of the table ---
@@ -60,7 +60,7 @@ void vote_ledger::set_removed(const member& member, instant now) {
 
 void vote_ledger::forget(std::uint64_t key) {
   if (members_.erase(key) == 0) return;
-  for (auto& [voter_key, voter] : members_) voter.stances.erase(key);
+  for (auto& [voter_key, voter] : members_) voter.views.erase(key);
 }
 
 // --- messages ---
@@ -71,7 +71,7 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
   std::vector<statement> out;
   for (const auto& [key, other] : members_) {
     if (&other == &voter) continue;
-    const stance known = voter.stance_on(other);
+    const voter_view known = voter.view_of(other);
     const bool is_new = known.revision == 0;
     if (other.removed_at) {
       if (!other.stopped_at && voter.added_at <= *other.removed_at && known.revision != other.revision) {
@@ -88,9 +88,8 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
       out.push_back({other.member, fact::exists, true, other.revision});
     }
   }
-  std::ranges::stable_sort(out, {}, [&](const statement& statement) {
-    return voter.stance_on(members_.at(statement.about->key)).stated_at;
-  });
+  std::ranges::stable_sort(
+      out, {}, [&](const statement& statement) { return voter.view_of(members_.at(statement.about->key)).stated_at; });
   return out;
 }
 
@@ -100,7 +99,7 @@ void vote_ledger::handle_ping(const member& from, std::span<const std::uint64_t>
   entry& sender = members_.at(from.key);
   sender.is_rival = true;
   for (const std::uint64_t key : mentioned) {
-    if (members_.contains(key)) sender.stances[key].knows = true;
+    if (members_.contains(key)) sender.views[key].knows = true;
   }
 }
 
@@ -113,7 +112,7 @@ void vote_ledger::handle_confirmation(const member& from, std::span<const statem
     // The statement's revision then differs from that of the subject's entry.
     const auto subject = members_.find(statement.about->key);
     if (subject == members_.end() || subject->second.revision != statement.revision) continue;
-    stance& known = voter.stances[statement.about->key];
+    voter_view& known = voter.views[statement.about->key];
     if (known.revision != statement.revision) known.first_confirmed_at = now;
     known.revision = statement.revision;
     known.stated_at = std::max(known.stated_at, asked_at);
@@ -151,9 +150,7 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
     if (voter.stopped_at && (is_in_favour || *voter.stopped_at + long_lease() < now)) continue;
     // Count a vote in our favour only if the rival certainly counts it as an opposing vote. Count a vote against
     // us if the rival might count it in its favour.
-    if (is_in_favour ? voter.removed_at || !rival.stance_on(voter).knows : rival.last_sent_at < voter.added_at) {
-      continue;
-    }
+    if (is_in_favour ? voter.removed_at || !rival.view_of(voter).knows : rival.last_sent_at < voter.added_at) continue;
     lead += is_in_favour ? 1 : -1;
     if (voter.member->address.compare(lowest) < 0) {
       lowest = voter.member->address;
@@ -171,7 +168,7 @@ bool vote_ledger::is_supported_against(const entry& rival, instant now) const {
 
 bool vote_ledger::is_excluded(const entry& rival, instant now) const {
   return outvotes(rival, now, [&](const entry& voter, instant at) {
-    const stance known = voter.stance_on(rival);
+    const voter_view known = voter.view_of(rival);
     return known.excludes_from <= at && at <= known.excludes_until;
   });
 }
@@ -195,7 +192,7 @@ bool vote_ledger::is_removal_confirmed(const entry& removed, instant now) const 
     const entry& voter = item.second;
     if (voter.stopped_at) return *voter.stopped_at + long_lease() < now;
     if (voter.removed_at || *removed.removed_at < voter.added_at) return true;
-    const stance known = voter.stance_on(removed);
+    const voter_view known = voter.view_of(removed);
     return known.revision == removed.revision && known.excludes_from <= now;
   });
 }
@@ -230,7 +227,7 @@ instant vote_ledger::next_expiry(instant now) const {
     consider(member.added_at + lease_);
     consider(member.supports_until);
     if (!member.is_silenced) continue;
-    for (const auto& [voter_key, voter] : members_) consider(voter.stance_on(member).excludes_until);
+    for (const auto& [voter_key, voter] : members_) consider(voter.view_of(member).excludes_until);
   }
   return next;
 }

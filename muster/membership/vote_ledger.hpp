@@ -75,7 +75,7 @@ class vote_ledger {
 
  private:
   /// What this participant knows about how one member, the voter, sees another member.
-  struct stance {
+  struct voter_view {
     bool knows{false};                  ///< the voter has the other one in its table
     instant stated_at{instant::min()};  ///< when the latest confirmed statement was sent
     std::uint64_t revision{0};          ///< the revision in that statement
@@ -98,9 +98,9 @@ class vote_ledger {
     instant last_sent_at{instant::min()};
     instant supports_until{instant::min()};
     instant withheld_until{instant::min()};
-    std::map<std::uint64_t, stance> stances;  ///< by the key of the other member
+    std::map<std::uint64_t, voter_view> views;  ///< by the key of the other member
 
-    [[nodiscard]] stance stance_on(const entry& other) const;
+    [[nodiscard]] voter_view view_of(const entry& other) const;
   };
 
   /// A lease, the time for which a vote is valid, plus a margin for clock drift between members.
