@@ -31,7 +31,7 @@ class any_listing {
   };
 
   any_listing() noexcept = default;
-  any_listing(const any_key& of, receptionist::roster_ptr rows) : key{of}, rows_{std::move(rows)} {}
+  any_listing(const any_key& listed_key, receptionist::roster_ptr rows) : key{listed_key}, rows_{std::move(rows)} {}
 
   [[nodiscard]] bool empty() const noexcept { return rows_ == nullptr; }
   [[nodiscard]] std::size_t size() const noexcept { return rows_ ? rows_->size() : 0; }

@@ -60,8 +60,8 @@ class cluster_directory::listener final : public cluster::registration_observer 
   actor_kernel::guarded<callback> to_;
 };
 
-cluster_directory::cluster_directory(std::shared_ptr<cluster::node> of)
-    : node_{std::move(of)},
+cluster_directory::cluster_directory(std::shared_ptr<cluster::node> cluster_node)
+    : node_{std::move(cluster_node)},
       self_{node_->self().name},
       listener_{std::make_shared<listener>(self_)},
       own_{node_, [to = listener_](const gossip::registration& registration, const error& why) {

@@ -16,7 +16,7 @@ namespace muster::receptionist {
 /// rejoins under a new incarnation, the registrations carry over and the receptionist sees no change.
 class cluster_directory final : public directory {
  public:
-  explicit cluster_directory(std::shared_ptr<cluster::node> of);
+  explicit cluster_directory(std::shared_ptr<cluster::node> cluster_node);
   ~cluster_directory() override;
 
   [[nodiscard]] gossip::node_id self() const override { return self_; }
@@ -24,8 +24,8 @@ class cluster_directory final : public directory {
   [[nodiscard]] bool is_same(const directory& other) const noexcept override;
 
   [[nodiscard]] duration gossip_interval() const override { return node_->gossip_interval(); }
-  [[nodiscard]] result<void> set_gossip_interval(duration wanted) override {
-    return node_->set_gossip_interval(wanted);
+  [[nodiscard]] result<void> set_gossip_interval(duration interval) override {
+    return node_->set_gossip_interval(interval);
   }
 
   void attach(std::function<void(directory_news)> tell) override;

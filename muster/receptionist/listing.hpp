@@ -24,12 +24,12 @@ class ref_list {
   enum class which : bool { reachable, all };
 
   ref_list() noexcept = default;
-  ref_list(receptionist::roster_ptr rows, which of) noexcept : rows_{std::move(rows)}, of_{of} {}
+  ref_list(receptionist::roster_ptr rows, which selection) noexcept : rows_{std::move(rows)}, selection_{selection} {}
 
   [[nodiscard]] std::span<const actor_ref<T>> view() const {
     if (!rows_) return {};
     const auto& made = receptionist::typed_rows<T>::of(*rows_);
-    return of_ == which::all ? made.all() : made.reachable();
+    return selection_ == which::all ? made.all() : made.reachable();
   }
   [[nodiscard]] bool empty() const { return view().empty(); }
   [[nodiscard]] std::size_t size() const { return view().size(); }
@@ -43,7 +43,7 @@ class ref_list {
   [[nodiscard]] auto end() const { return view().end(); }
 
   friend bool operator==(const ref_list& a, const ref_list& b) {
-    if (a.rows_ == b.rows_ && a.of_ == b.of_) return true;
+    if (a.rows_ == b.rows_ && a.selection_ == b.selection_) return true;
     const auto left = a.view();
     const auto right = b.view();
     return std::equal(left.begin(), left.end(), right.begin(), right.end());
@@ -51,7 +51,7 @@ class ref_list {
 
  private:
   receptionist::roster_ptr rows_;
-  which of_{which::all};
+  which selection_{which::all};
 };
 
 /// A snapshot of the actors that are registered under a key. It is immutable and cheap to copy, and any thread may use
@@ -65,8 +65,8 @@ struct listing {
   ref_list<T> all_refs;  ///< also those on nodes that are unreachable but not yet removed
 
   listing() noexcept = default;
-  listing(const any_key& of, const receptionist::roster_ptr& rows)
-      : key{of}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
+  listing(const any_key& listed_key, const receptionist::roster_ptr& rows)
+      : key{listed_key}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
     // Actors that are registered with a type other than T are left out. Log that even if the listing is never read.
     if (rows && (rows->is_mixed() || rows->front().type.view() != message_name<T>)) {
       receptionist::typed_rows<T>::note_left_out(*rows);

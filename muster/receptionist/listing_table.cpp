@@ -174,14 +174,14 @@ std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directo
   return out;
 }
 
-void listing_table::hide(const origin_ptr& which) {
+void listing_table::hide(const origin_ptr& origin) {
   const boost::intrusive_ptr<unreachable_origins> next{new unreachable_origins};
   if (unreachable_) {
     next->origins = unreachable_->origins;
     next->gone = unreachable_->gone;
   }
-  std::erase(next->origins, which);
-  next->gone.insert(std::lower_bound(next->gone.begin(), next->gone.end(), which), which);
+  std::erase(next->origins, origin);
+  next->gone.insert(std::lower_bound(next->gone.begin(), next->gone.end(), origin), origin);
   unreachable_ = next;
   reach_changed_ = true;
   ++age_;
@@ -220,22 +220,22 @@ void listing_table::set_reach(const reachability& update) {
 
 // --- publishing ---
 
-roster_ptr listing_table::preview(const any_key& key, changes& of) {
-  if (of.preview && of.preview_age == age_) return of.preview;
+roster_ptr listing_table::preview(const any_key& key, changes& pending) {
+  if (pending.preview && pending.preview_age == age_) return pending.preview;
   const roster_ptr base{published_->peek(key)};
-  of.preview_age = age_;
-  if (of.edits.size() == 1 && !is_hidden(of.edits.begin()->first.origin)) {
-    const auto& [value, vanishes] = *of.edits.begin();
-    of.preview = roster::merged_with(key.text(), base, value, vanishes, unreachable_);
-    return of.preview;
+  pending.preview_age = age_;
+  if (pending.edits.size() == 1 && !is_hidden(pending.edits.begin()->first.origin)) {
+    const auto& [value, vanishes] = *pending.edits.begin();
+    pending.preview = roster::merged_with(key.text(), base, value, vanishes, unreachable_);
+    return pending.preview;
   }
   std::vector<edit> edits;
-  edits.reserve(of.edits.size());
-  for (const auto& [value, vanishes] : of.edits) {
+  edits.reserve(pending.edits.size());
+  for (const auto& [value, vanishes] : pending.edits) {
     if (!is_hidden(value.origin)) edits.push_back({value, vanishes});
   }
-  of.preview = roster::merged(key.text(), base, edits, unreachable_);
-  return of.preview;
+  pending.preview = roster::merged(key.text(), base, edits, unreachable_);
+  return pending.preview;
 }
 
 roster_ptr listing_table::current(const any_key& key) {

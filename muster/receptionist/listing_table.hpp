@@ -152,18 +152,18 @@ class listing_table {
   changes& touch(const any_key& key);
   /// Hides and returns each origin that the news reports as removed, provided that the news also deletes all its rows.
   [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_news& news);
-  void hide(const origin_ptr& which);
+  void hide(const origin_ptr& origin);
   /// Called when the last row of the hidden origins has been deleted.
   void end_hiding();
-  [[nodiscard]] bool is_hidden(const origin_ptr& which) const noexcept {
-    return unreachable_ && unreachable_->is_gone(which);
+  [[nodiscard]] bool is_hidden(const origin_ptr& origin) const noexcept {
+    return unreachable_ && unreachable_->is_gone(origin);
   }
   void set_reach(const reachability& update);
   /// Publishes the set of unreachable nodes. Only the rosters of subscribed keys are rebuilt immediately. For any other
   /// key, a lookup applies the new set to a copy of the roster.
   void publish_reach();
   void renew_some();
-  [[nodiscard]] roster_ptr preview(const any_key& key, changes& of);
+  [[nodiscard]] roster_ptr preview(const any_key& key, changes& pending);
   void collect(const any_key& key, const roster_ptr& before, const roster_ptr& now, std::vector<notice>& out);
   void drop_unused_origins();
 

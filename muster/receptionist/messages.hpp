@@ -123,10 +123,10 @@ class find {
   static constexpr bool teller_may_handle = true;
 
   template <typename T>
-  find(const service_key<T>& wanted, std::type_identity_t<actor_ref<listing<T>>> answer_to)
-      : key{wanted}, reply_to{std::move(answer_to)}, kind{&sender_of<T>} {}
-  find(const any_key& wanted, actor_ref<any_listing> answer_to)
-      : key{wanted}, reply_to{std::move(answer_to)}, kind{&any_listing_sender()} {}
+  find(const service_key<T>& requested_key, std::type_identity_t<actor_ref<listing<T>>> answer_to)
+      : key{requested_key}, reply_to{std::move(answer_to)}, kind{&sender_of<T>} {}
+  find(const any_key& requested_key, actor_ref<any_listing> answer_to)
+      : key{requested_key}, reply_to{std::move(answer_to)}, kind{&any_listing_sender()} {}
 
   any_key key;
   any_ref reply_to;

@@ -69,8 +69,8 @@ result<handle> start_new(actor_system& system, std::shared_ptr<directory> regist
 
 }  // namespace
 
-handle::handle(std::shared_ptr<shared_state> of, actor_ref<request> target)
-    : shared_{std::move(of)}, ref_{std::move(target)} {}
+handle::handle(std::shared_ptr<shared_state> state, actor_ref<request> target)
+    : shared_{std::move(state)}, ref_{std::move(target)} {}
 
 void handle::tell(request content) const { ref_.tell(std::move(content)); }
 

@@ -22,7 +22,7 @@ struct shared_state;
 /// outlive the system.
 class handle {
  public:
-  handle(std::shared_ptr<shared_state> of, actor_ref<request> target);
+  handle(std::shared_ptr<shared_state> state, actor_ref<request> target);
 
   /// Sends `register_`, `deregister`, `find`, `subscribe` or `unsubscribe`.
   void tell(request content) const;

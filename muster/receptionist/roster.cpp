@@ -143,12 +143,12 @@ bool chunk::have_one_type(std::span<const row> rows) noexcept {
 origin_record::origin_record(gossip::origin_id origin, bool is_this_node, std::shared_ptr<row_resolver> shared_resolver)
     : id{std::move(origin)}, is_own{is_this_node}, resolver{std::move(shared_resolver)} {}
 
-bool unreachable_origins::contains(const origin_ptr& which) const noexcept {
-  return std::binary_search(origins.begin(), origins.end(), which);
+bool unreachable_origins::contains(const origin_ptr& origin) const noexcept {
+  return std::binary_search(origins.begin(), origins.end(), origin);
 }
 
-bool unreachable_origins::is_gone(const origin_ptr& which) const noexcept {
-  return std::binary_search(gone.begin(), gone.end(), which);
+bool unreachable_origins::is_gone(const origin_ptr& origin) const noexcept {
+  return std::binary_search(gone.begin(), gone.end(), origin);
 }
 
 roster_ptr roster::merged(const gossip::shared_text& key, const roster_ptr& base, std::span<const edit> edits,
@@ -211,16 +211,17 @@ roster::~roster() {
   while (view != nullptr) delete std::exchange(view, view->next_);
 }
 
-roster::position roster::lower_bound(const row& which) const noexcept {
-  if (is_single()) return {0, front() < which ? std::size_t{1} : std::size_t{0}};
+roster::position roster::lower_bound(const row& registration) const noexcept {
+  if (is_single()) return {0, front() < registration ? std::size_t{1} : std::size_t{0}};
   const auto chunks = items();
   // Find the last chunk that begins at or before the row.
-  const auto after = std::ranges::upper_bound(
-      chunks, which, std::ranges::less{}, [](const chunk_ptr& part) -> const row& { return part->items().front(); });
+  const auto after =
+      std::ranges::upper_bound(chunks, registration, std::ranges::less{},
+                               [](const chunk_ptr& part) -> const row& { return part->items().front(); });
   if (after == chunks.begin()) return {0, 0};
   const auto number = static_cast<std::size_t>(std::distance(chunks.begin(), after)) - 1;
   const auto rows = chunks[number]->items();
-  const auto found = std::ranges::lower_bound(rows, which);
+  const auto found = std::ranges::lower_bound(rows, registration);
   return {number, static_cast<std::size_t>(std::distance(rows.begin(), found))};
 }
 
@@ -241,19 +242,19 @@ std::span<const row> roster::rows_for_types_of(std::size_t chunk_number) const n
 
 const row& roster::front() const noexcept { return rows_of(0).front(); }
 
-bool roster::contains(const row& which) const noexcept {
+bool roster::contains(const row& registration) const noexcept {
   bool found = false;
-  visit_from(which, [&](const row& candidate) {
-    found = candidate == which;
+  visit_from(registration, [&](const row& candidate) {
+    found = candidate == registration;
     return false;
   });
   return found;
 }
 
-bool roster::has_rows_of(const origin_ptr& which) const noexcept {
+bool roster::has_rows_of(const origin_ptr& origin) const noexcept {
   bool found = false;
-  visit_from(row{which, {}, 0, {}}, [&](const row& candidate) {
-    found = candidate.origin == which;
+  visit_from(row{origin, {}, 0, {}}, [&](const row& candidate) {
+    found = candidate.origin == origin;
     return false;
   });
   return found;
@@ -282,9 +283,9 @@ bool same_origins(const unreachable_origins* a, const unreachable_origins* b) {
   return !any_of_difference(a, b, [](const origin_ptr&) { return true; });
 }
 
-bool reach_differs(const roster& of, const unreachable_origins* now) noexcept {
-  const unreachable_origins* const then = of.unreachable().get();
-  const auto has_rows = [&](const origin_ptr& one) { return of.has_rows_of(one); };
+bool reach_differs(const roster& rows, const unreachable_origins* now) noexcept {
+  const unreachable_origins* const then = rows.unreachable().get();
+  const auto has_rows = [&](const origin_ptr& one) { return rows.has_rows_of(one); };
   if (then == now) return false;
   return any_of_difference(then, now, has_rows) || (now != nullptr && std::ranges::any_of(now->gone, has_rows));
 }

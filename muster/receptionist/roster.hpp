@@ -56,8 +56,8 @@ struct unreachable_origins : boost::intrusive_ref_counter<unreachable_origins> {
   /// Removed origins, also sorted by pointer. Their rows are hidden until they are deleted.
   std::vector<origin_ptr> gone;
 
-  [[nodiscard]] bool contains(const origin_ptr& which) const noexcept;
-  [[nodiscard]] bool is_gone(const origin_ptr& which) const noexcept;
+  [[nodiscard]] bool contains(const origin_ptr& origin) const noexcept;
+  [[nodiscard]] bool is_gone(const origin_ptr& origin) const noexcept;
 };
 using unreachable_ptr = boost::intrusive_ptr<const unreachable_origins>;
 
@@ -112,11 +112,11 @@ class roster final : public counted_array<roster, chunk_ptr> {
 
   [[nodiscard]] const gossip::shared_text& key() const noexcept { return key_; }
   [[nodiscard]] std::size_t size() const noexcept { return rows_; }
-  [[nodiscard]] bool contains(const row& which) const noexcept;
-  [[nodiscard]] bool is_reachable(const row& which) const noexcept {
-    return unreachable_ == nullptr || !unreachable_->contains(which.origin);
+  [[nodiscard]] bool contains(const row& registration) const noexcept;
+  [[nodiscard]] bool is_reachable(const row& registration) const noexcept {
+    return unreachable_ == nullptr || !unreachable_->contains(registration.origin);
   }
-  [[nodiscard]] bool has_rows_of(const origin_ptr& which) const noexcept;
+  [[nodiscard]] bool has_rows_of(const origin_ptr& origin) const noexcept;
   /// True if the rows have different types, or a remote row has an unnamed type.
   [[nodiscard]] bool is_mixed() const noexcept { return is_marked(); }
   [[nodiscard]] const row& front() const noexcept;
@@ -176,7 +176,7 @@ class roster final : public counted_array<roster, chunk_ptr> {
     std::size_t chunk;
     std::size_t offset;
   };
-  [[nodiscard]] position lower_bound(const row& which) const noexcept;
+  [[nodiscard]] position lower_bound(const row& registration) const noexcept;
   [[nodiscard]] const roster_view* find_view(const void* kind) const noexcept;
   [[nodiscard]] const roster_view& keep_view(std::unique_ptr<roster_view> made) const noexcept;
 
@@ -189,7 +189,7 @@ using roster_ptr = roster::pointer;
 
 /// True if replacing the roster's set of unreachable origins with `now` would hide a row or change the reachability of
 /// a row.
-[[nodiscard]] bool reach_differs(const roster& of, const unreachable_origins* now) noexcept;
+[[nodiscard]] bool reach_differs(const roster& rows, const unreachable_origins* now) noexcept;
 /// Returns a roster whose set of unreachable origins is `now`, or the same roster if that changes nothing.
 [[nodiscard]] roster_ptr with_unreachable(const roster_ptr& rows, const unreachable_ptr& now);
 

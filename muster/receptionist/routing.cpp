@@ -7,10 +7,10 @@
 
 namespace muster::receptionist {
 
-std::uint64_t rendezvous_rank(std::uint64_t key_hash, const actor_address& of) noexcept {
+std::uint64_t rendezvous_rank(std::uint64_t key_hash, const actor_address& address) noexcept {
   // The hash leaves out the incarnations of node and actor, so the same keys are routed to an actor after it restarts.
-  const std::uint64_t node = gossip::hash_text(of.node.name);
-  return gossip::mixed(key_hash ^ gossip::hash_text(of.path, node));
+  const std::uint64_t node = gossip::hash_text(address.node.name);
+  return gossip::mixed(key_hash ^ gossip::hash_text(address.path, node));
 }
 
 struct load_table::shared {

@@ -8,17 +8,18 @@ namespace muster::receptionist {
 row_resolver::row_resolver(std::shared_ptr<actor_kernel::kernel_state> system) noexcept : system_{std::move(system)} {}
 row_resolver::~row_resolver() = default;
 
-actor_kernel::endpoint_ptr row_resolver::find_own(const row& which) const {
-  return system_->find(which.path.view(), actor_incarnation{which.incarnation});
+actor_kernel::endpoint_ptr row_resolver::find_own(const row& registration) const {
+  return system_->find(registration.path.view(), actor_incarnation{registration.incarnation});
 }
 
-actor_address row_resolver::address_of(const row& which) const {
+actor_address row_resolver::address_of(const row& registration) const {
   // For a local actor, ask the actor system for the node's identity. The row's copy may be stale: this node may have
   // received its name, or a new incarnation, after the actor was registered.
-  actor_node node = which.origin->is_own ? system_->node()
-                                         : actor_node{std::string{which.origin->id.node.view()},
-                                                      node_incarnation{which.origin->id.incarnation.value()}};
-  return {std::move(node), std::string{which.path.view()}, actor_incarnation{which.incarnation}};
+  actor_node node = registration.origin->is_own
+                        ? system_->node()
+                        : actor_node{std::string{registration.origin->id.node.view()},
+                                     node_incarnation{registration.origin->id.incarnation.value()}};
+  return {std::move(node), std::string{registration.path.view()}, actor_incarnation{registration.incarnation}};
 }
 
 void row_resolver::note_mismatch(const gossip::shared_text& key, std::string_view asked_for, const row& found) {

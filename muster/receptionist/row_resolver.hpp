@@ -38,9 +38,9 @@ class row_resolver {
   ~row_resolver();
 
   [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& system() const noexcept { return system_; }
-  [[nodiscard]] actor_address address_of(const row& which) const;
+  [[nodiscard]] actor_address address_of(const row& registration) const;
   /// Returns the local actor that the row names, or null if that actor has stopped.
-  [[nodiscard]] actor_kernel::endpoint_ptr find_own(const row& which) const;
+  [[nodiscard]] actor_kernel::endpoint_ptr find_own(const row& registration) const;
 
   /// Records a registration whose type differs from the requested one. Logs once for each combination of key and types.
   void note_mismatch(const gossip::shared_text& key, std::string_view asked_for, const row& found);

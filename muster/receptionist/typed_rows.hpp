@@ -54,15 +54,15 @@ class typed_rows final : public roster_view {
   /// Logs rows that are left out because their actors do not accept T. Adjacent rows of one type are reported once.
   class left_out {
    public:
-    explicit left_out(const roster& of) noexcept : of_{of} {}
+    explicit left_out(const roster& rows) noexcept : rows_{rows} {}
     void note(const row& listed) {
       if (last_ != nullptr && last_->type == listed.type) return;
       last_ = &listed;
-      listed.origin->resolver->note_mismatch(of_.key(), actor_kernel::type_of<T>.in_log, listed);
+      listed.origin->resolver->note_mismatch(rows_.key(), actor_kernel::type_of<T>.in_log, listed);
     }
 
    private:
-    const roster& of_;
+    const roster& rows_;
     const row* last_{nullptr};
   };
 
