@@ -34,16 +34,16 @@ void own_threads::execute(runnable& owner) {
   const std::lock_guard lock{mutex_};
   const auto found = states_.find(&owner);
   MUSTER_INVARIANT(found != states_.end(), "a runnable with its own thread is admitted before its first turn");
-  found->second->asked = &owner;
+  found->second->scheduled = &owner;
   found->second->changed.notify_one();
 }
 
 void own_threads::work(thread_state& state) noexcept {
   std::unique_lock lock{mutex_};
   while (true) {
-    state.changed.wait(lock, [&] { return state.asked != nullptr || state.dismissed; });
-    if (state.asked == nullptr) return;
-    runnable& turn = *std::exchange(state.asked, nullptr);
+    state.changed.wait(lock, [&] { return state.scheduled != nullptr || state.dismissed; });
+    if (state.scheduled == nullptr) return;
+    runnable& turn = *std::exchange(state.scheduled, nullptr);
     lock.unlock();
     // `turn_chain::run` can return a successor to schedule, but only if `turn.is_brief()` is true. A runnable with its
     // own thread is never brief, so the result is always null.

@@ -32,7 +32,7 @@ class own_threads {
  private:
   struct thread_state {
     std::condition_variable changed{};
-    runnable* asked{nullptr};
+    runnable* scheduled{nullptr};
     bool dismissed{false};
   };
   void work(thread_state& state) noexcept;

@@ -73,11 +73,11 @@ strand::timer strand::at(instant when, task function) {
   return made;
 }
 
-bool strand::cancel(const timer& which) {
+bool strand::cancel(const timer& id) {
   // Destroy the function outside the lock, because its destructor may post.
   task cancelled;
   const std::lock_guard lock{mutex_};
-  const auto place = timers_.find(which);
+  const auto place = timers_.find(id);
   if (place == timers_.end()) return false;
   cancelled = std::move(place->second);
   timers_.erase(place);

@@ -74,7 +74,7 @@ class strand final : public executor {
   timer at(instant when, task function);
 
   /// Returns true if the timer was still pending. On another thread, false can also mean that it is running right now.
-  bool cancel(const timer& which);
+  bool cancel(const timer& id);
 
   /// Replaces the hook that runs at the end of each turn. Call it on the strand or before the first `post`.
   void at_turn_end(task hook) override;

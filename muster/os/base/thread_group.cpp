@@ -29,8 +29,8 @@ bool thread_group::start(std::function<void()> body) {
   return false;
 }
 
-void* thread_group::enter(void* with) noexcept {
-  std::unique_ptr<start_args> args{static_cast<start_args*>(with)};
+void* thread_group::enter(void* raw_args) noexcept {
+  std::unique_ptr<start_args> args{static_cast<start_args*>(raw_args)};
   thread_group& group = args->of;
   set_name(pthread_self(), group.name_);
   args->body();

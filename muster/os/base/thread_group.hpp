@@ -30,7 +30,7 @@ class thread_group {
 
  private:
   struct start_args;
-  static void* enter(void* with) noexcept;
+  static void* enter(void* raw_args) noexcept;
   void leave() noexcept;
 
   const std::string name_;

@@ -27,8 +27,8 @@ class thread_sleep {
   [[nodiscard]] bool may_go_on() const noexcept { return may_go_on_.load(std::memory_order_acquire) != 0; }
 
   /// Wakes the sleeping thread. Call `let_go_on` first.
-  static void wake(const thread_sleep* which) noexcept {
-    syscall(SYS_futex, &which->may_go_on_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
+  static void wake(const thread_sleep* sleeper) noexcept {
+    syscall(SYS_futex, &sleeper->may_go_on_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
   }
   /// Waits for `let_go_on` without sleeping, for at most `bound`. Call it without the lock.
   void spin(duration bound) const noexcept {

@@ -27,9 +27,9 @@ class signals_blocked {
 };
 
 /// Sets the thread name that ps and debuggers show. Linux keeps only the first 15 bytes (pthread_setname_np(3)).
-inline void set_name(pthread_t of, std::string_view name) {
-  pthread_setname_np(of, std::string{name.substr(0, 15)}.c_str());
+inline void set_name(pthread_t thread, std::string_view name) {
+  pthread_setname_np(thread, std::string{name.substr(0, 15)}.c_str());
 }
-inline void set_name(std::thread& of, std::string_view name) { set_name(of.native_handle(), name); }
+inline void set_name(std::thread& thread, std::string_view name) { set_name(thread.native_handle(), name); }
 
 }  // namespace muster::os

@@ -90,11 +90,11 @@ const thread_sleep* turn_threads::call_idle() {
 const thread_sleep* turn_threads::keep_up() {
   // Waking one thread is enough, because that thread calls this function again when it takes its turn.
   const thread_sleep* const called = idle_ != nullptr && waking_ < schedule_.startable() ? call_idle() : nullptr;
-  const keeper needed = schedule_.lacks_threads() ? keeper::called
-                        : schedule_.lacks_slots() ? keeper::comes_back
-                                                  : keeper::at_rest;
+  const keeper needed = schedule_.lacks_threads() ? keeper::wake_requested
+                        : schedule_.lacks_slots() ? keeper::check_scheduled
+                                                  : keeper::idle;
   if (needed > keeper_) {
-    keeper_ = keeper::called;
+    keeper_ = keeper::wake_requested;
     call_keeper_();
   }
   return called;
@@ -179,11 +179,11 @@ instant turn_threads::tend() {
   }
   if (schedule_.lacks_threads()) {
     const bool made = make_thread(lock);
-    keeper_ = keeper::called;
+    keeper_ = keeper::wake_requested;
     return made ? now : now + check_interval;
   }
-  keeper_ = schedule_.lacks_slots() ? keeper::comes_back : keeper::at_rest;
-  return keeper_ == keeper::at_rest ? instant_never : check_at_;
+  keeper_ = schedule_.lacks_slots() ? keeper::check_scheduled : keeper::idle;
+  return keeper_ == keeper::idle ? instant_never : check_at_;
 }
 
 bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {

@@ -58,7 +58,7 @@ class turn_threads {
     worker* next_idle{nullptr};
     thread_sleep asleep{};
   };
-  enum class keeper : std::uint8_t { at_rest, comes_back, called };
+  enum class keeper : std::uint8_t { idle, check_scheduled, wake_requested };
 
   void work() noexcept;
   /// Sleeps until there is work. Returns false if the thread should exit.
@@ -84,7 +84,7 @@ class turn_threads {
   std::vector<worker*> workers_;
   worker* idle_{nullptr};  // a stack: the top thread has warm caches, and spare threads stay asleep
   std::size_t waking_{0};  // threads that were woken and have not taken the lock yet
-  keeper keeper_{keeper::at_rest};
+  keeper keeper_{keeper::idle};
   instant check_at_{};
   int quick_checks_left_{0};
   std::uint64_t users_turns_{0};
