@@ -65,7 +65,7 @@ class target {
     for (int turn = 0; turn < 3; ++turn) {
       const auto effects = core_->poll_ready(now_);
       for (const auto& delivery : effects.deliveries) {
-        core_->handle_undelivered(delivery, cluster::fate::stopped);
+        core_->handle_undelivered(delivery, cluster::delivery_failure::stopped);
       }
     }
   }

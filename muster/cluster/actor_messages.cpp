@@ -78,7 +78,7 @@ Message read_body(byte_reader& from) {
   } else if constexpr (std::is_same_v<Message, undelivered>) {
     out.to = read_key(from);
     out.name = read_name(from);
-    out.why = read_enum(from, fate::undecodable);
+    out.why = read_enum(from, delivery_failure::undecodable);
   } else {
     out.target = read_key(from);
     if constexpr (std::is_same_v<Message, stop_request>) {
@@ -97,12 +97,12 @@ bool read_kind(std::size_t kind, byte_reader& from, actor_message& out, std::ind
 
 }  // namespace
 
-std::string_view to_string(fate value) noexcept {
+std::string_view to_string(delivery_failure value) noexcept {
   switch (value) {
-    case fate::stopped: return "stopped";
-    case fate::full: return "full";
-    case fate::unhandled: return "unhandled";
-    case fate::undecodable: return "undecodable";
+    case delivery_failure::stopped: return "stopped";
+    case delivery_failure::full: return "full";
+    case delivery_failure::unhandled: return "unhandled";
+    case delivery_failure::undecodable: return "undecodable";
   }
   return "unknown";
 }

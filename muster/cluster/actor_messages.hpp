@@ -9,7 +9,7 @@
 #include "muster/actor/endpoint.hpp"
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
-#include "muster/cluster/fate.hpp"
+#include "muster/cluster/delivery_failure.hpp"
 
 /// The messages that nodes exchange on behalf of their actors. See docs/protocols/cluster.md.
 namespace muster::cluster {
@@ -39,7 +39,7 @@ struct tell {
 struct undelivered {
   actor_key to;
   std::string name;
-  fate why{};
+  delivery_failure why{};
   friend bool operator==(const undelivered&, const undelivered&) = default;
 };
 

@@ -5,8 +5,8 @@
 
 namespace muster::cluster {
 
-std::optional<fate> inbound_codecs::deliver(const actor_system& system, const actor_address& to, std::string_view name,
-                                            byte_view content) const {
+std::optional<delivery_failure> inbound_codecs::deliver(const actor_system& system, const actor_address& to,
+                                                        std::string_view name, byte_view content) const {
   if (name == actor_kernel::unanswered_name) {
     if (const auto asker = system.kernel()->find(to.path, to.incarnation)) asker->handle_unanswered();
     return std::nullopt;
@@ -20,7 +20,7 @@ std::optional<fate> inbound_codecs::deliver(const actor_system& system, const ac
     if (const decoder handler = others_(name)) return handler(system, to, content);
   }
   const auto target = system.resolve(to);
-  return !target || target->is_stopped() ? fate::stopped : fate::unhandled;
+  return !target || target->is_stopped() ? delivery_failure::stopped : delivery_failure::unhandled;
 }
 
 void write_address(byte_writer& into, const actor_address& address) {

@@ -26,7 +26,7 @@ concept message_reader = requires(const actor_system& system, byte_reader& from)
 class inbound_codecs {
  public:
   /// Decodes and delivers a message. Returns nothing on success, and otherwise why the message was not delivered.
-  using decoder = std::function<std::optional<fate>(const actor_system&, const actor_address&, byte_view)>;
+  using decoder = std::function<std::optional<delivery_failure>(const actor_system&, const actor_address&, byte_view)>;
 
   /// Registers type A under its `message_name`.
   template <named_message A, message_reader<A> Codec>
@@ -42,20 +42,23 @@ class inbound_codecs {
   /// function for an unknown name.
   void look_up_others(std::function<decoder(std::string_view name)> callback) { others_ = std::move(callback); }
 
-  [[nodiscard]] std::optional<fate> deliver(const actor_system& system, const actor_address& to, std::string_view name,
-                                            byte_view content) const;
+  [[nodiscard]] std::optional<delivery_failure> deliver(const actor_system& system, const actor_address& to,
+                                                        std::string_view name, byte_view content) const;
 
  private:
   template <typename A, typename Codec>
-  static std::optional<fate> read_and_tell(const actor_system& system, const actor_address& to, byte_view content) {
+  static std::optional<delivery_failure> read_and_tell(const actor_system& system, const actor_address& to,
+                                                       byte_view content) {
     const auto target = system.resolve<A>(to);
-    if (!target) return target.error().code == errc::incompatible ? fate::unhandled : fate::stopped;
-    if (target->is_stopped()) return fate::stopped;
+    if (!target) {
+      return target.error().code == errc::incompatible ? delivery_failure::unhandled : delivery_failure::stopped;
+    }
+    if (target->is_stopped()) return delivery_failure::stopped;
     byte_reader from{content};
     std::optional<A> message = Codec::read(system, from);
-    if (!message || from.failed() || !from.at_end()) return fate::undecodable;
+    if (!message || from.failed() || !from.at_end()) return delivery_failure::undecodable;
     if (const auto told = target->try_tell(*std::move(message)); !told) {
-      return told.error().code == errc::limit_exceeded ? fate::full : fate::stopped;
+      return told.error().code == errc::limit_exceeded ? delivery_failure::full : delivery_failure::stopped;
     }
     return std::nullopt;
   }

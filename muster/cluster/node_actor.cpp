@@ -339,11 +339,11 @@ void node_actor::deliver(context& self, const delivery& delivery) {
   if (delivery.message.name == path_question::message_name) return answer_path_question(delivery);
   const actor_address to{core_->self(), delivery.message.to.path, actor_incarnation{delivery.message.to.incarnation}};
   static const inbound_codecs none;
-  std::optional<fate> trouble;
+  std::optional<delivery_failure> trouble;
   const bool could_read = guard(self, "reading a message", [&] {
     trouble = (codecs_ ? *codecs_ : none).deliver(system_, to, delivery.message.name, delivery.message.content);
   });
-  if (!could_read) trouble = fate::undecodable;
+  if (!could_read) trouble = delivery_failure::undecodable;
   if (trouble) core_->handle_undelivered(delivery, *trouble);
 }
 
@@ -351,7 +351,7 @@ void node_actor::answer_path_question(const delivery& question) {
   byte_reader from{question.message.content};
   const actor_address asker = read_address(from);
   if (from.failed() || asker.node != question.from || asker.path.size() > path_bytes_max) {
-    return core_->handle_undelivered(question, fate::undecodable);
+    return core_->handle_undelivered(question, delivery_failure::undecodable);
   }
   const std::string& path = question.message.to.path;
   byte_writer into;

@@ -248,7 +248,9 @@ void node_core::handle_stop(const actor_address& address, stop_when when) { acto
 
 void node_core::handle_local_ended(const actor_key& key, instant now) { actors_.handle_local_ended(key, now); }
 
-void node_core::handle_undelivered(const delivery& delivery, fate why) { actors_.handle_undelivered(delivery, why); }
+void node_core::handle_undelivered(const delivery& delivery, delivery_failure why) {
+  actors_.handle_undelivered(delivery, why);
+}
 
 void node_core::handle_refused(const actor_address& recipient) {
   out_.lost_letters.push_back({recipient, dead_letter_reason::mailbox_full});

@@ -115,7 +115,7 @@ class node_core {
   /// An actor named in `ready::watches` has ended.
   void handle_local_ended(const actor_key& key, instant now);
   /// A message from `ready::deliveries` could not be delivered.
-  void handle_undelivered(const delivery& delivery, fate why);
+  void handle_undelivered(const delivery& delivery, delivery_failure why);
   /// The transport refused an `outgoing` that carried a message for the actor at this address.
   void handle_refused(const actor_address& recipient);
 

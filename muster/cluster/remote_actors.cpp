@@ -12,12 +12,12 @@ constexpr std::size_t retries_at_once_max = 4096;
 
 actor_key key_of(const actor_address& address) { return {address.path, address.incarnation.value()}; }
 
-dead_letter_reason reason_of(fate why) noexcept {
+dead_letter_reason reason_of(delivery_failure why) noexcept {
   switch (why) {
-    case fate::stopped: return dead_letter_reason::stopped;
-    case fate::full: return dead_letter_reason::mailbox_full;
-    case fate::unhandled:
-    case fate::undecodable: return dead_letter_reason::unhandled;
+    case delivery_failure::stopped: return dead_letter_reason::stopped;
+    case delivery_failure::full: return dead_letter_reason::mailbox_full;
+    case delivery_failure::unhandled:
+    case delivery_failure::undecodable: return dead_letter_reason::unhandled;
   }
   return dead_letter_reason::unhandled;
 }
@@ -199,7 +199,7 @@ void remote_actors::handle_local_ended(const actor_key& key, instant now) {
   }
 }
 
-void remote_actors::handle_undelivered(const delivery& delivery, fate why) {
+void remote_actors::handle_undelivered(const delivery& delivery, delivery_failure why) {
   --counted_.delivered;
   ++counted_.undelivered;
   if (const auto with = conversations_.find(delivery.from); with != conversations_.end()) {

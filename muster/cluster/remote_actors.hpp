@@ -84,7 +84,7 @@ class remote_actors {
   void unwatch(const death_watch& watcher, instant now);
   void stop(const actor_address& address, stop_when when);
   void handle_local_ended(const actor_key& key, instant now);
-  void handle_undelivered(const delivery& delivery, fate why);
+  void handle_undelivered(const delivery& delivery, delivery_failure why);
 
   // --- from other nodes, and timers ---
 

@@ -45,7 +45,7 @@ TEST(an_observer, that_throws_leaves_the_node_and_other_observers_unharmed) {
 TEST(a_codec, that_throws_loses_only_that_message) {
   test_cluster c;
   const auto codecs = std::make_shared<inbound_codecs>();
-  codecs->add("test.word", [](const actor_system&, const actor_address&, byte_view) -> std::optional<fate> {
+  codecs->add("test.word", [](const actor_system&, const actor_address&, byte_view) -> std::optional<delivery_failure> {
     throw std::runtime_error{"cannot read it"};
   });
   c.codecs = codecs;

@@ -68,7 +68,7 @@ RC_GTEST_PROP(frame, of_arbitrary_bytes_is_decoded_or_rejected, ()) {
 const actor_key some_actor{"/user/a", 5};
 
 std::vector<actor_message> one_of_each() {
-  return {tell{some_actor, "m", {9}},   undelivered{some_actor, "m", fate::full},
+  return {tell{some_actor, "m", {9}},   undelivered{some_actor, "m", delivery_failure::full},
           watch{some_actor, 1},         watching{some_actor, 2},
           watch_refused{some_actor, 3}, unwatch{some_actor, 4},
           unwatched{some_actor, 5},     ended{some_actor, 6},
@@ -109,7 +109,7 @@ TEST(actor_message, rejects_fields_that_are_out_of_bounds) {
   };
   EXPECT_TRUE(refused(watch{{std::string(path_bytes_max + 1, 'p'), 1}, 1}));
   EXPECT_TRUE(refused(tell{some_actor, std::string(message_name_bytes_max + 1, 'n'), {}}));
-  EXPECT_TRUE(refused(undelivered{some_actor, "m", static_cast<fate>(4)}));
+  EXPECT_TRUE(refused(undelivered{some_actor, "m", static_cast<delivery_failure>(4)}));
   EXPECT_TRUE(refused(stop_request{some_actor, static_cast<stop_when>(2)}));
   EXPECT_TRUE(refused(watch{some_actor, 1}, 0)) << "the first number is 1";
   EXPECT_FALSE(refused(watch{some_actor, 1}));

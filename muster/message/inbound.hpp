@@ -8,7 +8,7 @@
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/base/bytes.hpp"
-#include "muster/cluster/fate.hpp"
+#include "muster/cluster/delivery_failure.hpp"
 #include "muster/message/ice_streams.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/message/sendable.hpp"
@@ -26,8 +26,8 @@ namespace muster::message {
 struct inbound_type {
   std::string_view name;
   std::string_view type;  ///< the C++ name
-  std::optional<cluster::fate> (*decode_and_deliver)(const actor_system&, const actor_address&, byte_view content,
-                                                     const ice_streams* streams);
+  std::optional<cluster::delivery_failure> (*decode_and_deliver)(const actor_system&, const actor_address&,
+                                                                 byte_view content, const ice_streams* streams);
 };
 
 /// Adds a type to the table. Any thread may call it, and adding a type twice is harmless. Aborts if two different types
@@ -42,26 +42,31 @@ void add_inbound(const inbound_type& entry);
     std::shared_ptr<const ice_streams> streams = {});
 
 template <sendable A>
-[[nodiscard]] std::optional<cluster::fate> decode_and_deliver(const actor_system& system, const actor_address& to,
-                                                              byte_view content, const ice_streams* streams) {
+[[nodiscard]] std::optional<cluster::delivery_failure> decode_and_deliver(const actor_system& system,
+                                                                          const actor_address& to, byte_view content,
+                                                                          const ice_streams* streams) {
   const auto target = system.resolve<A>(to);
-  if (!target) return target.error().code == errc::incompatible ? cluster::fate::unhandled : cluster::fate::stopped;
+  if (!target) {
+    return target.error().code == errc::incompatible ? cluster::delivery_failure::unhandled
+                                                     : cluster::delivery_failure::stopped;
+  }
   reader from{content, &system, streams};
   // Decode even for a stopped actor. If the message holds the `reply_to` of an ask, destroying the decoded ref tells
   // the asker that no answer will come.
   std::optional<A> message = content_codec<A>::read(from);
-  if (target->is_stopped()) return cluster::fate::stopped;
-  if (!message) return cluster::fate::undecodable;
+  if (target->is_stopped()) return cluster::delivery_failure::stopped;
+  if (!message) return cluster::delivery_failure::undecodable;
   if (const auto told = target->try_tell(*std::move(message)); !told) {
-    return told.error().code == errc::limit_exceeded ? cluster::fate::full : cluster::fate::stopped;
+    return told.error().code == errc::limit_exceeded ? cluster::delivery_failure::full
+                                                     : cluster::delivery_failure::stopped;
   }
   return std::nullopt;
 }
 
 /// `decode_and_deliver` without streams, for `cluster::inbound_codecs::add`.
 template <sendable A>
-[[nodiscard]] std::optional<cluster::fate> deliver(const actor_system& system, const actor_address& to,
-                                                   byte_view content) {
+[[nodiscard]] std::optional<cluster::delivery_failure> deliver(const actor_system& system, const actor_address& to,
+                                                               byte_view content) {
   return decode_and_deliver<A>(system, to, content, nullptr);
 }
 
