@@ -97,7 +97,7 @@ int run_daemon(const daemon_description& described) {
   os::let_writes_fail();
   os::block_signals({SIGINT, SIGTERM, SIGHUP});
   std::optional<os::daemon_link> link;
-  if (const auto& background = described.background; background.wanted) {
+  if (const auto& background = described.background; background.is_enabled) {
     auto forked = os::daemonise({.program = std::string{described.program},
                                  .pid_file = background.pid_file,
                                  .keeps_descriptors = background.keeps_descriptors,

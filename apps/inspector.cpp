@@ -23,9 +23,9 @@ void inspector::close() {
   files_.stop();
 }
 
-void inspector::inspect_own(const node_protocol::inspection& wanted, const node_protocol::inspection_done& done) {
-  const auto* call = std::get_if<node_protocol::facet_call>(&wanted);
-  if (call == nullptr) return files_.read_own(own_streams_, std::get<node_protocol::file_read>(wanted), done);
+void inspector::inspect_own(const node_protocol::inspection& request, const node_protocol::inspection_done& done) {
+  const auto* call = std::get_if<node_protocol::facet_call>(&request);
+  if (call == nullptr) return files_.read_own(own_streams_, std::get<node_protocol::file_read>(request), done);
   const bool is_shutdown = call->facet == "Process" && call->operation == "shutdown";
   ice::call_facet(own_facets_, *call, [this, is_shutdown, done](const result<node_protocol::finding>& outcome) {
     // Send the answer before shutting down, because the shutdown closes the link that carries the answer.

@@ -26,7 +26,7 @@ class inspector {
   /// reads in progress.
   void close();
 
-  void inspect_own(const node_protocol::inspection& wanted, const node_protocol::inspection_done& done);
+  void inspect_own(const node_protocol::inspection& request, const node_protocol::inspection_done& done);
   /// `allows_root` is IceGrid.Node.AllowRunningServersAsRoot.
   void perform(const grid_node::inspection_job& job, bool allows_root, const node_protocol::inspection_done& done);
 

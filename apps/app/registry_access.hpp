@@ -16,8 +16,8 @@ namespace muster::apps::app {
 class registry_access {
  public:
   /// `line` must outlive this object.
-  registry_access(const config::app_command_line& line, ice::admin_client::purpose wanted)
-      : line_{line}, purpose_{wanted} {}
+  registry_access(const config::app_command_line& line, ice::admin_client::purpose session_purpose)
+      : line_{line}, purpose_{session_purpose} {}
 
   /// Logs in at the first call. If that fails, later calls return the same error.
   [[nodiscard]] const result<ice::admin_client>& client();

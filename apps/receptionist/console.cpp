@@ -190,7 +190,7 @@ void console::handle(keys_taken taken) {
 
 void console::handle(const echo_received& report) {
   json::object fields;
-  fields["ref"] = to_json(report.by.address());
+  fields["ref"] = to_json(report.receiver.address());
   fields["from"] = to_json_text(report.message.from_node);
   fields["text"] = to_json_text(report.message.text);
   show({"received", std::move(fields)});
@@ -208,17 +208,17 @@ void console::handle(const echo_answer& answer) {
 void console::handle(const any_listing& found) { show_listing(found, {{"answers", "subscribe"}}); }
 
 void console::handle(const listing_heard& report) {
-  show_listing(report.message, {{"answers", "subscribe"}, {"subscriber", to_json(report.by.address())}});
+  show_listing(report.message, {{"answers", "subscribe"}, {"subscriber", to_json(report.receiver.address())}});
 }
 
 void console::handle(const any_subscribe_rejected& answer) { show_rejection(answer, nullptr); }
 
-void console::handle(const rejection_heard& report) { show_rejection(report.message, &report.by); }
+void console::handle(const rejection_heard& report) { show_rejection(report.message, &report.receiver); }
 
 void console::handle(const receptionist::registered& answer) {
   show({"registered", key_and_ref(answer.key, answer.ref)});
   if (echo_state* const echo = echo_of(answer.ref)) {
-    --echo->asked;
+    --echo->pending_registrations;
     echo->has_been_registered = true;
   }
 }
@@ -229,7 +229,7 @@ void console::handle(const receptionist::register_refused& answer) {
   fields["sentence"] = to_json_text(answer.sentence);
   show({"refused", std::move(fields)});
   echo_state* const echo = echo_of(answer.ref);
-  if (echo == nullptr || --echo->asked > 0 || echo->has_been_registered) return;
+  if (echo == nullptr || --echo->pending_registrations > 0 || echo->has_been_registered) return;
   // The actor was created only for this registration, so stop it.
   if (echo->now == echo_state::life::running) stop(*echo);
 }
@@ -334,7 +334,7 @@ void console::run(std::size_t line, const register_actor& command) {
     if (!spawn(command.name, made, line)) return;
     found = echoes_.insert_or_assign(command.name, std::move(made)).first;
   }
-  ++found->second.asked;
+  ++found->second.pending_registrations;
   receptionist::register_ request{echo_key{command.key}, found->second.ref, self_->self()};
   options_->services.tell(command.keeps ? std::move(request) : std::move(request).while_alive());
 }

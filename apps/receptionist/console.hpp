@@ -92,7 +92,7 @@ class console final : public actor<console_message> {
     actor_ref<echo_actor::message_type> ref;
     enum class life : std::uint8_t { running, stopping, stopped } now{life::running};
     /// The number of unanswered registrations. The console stops the actor if all of its registrations are refused.
-    std::size_t asked{0};
+    std::size_t pending_registrations{0};
     bool has_been_registered{false};
     /// The `register` commands for this name that arrived while the actor was stopping, with their line numbers. They
     /// run when it has stopped.

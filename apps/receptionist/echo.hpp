@@ -35,16 +35,16 @@ struct echo_message {
 
 /// Tells the console that an echo actor received a message.
 struct echo_received {
-  any_ref by;
+  any_ref receiver;
   echo_message message;
 };
 /// Tells the console that an echo actor received a listing.
 struct listing_heard {
-  any_ref by;
+  any_ref receiver;
   any_listing message;
 };
 struct rejection_heard {
-  any_ref by;
+  any_ref receiver;
   any_subscribe_rejected message;
 };
 using echo_news = std::variant<echo_received, listing_heard, rejection_heard>;

@@ -6,7 +6,7 @@ namespace muster::config {
 namespace {
 
 result<void> check_daemon(const daemon_request& daemon) {
-  if (daemon.wanted) return {};
+  if (daemon.is_enabled) return {};
   const char* option = !daemon.pid_file.empty()   ? "--pidfile"
                        : daemon.keeps_descriptors ? "--noclose"
                        : daemon.keeps_directory   ? "--nochdir"
@@ -51,7 +51,7 @@ daemon_parser::daemon_parser(std::string_view program, const std::string& summar
                 "changes. Changes that only the other replicas have are lost.")
       ->group(registry_heading);
   app_.add_flag(
-      "--daemon", line_.daemon.wanted,
+      "--daemon", line_.daemon.is_enabled,
       "Run as a daemon. The command exits with status 0 when the daemon is ready, or with 1 if the start fails.");
   app_.add_option("--pidfile", line_.daemon.pid_file, "With --daemon: write the process id into FILE.")
       ->type_name("FILE");
@@ -76,8 +76,8 @@ result<registry_command_line> daemon_parser::parse(std::span<const std::string> 
   if (line_.requested != action::run) return line_;
   if (auto fits = check_daemon(line_.daemon); !fits) return fail(fits.error());
   line_.start.warns_of_security = !no_warnings_;
-  line_.start.leaves_directory = line_.daemon.wanted && !line_.daemon.keeps_directory;
-  line_.start.closes_descriptors = line_.daemon.wanted && !line_.daemon.keeps_descriptors;
+  line_.start.leaves_directory = line_.daemon.is_enabled && !line_.daemon.keeps_directory;
+  line_.start.closes_descriptors = line_.daemon.is_enabled && !line_.daemon.keeps_descriptors;
   return line_;
 }
 

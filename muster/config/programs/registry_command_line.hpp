@@ -13,7 +13,7 @@ namespace muster::config {
 
 /// The options for running as a daemon. They are the same as those of icegridregistry.
 struct daemon_request {
-  bool wanted{};             ///< --daemon
+  bool is_enabled{};         ///< --daemon
   std::string pid_file;      ///< --pidfile; relative to the directory in which the command was started
   bool keeps_descriptors{};  ///< --noclose
   bool keeps_directory{};    ///< --nochdir

@@ -36,7 +36,7 @@ TEST(registry_command_line, takes_the_options_of_icegridregistry) {
   ASSERT_TRUE(line) << line.error().message;
   EXPECT_TRUE(line->start.read_only);
   EXPECT_TRUE(line->start.force);
-  EXPECT_TRUE(line->daemon.wanted);
+  EXPECT_TRUE(line->daemon.is_enabled);
   EXPECT_EQ(line->daemon.pid_file, "/run/x.pid");
   EXPECT_TRUE(line->daemon.keeps_descriptors);
   EXPECT_FALSE(line->start.closes_descriptors);

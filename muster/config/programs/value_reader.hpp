@@ -37,11 +37,11 @@ class value_reader {
 
   [[nodiscard]] result<void> outcome() const;
   /// The names that have been read so far.
-  [[nodiscard]] const std::set<std::string, std::less<>>& asked() const { return asked_; }
+  [[nodiscard]] const std::set<std::string, std::less<>>& names_read() const { return names_read_; }
 
  private:
   const property_map& properties_;
-  std::set<std::string, std::less<>> asked_;
+  std::set<std::string, std::less<>> names_read_;
   result<void> outcome_;
 };
 
