@@ -46,10 +46,10 @@ result<ref<application>> add(const state& current, const add_application& propos
   }
   auto info = std::make_shared<IceGrid::ApplicationInfo>();
   info->uuid = proposed.uuid;
-  info->createTime = proposed.by.time_ms;
-  info->createUser = proposed.by.user;
-  info->updateTime = proposed.by.time_ms;
-  info->updateUser = proposed.by.user;
+  info->createTime = proposed.edit.time_ms;
+  info->createUser = proposed.edit.user;
+  info->updateTime = proposed.edit.time_ms;
+  info->updateUser = proposed.edit.user;
   info->revision = 1;
   info->descriptor = *proposed.descriptor;
   return expanded_record(interned::make(name), std::move(info), serial);
@@ -63,8 +63,8 @@ result<ref<application>> sync(const state& current, const sync_application& prop
       IceGrid::ApplicationInfo{.uuid = old.uuid,
                                .createTime = old.createTime,
                                .createUser = old.createUser,
-                               .updateTime = proposed.by.time_ms,
-                               .updateUser = proposed.by.user,
+                               .updateTime = proposed.edit.time_ms,
+                               .updateUser = proposed.edit.user,
                                // Unsigned arithmetic avoids undefined behaviour if the revision ever overflows.
                                .revision = static_cast<std::int32_t>(static_cast<std::uint32_t>(old.revision) + 1U),
                                .descriptor = *proposed.descriptor});
@@ -77,7 +77,7 @@ result<sync_application> as_sync(const state& current, const update_application&
   const auto merge = origin == change_origin::proposal ? descriptor::apply_update : descriptor::replay_update;
   auto after = merge(before->info->descriptor, *proposed.update);
   if (!after) return fail(after.error());
-  return sync_application{proposed.by, std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(*after))};
+  return sync_application{proposed.edit, std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(*after))};
 }
 
 result<void> store_application(state& current, const ref<application>& record, change_origin origin) {

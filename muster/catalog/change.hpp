@@ -59,13 +59,13 @@ struct edited {
 
 struct add_application {
   std::string uuid;
-  edited by;
+  edited edit;
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
 };
 
 /// Replaces the whole descriptor of an application (`Admin::syncApplication`).
 struct sync_application {
-  edited by;
+  edited edit;
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
 };
 
@@ -73,7 +73,7 @@ struct sync_application {
 /// (`Admin::updateApplication`). The master writes the result to the replication log as a `sync_application`. A log
 /// contains an `update_application` only if an earlier version of Muster wrote that log.
 struct update_application {
-  edited by;
+  edited edit;
   std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update;
 };
 

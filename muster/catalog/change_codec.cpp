@@ -62,17 +62,17 @@ class change_writer {
   void operator()(const add_application& proposed) {
     begin(kind::add_application);
     out_.string(proposed.uuid);
-    write(proposed.by);
+    write(proposed.edit);
     out_.blob(descriptor::encode(*proposed.descriptor));
   }
   void operator()(const sync_application& proposed) {
     begin(kind::sync_application);
-    write(proposed.by);
+    write(proposed.edit);
     out_.blob(descriptor::encode(*proposed.descriptor));
   }
   void operator()(const update_application& proposed) {
     begin(kind::update_application);
-    write(proposed.by);
+    write(proposed.edit);
     out_.blob(descriptor::encode(*proposed.update));
   }
   void operator()(const remove_application& proposed) {
@@ -82,9 +82,9 @@ class change_writer {
 
  private:
   void begin(kind number) { out_.u8(static_cast<std::uint8_t>(number)); }
-  void write(const edited& by) {
-    out_.u64(static_cast<std::uint64_t>(by.time_ms));
-    out_.string(by.user);
+  void write(const edited& edit) {
+    out_.u64(static_cast<std::uint64_t>(edit.time_ms));
+    out_.string(edit.user);
   }
 
   byte_writer& out_;
@@ -97,7 +97,7 @@ class change_reader {
 
   [[nodiscard]] std::uint8_t octet() noexcept { return in_.u8(); }
   [[nodiscard]] std::string string() { return std::string{in_.string()}; }
-  [[nodiscard]] edited by() {
+  [[nodiscard]] edited edit() {
     const auto time_ms = static_cast<std::int64_t>(in_.u64());
     return {time_ms, string()};
   }
@@ -138,9 +138,9 @@ class change_reader {
     case kind::set_adapter: return set_adapter{in.string(), in.string(), in.proxy()};
     case kind::unset_adapter: return unset_adapter{in.string()};
     case kind::remove_adapter: return remove_adapter{in.string()};
-    case kind::add_application: return add_application{in.string(), in.by(), in.application()};
-    case kind::sync_application: return sync_application{in.by(), in.application()};
-    case kind::update_application: return update_application{in.by(), in.update()};
+    case kind::add_application: return add_application{in.string(), in.edit(), in.application()};
+    case kind::sync_application: return sync_application{in.edit(), in.application()};
+    case kind::update_application: return update_application{in.edit(), in.update()};
     case kind::remove_application: return remove_application{in.string()};
   }
   return std::nullopt;

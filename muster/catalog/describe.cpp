@@ -38,13 +38,13 @@ struct describer {
     return fmt::format("remove adapter or replica group `{}'", proposed.id);
   }
   std::string operator()(const add_application& proposed) const {
-    return fmt::format("add application `{}' by `{}'", proposed.descriptor->name, proposed.by.user);
+    return fmt::format("add application `{}' by `{}'", proposed.descriptor->name, proposed.edit.user);
   }
   std::string operator()(const sync_application& proposed) const {
-    return fmt::format("sync application `{}' by `{}'", proposed.descriptor->name, proposed.by.user);
+    return fmt::format("sync application `{}' by `{}'", proposed.descriptor->name, proposed.edit.user);
   }
   std::string operator()(const update_application& proposed) const {
-    return fmt::format("update application `{}' by `{}'", proposed.update->name, proposed.by.user);
+    return fmt::format("update application `{}' by `{}'", proposed.update->name, proposed.edit.user);
   }
   std::string operator()(const remove_application& proposed) const {
     return fmt::format("remove application `{}'", proposed.name);

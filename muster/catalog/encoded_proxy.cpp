@@ -198,11 +198,11 @@ encoded_proxy encoded_proxy::indirect(identity_view identity, std::string_view a
   return encoded_proxy{std::move(out)};
 }
 
-std::string endpoints_text(const proxy_view& of) {
+std::string endpoints_text(const proxy_view& proxy) {
   constexpr std::array<std::string_view, 5> transports{"tcp", "ssl", "udp", "ws", "wss"};  // Ice numbers them from 1
   std::string out;
-  ice_reader all{of.endpoints};
-  for (std::size_t i = 0; i != of.endpoint_count; ++i) {
+  ice_reader all{proxy.endpoints};
+  for (std::size_t i = 0; i != proxy.endpoint_count; ++i) {
     ice_reader endpoint{all.endpoint()};
     const std::size_t low_byte = endpoint.octet();
     const std::size_t type = low_byte + std::size_t{256} * endpoint.octet();

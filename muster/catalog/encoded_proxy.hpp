@@ -44,7 +44,7 @@ struct proxy_view {
 [[nodiscard]] result<proxy_view> parse(byte_view input);
 
 /// The endpoints as text: "tcp -h host -p 4061:ssl -h host -p 4062".
-[[nodiscard]] std::string endpoints_text(const proxy_view& of);
+[[nodiscard]] std::string endpoints_text(const proxy_view& proxy);
 
 /// Reads the proxy at the front of `input` and removes its bytes from `input`.
 [[nodiscard]] result<proxy_view> parse_front(byte_view& input);

@@ -54,12 +54,12 @@ class persistent_map {
   [[nodiscard]] const trie_node<record>* root() const noexcept { return root_; }
 
   /// The record, or null. It lives as long as any map that contains it.
-  [[nodiscard]] const record* find(const key& wanted) const noexcept { return lookup<false>(root_, wanted); }
+  [[nodiscard]] const record* find(const key& search_key) const noexcept { return lookup<false>(root_, search_key); }
 
   /// The record, to be changed in place except for its key. Null if the record or a node above it is shared; then `set`
   /// a changed copy instead.
-  [[nodiscard]] record* find_unshared(const key& wanted) noexcept {
-    return const_cast<record*>(lookup<true>(root_, wanted));
+  [[nodiscard]] record* find_unshared(const key& search_key) noexcept {
+    return const_cast<record*>(lookup<true>(root_, search_key));
   }
 
   /// Inserts a record. If one with the same key exists, replaces it and returns the old one.
@@ -131,31 +131,31 @@ class persistent_map {
   }
 
   template <bool OnlyUnshared>
-  [[nodiscard]] static const record* lookup(const node* at, const key& wanted) noexcept {
+  [[nodiscard]] static const record* lookup(const node* at, const key& search_key) noexcept {
     if (at == nullptr) return nullptr;
-    const auto hash = Index::hash(wanted);
+    const auto hash = Index::hash(search_key);
     for (unsigned shift = 0;; shift += bits_per_level) {
       if (OnlyUnshared && !at->is_unshared()) return nullptr;
-      if (shift >= hash_bits) return lookup_colliding<OnlyUnshared>(*at, wanted);
+      if (shift >= hash_bits) return lookup_colliding<OnlyUnshared>(*at, search_key);
       const auto bit = bit_at(hash, shift);
       if ((at->bitmap() & bit) == 0) return nullptr;
       const slot here = at->at(at->position_of(bit));
-      if (!here.is_node()) return matching<OnlyUnshared>(*here.leaf(), wanted);
+      if (!here.is_node()) return matching<OnlyUnshared>(*here.leaf(), search_key);
       at = here.below();
     }
   }
 
   template <bool OnlyUnshared>
-  [[nodiscard]] static const record* matching(const record& leaf, const key& wanted) noexcept {
-    if (!(Index::key_of(leaf) == wanted)) return nullptr;
+  [[nodiscard]] static const record* matching(const record& leaf, const key& search_key) noexcept {
+    if (!(Index::key_of(leaf) == search_key)) return nullptr;
     return OnlyUnshared && !leaf.is_unshared() ? nullptr : &leaf;
   }
 
   template <bool OnlyUnshared>
-  [[nodiscard]] static const record* lookup_colliding(const node& at, const key& wanted) noexcept {
+  [[nodiscard]] static const record* lookup_colliding(const node& at, const key& search_key) noexcept {
     for (std::size_t i = 0, end = at.slots(); i != end; ++i) {
       const record& leaf = *at.at(i).leaf();
-      if (Index::key_of(leaf) == wanted) return matching<OnlyUnshared>(leaf, wanted);
+      if (Index::key_of(leaf) == search_key) return matching<OnlyUnshared>(leaf, search_key);
     }
     return nullptr;
   }

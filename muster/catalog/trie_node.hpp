@@ -125,9 +125,9 @@ class trie_node {
   }
 
   /// Replaces the slot at `position` of an unshared node. The caller manages the references.
-  void replace(std::size_t position, slot by, std::size_t records_before) noexcept {
-    at(position) = by;
-    records_ = static_cast<std::uint32_t>(records_ - records_before + by.records());
+  void replace(std::size_t position, slot replacement, std::size_t records_before) noexcept {
+    at(position) = replacement;
+    records_ = static_cast<std::uint32_t>(records_ - records_before + replacement.records());
   }
 
   /// Frees only the node; its slots' references have been moved.

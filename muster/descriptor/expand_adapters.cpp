@@ -91,44 +91,45 @@ void expand_policy(const descriptor_scope& scope, const IceGrid::LoadBalancingPo
 
 }  // namespace
 
-IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& communicator, const IceGrid::AdapterDescriptor& given,
-                                          const property_index& properties, std::int32_t ice_version) {
+IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& communicator,
+                                          const IceGrid::AdapterDescriptor& adapter, const property_index& properties,
+                                          std::int32_t ice_version) {
   IceGrid::AdapterDescriptor out{};
-  out.name = communicator.required(given.name, "adapter name");
+  out.name = communicator.required(adapter.name, "adapter name");
   const descriptor_scope scope{communicator, "adapter", out.name};
   const auto options = default_proxy_options(out.name, properties, ice_version);
   if (!scope.spend(sizeof out + options.size())) return out;
-  out.description = scope.description(given.description);
-  out.id = scope.required(given.id, "id", variables::use::id);
+  out.description = scope.description(adapter.description);
+  out.id = scope.required(adapter.id, "id", variables::use::id);
   warn_if_quotes_needed(scope, out.id);
-  out.replicaGroupId = scope.text(given.replicaGroupId, "replica-group", variables::use::id);
-  out.priority = scope.integer(given.priority, "priority");
-  out.registerProcess = given.registerProcess;
-  out.serverLifetime = given.serverLifetime;
-  out.objects = expand_objects(scope, given.objects, options);
-  out.allocatables = expand_objects(scope, given.allocatables, options);
+  out.replicaGroupId = scope.text(adapter.replicaGroupId, "replica-group", variables::use::id);
+  out.priority = scope.integer(adapter.priority, "priority");
+  out.registerProcess = adapter.registerProcess;
+  out.serverLifetime = adapter.serverLifetime;
+  out.objects = expand_objects(scope, adapter.objects, options);
+  out.allocatables = expand_objects(scope, adapter.allocatables, options);
   return out;
 }
 
-replica_group_entry expand_group(const descriptor_scope& application, const IceGrid::ReplicaGroupDescriptor& given) {
+replica_group_entry expand_group(const descriptor_scope& application, const IceGrid::ReplicaGroupDescriptor& group) {
   replica_group_entry entry;
-  entry.id = without_escapes(application.required(given.id, "replica group id", variables::use::id));
+  entry.id = without_escapes(application.required(group.id, "replica group id", variables::use::id));
   if (entry.id.empty()) return entry;
   const descriptor_scope scope{application, "replica group", entry.id};
   warn_if_quotes_needed(scope, entry.id);
-  if (given.loadBalancing) {
-    expand_policy(scope, *given.loadBalancing, entry);
+  if (group.loadBalancing) {
+    expand_policy(scope, *group.loadBalancing, entry);
   } else {
     scope.refuse("load balancing is not set");
   }
-  const auto options = expand_proxy_options(scope, given.proxyOptions);
+  const auto options = expand_proxy_options(scope, group.proxyOptions);
   entry.proxy_options = without_escapes(options);
-  entry.filter = without_escapes(scope.text(given.filter, "filter"));
+  entry.filter = without_escapes(scope.text(group.filter, "filter"));
   if (!entry.filter.empty()) {
     scope.warn(fmt::format("the filter {} is not implemented, so all members are eligible", cited(entry.filter)));
   }
-  entry.description = without_escapes(scope.description(given.description));
-  entry.objects = entries_of(expand_objects(scope, given.objects, options));
+  entry.description = without_escapes(scope.description(group.description));
+  entry.objects = entries_of(expand_objects(scope, group.objects, options));
   return entry;
 }
 

@@ -15,11 +15,11 @@ namespace muster::descriptor {
 /// `properties` are the properties of the adapter's server or service. They and `ice_version` determine the default
 /// proxy options.
 [[nodiscard]] IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& communicator,
-                                                        const IceGrid::AdapterDescriptor& given,
+                                                        const IceGrid::AdapterDescriptor& adapter,
                                                         const property_index& properties, std::int32_t ice_version);
 
 [[nodiscard]] replica_group_entry expand_group(const descriptor_scope& application,
-                                               const IceGrid::ReplicaGroupDescriptor& given);
+                                               const IceGrid::ReplicaGroupDescriptor& group);
 
 /// Converts objects to entries. The first pass must already have expanded the objects.
 [[nodiscard]] std::vector<object_entry> entries_of(const IceGrid::ObjectDescriptorSeq& objects);

@@ -196,9 +196,9 @@ std::string server_id(const descriptor_scope& node, const IceGrid::ServerInstanc
 }
 
 IceGrid::DistributionDescriptor expand_distribution(const descriptor_scope& scope,
-                                                    const IceGrid::DistributionDescriptor& given) {
-  IceGrid::DistributionDescriptor out{scope.text(given.icepatch, "icepatch"),
-                                      scope.texts(given.directories, "directory")};
+                                                    const IceGrid::DistributionDescriptor& distribution) {
+  IceGrid::DistributionDescriptor out{scope.text(distribution.icepatch, "icepatch"),
+                                      scope.texts(distribution.directories, "directory")};
   if (!out.icepatch.empty()) scope.warn("`distrib' is kept, but files are not distributed: put them on the nodes");
   return out;
 }

@@ -29,6 +29,6 @@ struct expanded_server {
 /// Expands the `distrib` element of an application or a server. Warns if it is set, because Muster distributes no
 /// files.
 IceGrid::DistributionDescriptor expand_distribution(const descriptor_scope& scope,
-                                                    const IceGrid::DistributionDescriptor& given);
+                                                    const IceGrid::DistributionDescriptor& distribution);
 
 }  // namespace muster::descriptor

@@ -21,11 +21,11 @@ using server_merge = std::function<void(const IceGrid::ApplicationDescriptor& af
                                                                   const IceGrid::ApplicationUpdateDescriptor& update,
                                                                   const server_merge& merge_servers);
 
-/// Removes the unwanted elements, and puts the given ones first.
+/// Removes the unwanted elements, and puts `additions` first.
 template <typename Sequence, typename Predicate>
-void merge_sequence(Sequence& sequence, const Sequence& given, const Predicate& is_unwanted) {
+void merge_sequence(Sequence& sequence, const Sequence& additions, const Predicate& is_unwanted) {
   std::erase_if(sequence, is_unwanted);
-  sequence.insert(sequence.begin(), given.begin(), given.end());
+  sequence.insert(sequence.begin(), additions.begin(), additions.end());
 }
 
 }  // namespace muster::descriptor

@@ -43,8 +43,8 @@ descriptor_scope::descriptor_scope(const descriptor_scope& outer, std::string_vi
       cited_name_{cited(name)},
       names_{outer.names_} {}
 
-void descriptor_scope::define_variables(const IceGrid::StringStringDict& given) {
-  for (const auto& [name, value] : given) {
+void descriptor_scope::define_variables(const IceGrid::StringStringDict& definitions) {
+  for (const auto& [name, value] : definitions) {
     if (!spend(name.size() + value.size())) return;
     if (name.empty()) refuse("empty variable name");
     if (is_predefined(name)) {
@@ -137,10 +137,10 @@ std::vector<std::string> descriptor_scope::texts(const std::vector<std::string>&
   return out;
 }
 
-IceGrid::PropertyDescriptorSeq descriptor_scope::properties(const IceGrid::PropertyDescriptorSeq& given) const {
+IceGrid::PropertyDescriptorSeq descriptor_scope::properties(const IceGrid::PropertyDescriptorSeq& definitions) const {
   IceGrid::PropertyDescriptorSeq out;
-  out.reserve(given.size());
-  for (const auto& entry : given) {
+  out.reserve(definitions.size());
+  for (const auto& entry : definitions) {
     if (is_plain_text(entry.name) && is_plain_text(entry.value)) {
       if (spend(entry.name.size()) && spend(entry.value.size())) out.push_back(entry);
       continue;

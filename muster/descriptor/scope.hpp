@@ -60,7 +60,7 @@ class descriptor_scope {
   [[nodiscard]] std::string description(std::string_view value) const;
   [[nodiscard]] std::vector<std::string> texts(const std::vector<std::string>& values,
                                                std::string_view attribute) const;
-  [[nodiscard]] IceGrid::PropertyDescriptorSeq properties(const IceGrid::PropertyDescriptorSeq& given) const;
+  [[nodiscard]] IceGrid::PropertyDescriptorSeq properties(const IceGrid::PropertyDescriptorSeq& definitions) const;
 
   /// Defines named property sets. They use the variables of this scope, not those of the server that refers to them.
   void define_property_sets(const IceGrid::PropertySetDescriptorDict& sets);
@@ -68,7 +68,7 @@ class descriptor_scope {
   void flatten(const IceGrid::PropertySetDescriptor& set, IceGrid::PropertyDescriptorSeq& out) const;
 
  private:
-  void define_variables(const IceGrid::StringStringDict& given);
+  void define_variables(const IceGrid::StringStringDict& definitions);
   [[nodiscard]] std::string place() const;
   [[nodiscard]] std::optional<std::string> substitute(std::string_view value, std::string_view attribute,
                                                       variables::use as) const;
