@@ -56,38 +56,38 @@ void activations::review() {
 }
 
 void activations::fail_all(const request_failure& failure) {
-  for (const auto& [id, wanted] : std::exchange(searches_, {})) answer(wanted, tl::unexpected{failure});
+  for (const auto& [id, pending] : std::exchange(searches_, {})) answer(pending, tl::unexpected{failure});
   running_.clear();
 }
 
-bool activations::advance(search& wanted) {
-  auto& demand = wanted.demand;
+bool activations::advance(search& pending) {
+  auto& demand = pending.demand;
   const auto& active = pictures_.current().activity.adapters;
   if (std::ranges::any_of(demand.adapters, [&](const auto& id) { return active.find(id) != nullptr; })) return false;
 
   // Start more members of the replica group over time, so that a member that hangs does not block clients.
-  if (shared_.now - wanted.doubled_at >= shared_.settings.activation_doubling_interval) {
-    wanted.doubled_at = shared_.now;
-    demand.wanted = std::min(demand.wanted * 2, demand.adapters.size());
+  if (shared_.now - pending.doubled_at >= shared_.settings.activation_doubling_interval) {
+    pending.doubled_at = shared_.now;
+    demand.concurrency = std::min(demand.concurrency * 2, demand.adapters.size());
   }
   std::size_t pursued = 0;
   for (const auto& adapter : demand.adapters) {
-    if (pursue(wanted, adapter) && ++pursued >= demand.wanted) break;
+    if (pursue(pending, adapter) && ++pursued >= demand.concurrency) break;
   }
   return pursued != 0;
 }
 
-bool activations::pursue(search& wanted, const std::string& adapter) {
+bool activations::pursue(search& pending, const std::string& adapter) {
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
   if (deployed == nullptr) return false;
   const auto outlook = pictures_.current().activity.prospect_of(deployed->entry);
   if (outlook == locator::prospect::none) return false;
   if (outlook == locator::prospect::awaited) {
-    if (shared_.now - wanted.since >= shared_.settings.arrival_timeout) return false;
-    wanted.tried.erase(adapter);  // try again: an earlier attempt ended when the node lost its session
+    if (shared_.now - pending.since >= shared_.settings.arrival_timeout) return false;
+    pending.tried.erase(adapter);  // try again: an earlier attempt ended when the node lost its session
     return true;
   }
-  if (wanted.tried.insert(adapter).second) begin(deployed->entry);
+  if (pending.tried.insert(adapter).second) begin(deployed->entry);
   return running_.contains(adapter);
 }
 
@@ -96,9 +96,9 @@ void activations::begin(const descriptor::adapter_entry& adapter) {
   requests_.start(adapter.id, adapter.node, node_protocol::activate_adapter{adapter.server, adapter.id});
 }
 
-void activations::answer(const search& wanted, const request_outcome& outcome) {
-  waiting_ -= wanted.callers.size();
-  for (const auto caller : wanted.callers) shared_.out.answers.emplace_back(caller, outcome);
+void activations::answer(const search& pending, const request_outcome& outcome) {
+  waiting_ -= pending.callers.size();
+  for (const auto caller : pending.callers) shared_.out.answers.emplace_back(caller, outcome);
 }
 
 }  // namespace muster::deployment

@@ -43,11 +43,11 @@ class activations {
   };
 
   /// Returns whether the search continues.
-  [[nodiscard]] bool advance(search& wanted);
+  [[nodiscard]] bool advance(search& pending);
   /// Activates the adapter unless the search has tried it. Returns whether it may still become active.
-  [[nodiscard]] bool pursue(search& wanted, const std::string& adapter);
+  [[nodiscard]] bool pursue(search& pending, const std::string& adapter);
   void begin(const descriptor::adapter_entry& adapter);
-  void answer(const search& wanted, const request_outcome& outcome);
+  void answer(const search& pending, const request_outcome& outcome);
 
   shared_state& shared_;
   picture_builder& pictures_;

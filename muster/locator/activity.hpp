@@ -71,7 +71,7 @@ inline constexpr float assumed_load = 1.0F;
 /// The adapters that could answer a locate request once they are active.
 struct demand {
   std::vector<std::string> adapters{};  ///< the preferred one first
-  std::size_t wanted{1};                ///< how many of them to activate at the same time
+  std::size_t concurrency{1};           ///< how many of them to activate at the same time
 };
 
 }  // namespace muster::locator

@@ -117,7 +117,7 @@ selection select_members(const catalog::replica_group& group, const activity& ru
   }
 
   auto& missing = selected.missing;
-  missing.wanted = wanted;
+  missing.concurrency = wanted;
   if (selected.proxies.empty()) {
     for (const auto& member : members.preferred) missing.adapters.push_back(member.adapter->id);
     for (const auto& member : members.last_resort) missing.adapters.push_back(member.adapter->id);

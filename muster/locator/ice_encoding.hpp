@@ -59,13 +59,13 @@ class ice_reader {
     const byte_view at = take(size());
     return {reinterpret_cast<const char*>(at.data()), at.size()};
   }
-  [[nodiscard]] byte_view take(std::size_t wanted) noexcept {
-    if (wanted > rest_.size()) {
+  [[nodiscard]] byte_view take(std::size_t byte_count) noexcept {
+    if (byte_count > rest_.size()) {
       set_failed();
       return {};
     }
-    const byte_view at = rest_.first(wanted);
-    rest_ = rest_.subspan(wanted);
+    const byte_view at = rest_.first(byte_count);
+    rest_ = rest_.subspan(byte_count);
     return at;
   }
 

@@ -98,11 +98,11 @@ std::vector<object_entry> list_objects_of_type(const view& from, std::string_vie
   return sorted(std::move(all));
 }
 
-std::vector<object_entry> list_objects(const view& from, const pattern& wanted) {
+std::vector<object_entry> list_objects(const view& from, const pattern& id_pattern) {
   std::vector<keyed> all;
   std::string buffer;
   for_each_listed(from, from.state.objects(), [&](const keyed& object) {
-    if (wanted.matches_everything() || wanted.matches(text_of(object.id, buffer))) all.push_back(object);
+    if (id_pattern.matches_everything() || id_pattern.matches(text_of(object.id, buffer))) all.push_back(object);
   });
   return sorted(std::move(all));
 }

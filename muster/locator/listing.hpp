@@ -29,7 +29,7 @@ struct object_entry {
 [[nodiscard]] std::vector<object_entry> list_objects_of_type(const view& from, std::string_view type);
 
 /// `Admin::getAllObjectInfos`, in the same order: all objects whose identity, written as text, matches the pattern.
-[[nodiscard]] std::vector<object_entry> list_objects(const view& from, const pattern& wanted);
+[[nodiscard]] std::vector<object_entry> list_objects(const view& from, const pattern& id_pattern);
 
 struct adapter_entry {
   std::string_view id;

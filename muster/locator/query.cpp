@@ -86,12 +86,13 @@ byte_view find_object_of_type(const view& from, std::string_view type, prng& ran
   return pick_lowest(from, type, random, [](byte_view) { return 0.0F; });
 }
 
-byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_and_sample& wanted, prng& random) {
+byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_and_sample& criteria, prng& random) {
   // Without deployed applications no object depends on a node, so there is no need to check each object.
   if (from.state.deployed_adapters().empty() && from.state.applications().empty()) {
-    return find_object_of_type(from, wanted.type, random);
+    return find_object_of_type(from, criteria.type, random);
   }
-  return pick_lowest(from, wanted.type, random, [&](byte_view proxy) { return load_of(from, proxy, wanted.sample); });
+  return pick_lowest(from, criteria.type, random,
+                     [&](byte_view proxy) { return load_of(from, proxy, criteria.sample); });
 }
 
 std::vector<byte_view> find_all_objects_of_type(const view& from, std::string_view type) {

@@ -22,7 +22,7 @@ namespace muster::locator {
 /// A random object of the type on the least loaded node. An object of a replica group has the load of the group's least
 /// loaded member, and an object that belongs to no node has `assumed_load`. An object on an unreachable node is chosen
 /// only if there is no other.
-[[nodiscard]] byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_and_sample& wanted,
+[[nodiscard]] byte_view find_object_of_type_on_least_loaded_node(const view& from, const type_and_sample& criteria,
                                                                  prng& random);
 
 /// A list with more objects than this is not sorted, because sorting would block the dispatch thread for too long.
