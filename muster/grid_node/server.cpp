@@ -54,9 +54,9 @@ server::server(const found_server& found, context& shared)
 }
 
 void server::assign(shared_plan plan) {
-  if (plan && wanted_ && *plan == *wanted_) return;
-  const bool is_other_server = !plan || !wanted_ || descriptor::needs_restart(*wanted_, *plan);
-  wanted_ = std::move(plan);
+  if (plan && desired_plan_ && *plan == *desired_plan_) return;
+  const bool is_other_server = !plan || !desired_plan_ || descriptor::needs_restart(*desired_plan_, *plan);
+  desired_plan_ = std::move(plan);
   // The server's new settings may have removed the cause of earlier failures.
   disabled_until_.reset();
   restart_at_.reset();
@@ -65,7 +65,7 @@ void server::assign(shared_plan plan) {
   if (running_) is_outdated_ = true;
   if (runs() && has_mode(activation_mode::manual) && stop_waiters_.empty()) is_start_requested_ = true;
   adapters_.clear();
-  if (wanted_) return;
+  if (desired_plan_) return;
   installed_.reset();
   install_failure_.clear();
 }
@@ -142,17 +142,17 @@ void server::take_next_step() {
     step_ticket_ = ask_host(erase_data{std::move(service)});
     return;
   }
-  if (!wanted_ || shared_.is_stopping) return;
+  if (!desired_plan_ || shared_.is_stopping) return;
   // If the installation has failed, try it again each time that the server is to start.
-  if (installed_ != wanted_ || (!install_failure_.empty() && wants_start())) {
-    installed_ = with_account_ = wanted_;
+  if (installed_ != desired_plan_ || (!install_failure_.empty() && wants_start())) {
+    installed_ = with_account_ = desired_plan_;
     install_failure_.clear();
-    if (!shared_.settings.maps_users) return install(wanted_->user);
+    if (!shared_.settings.maps_users) return install(desired_plan_->user);
     step_ = step::mapping;
-    step_ticket_ = call(map_user{wanted_->user});
+    step_ticket_ = call(map_user{desired_plan_->user});
   } else if (wants_start()) {
     spawn();
-  } else if (state_ == state::active && running_ != wanted_ && deliveries_.empty()) {
+  } else if (state_ == state::active && running_ != desired_plan_ && deliveries_.empty()) {
     deliver_properties();
   }
 }
@@ -168,7 +168,7 @@ void server::install(const std::string& account) {
 }
 
 void server::fail_install(const error& cause) {
-  if (!wanted_ || installed_ != wanted_) return;  // The plan has changed meanwhile.
+  if (!desired_plan_ || installed_ != desired_plan_) return;  // The plan has changed meanwhile.
   install_failure_ = cause.message;
   log(severity::error, "server_not_installed").with("message", cause.message);
   if (state_ != state::inactive) return;
@@ -179,7 +179,7 @@ void server::fail_install(const error& cause) {
 void server::spawn() {
   is_start_requested_ = false;
   restart_at_.reset();
-  running_ = wanted_;
+  running_ = desired_plan_;
   deactivation_timeout_ = timeout(running_->deactivation_timeout_s);
   adapters_.clear();
   seen_adapters_.clear();
@@ -221,8 +221,8 @@ void server::check_activation() {
 }
 
 void server::deliver_properties() {
-  auto changes = property_changes(*running_, *wanted_);
-  running_ = wanted_;
+  auto changes = property_changes(*running_, *desired_plan_);
+  running_ = desired_plan_;
   if (changes.empty()) return;
   if (process_.is_null()) {
     log(severity::warning, "properties_not_delivered")
@@ -336,20 +336,20 @@ instant server::next_deadline() const noexcept {
 
 node_protocol::server_status server::status() const {
   node_protocol::server_status now{.id = id_, .state = state_, .pid = pid_, .is_enabled = is_enabled()};
-  if (!wanted_) {
+  if (!desired_plan_) {
     now.state = is_at_rest() ? state::destroyed : state::destroying;
     return now;
   }
   now.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
-  now.activation_timeout = timeout(wanted_->activation_timeout_s);
-  now.deactivation_timeout = pid_ != 0 ? deactivation_timeout_ : timeout(wanted_->deactivation_timeout_s);
+  now.activation_timeout = timeout(desired_plan_->activation_timeout_s);
+  now.deactivation_timeout = pid_ != 0 ? deactivation_timeout_ : timeout(desired_plan_->deactivation_timeout_s);
   for (const auto& [id, proxy] : adapters_) now.adapters.push_back({id, proxy});
   return now;
 }
 
 bool server::is_settled() const noexcept {
   const bool changes_files = step_ != step::none && step_ != step::spawning;
-  return installed_ == wanted_ && !changes_files && !is_outdated_ && removed_data_.empty() && deliveries_.empty();
+  return installed_ == desired_plan_ && !changes_files && !is_outdated_ && removed_data_.empty() && deliveries_.empty();
 }
 
 bool server::is_at_rest() const noexcept {
@@ -357,10 +357,12 @@ bool server::is_at_rest() const noexcept {
   return state_ == state::inactive && !host_is_busy && removed_data_.empty();
 }
 
-bool server::has_mode(activation_mode mode) const noexcept { return wanted_ && wanted_->activation == mode; }
+bool server::has_mode(activation_mode mode) const noexcept {
+  return desired_plan_ && desired_plan_->activation == mode;
+}
 
 bool server::starts_on_demand() const noexcept {
-  if (has_mode(activation_mode::session)) return wanted_->allocation != 0;
+  if (has_mode(activation_mode::session)) return desired_plan_->allocation != 0;
   return has_mode(activation_mode::on_demand) || has_mode(activation_mode::always);
 }
 

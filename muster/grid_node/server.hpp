@@ -50,7 +50,7 @@ class server {
   [[nodiscard]] instant next_deadline() const noexcept;
 
   [[nodiscard]] node_protocol::server_status status() const;
-  [[nodiscard]] bool is_assigned() const noexcept { return wanted_ != nullptr; }
+  [[nodiscard]] bool is_assigned() const noexcept { return desired_plan_ != nullptr; }
   [[nodiscard]] bool runs_with_adapter(const std::string& id) const {
     return is_assigned() && runs() && find_adapter(id) != nullptr;
   }
@@ -115,7 +115,7 @@ class server {
   context& shared_;
 
   // The desired state.
-  shared_plan wanted_;
+  shared_plan desired_plan_;
   std::set<std::string> removed_data_;     ///< by service
   bool is_disabled_{false};                ///< by an administrator
   std::optional<instant> disabled_until_;  ///< after a failure
@@ -134,7 +134,7 @@ class server {
   // The process.
   state state_{state::inactive};  ///< never `destroying` or `destroyed`
   shared_plan running_;           ///< the plan whose properties the process has; null for a left-over process
-  bool is_outdated_{false};       ///< the process must stop, because of `wanted_` or `removed_data_`
+  bool is_outdated_{false};       ///< the process must stop, because of `desired_plan_` or `removed_data_`
   /// The process has deactivated an adapter with server lifetime, so it seems to be shutting itself down. It might keep
   /// running, so the node still asks it to end if the server must stop.
   bool is_stopping_itself_{false};

@@ -44,7 +44,9 @@ void server::wait_for_start(start_waiter waiter) {
 }
 
 result<void> server::may_start() const {
-  if (!wanted_) return fail(errc::not_found, "the server was removed from node '{}'", shared_.settings.facts.name);
+  if (!desired_plan_) {
+    return fail(errc::not_found, "the server was removed from node '{}'", shared_.settings.facts.name);
+  }
   if (is_disabled_) return fail(errc::unavailable, "the server is disabled");
   if (disabled_until_ == instant_never) {
     return fail(errc::unavailable, "the server is disabled after a failure, until an administrator enables it");
@@ -54,7 +56,7 @@ result<void> server::may_start() const {
                 to_duration_text(std::chrono::ceil<std::chrono::seconds>(*disabled_until_ - shared_.now)));
   }
   if (shared_.is_stopping) return fail(errc::unavailable, "node '{}' is shutting down", shared_.settings.facts.name);
-  if (has_mode(descriptor::activation_mode::session) && wanted_->allocation == 0) {
+  if (has_mode(descriptor::activation_mode::session) && desired_plan_->allocation == 0) {
     return fail(errc::unavailable, "no session owns the server");
   }
   return {};
@@ -170,8 +172,8 @@ void server::handle(const node_protocol::register_process& command, const caller
 }
 
 const descriptor::adapter_plan* server::find_adapter(const std::string& id) const {
-  const auto found = std::ranges::find(wanted_->adapters, id, &descriptor::adapter_plan::id);
-  return found == wanted_->adapters.end() ? nullptr : &*found;
+  const auto found = std::ranges::find(desired_plan_->adapters, id, &descriptor::adapter_plan::id);
+  return found == desired_plan_->adapters.end() ? nullptr : &*found;
 }
 
 }  // namespace muster::grid_node

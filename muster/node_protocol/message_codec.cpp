@@ -159,7 +159,7 @@ bytes encode(const to_node& message) { return write_message(message); }
 result<to_replica> decode_to_replica(byte_view input) { return read_message<to_replica>(input); }
 result<to_node> decode_to_node(byte_view input) { return read_message<to_node>(input); }
 
-bytes encode_inspection(const inspection& wanted) { return write_message(wanted); }
+bytes encode_inspection(const inspection& message) { return write_message(message); }
 result<inspection> decode_inspection(byte_view input) { return read_message<inspection>(input); }
 
 }  // namespace muster::node_protocol

@@ -16,7 +16,7 @@ namespace muster::node_protocol {
 
 /// An `inspection` asks to read a file or to call an admin facet. These two functions handle one that is not wrapped in
 /// a message to a node: a master sends it to a slave in this form.
-[[nodiscard]] bytes encode_inspection(const inspection& wanted);
+[[nodiscard]] bytes encode_inspection(const inspection& message);
 [[nodiscard]] result<inspection> decode_inspection(byte_view input);
 
 }  // namespace muster::node_protocol

@@ -24,9 +24,9 @@ replica_connector::replica_connector(Ice::CommunicatorPtr communicator, const op
   adapter_->activate();
 }
 
-void replica_connector::open(const grid_node::new_link& wanted) {
-  const auto link = wanted.link;
-  const auto decoded = to_proxy(communicator_, wanted.replica.content());
+void replica_connector::open(const grid_node::new_link& request) {
+  const auto link = request.link;
+  const auto decoded = to_proxy(communicator_, request.replica.content());
   if (!decoded) return on_.closed(link, decoded.error().message);
   const auto internal = requires_tls_ ? with_secure_endpoints_only(*decoded) : *decoded;
   if (internal->ice_getEndpoints().empty()) {
@@ -34,7 +34,7 @@ void replica_connector::open(const grid_node::new_link& wanted) {
   }
   {
     const std::lock_guard lock{mutex_};
-    wanted_.insert(link);
+    open_links_.insert(link);
   }
   const auto replica = internal->ice_identity(links_.identity())
                            ->ice_collocationOptimized(false)
@@ -57,7 +57,7 @@ void replica_connector::adopt(link_id link, const Ice::ConnectionPtr& connection
   }
   links_.add(link, connection);
   std::unique_lock lock{mutex_};
-  const bool is_wanted = wanted_.contains(link);
+  const bool is_wanted = open_links_.contains(link);
   lock.unlock();
   if (!is_wanted) return links_.close(link);
   on_.connected(link);
@@ -70,7 +70,7 @@ void replica_connector::send(const grid_node::outgoing& message) {
 void replica_connector::close(link_id link) {
   {
     const std::lock_guard lock{mutex_};
-    wanted_.erase(link);
+    open_links_.erase(link);
   }
   links_.close(link);
 }

@@ -31,7 +31,7 @@ class replica_connector {
 
   replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers on);
 
-  void open(const grid_node::new_link& wanted);
+  void open(const grid_node::new_link& request);
   void send(const grid_node::outgoing& message);
   void close(link_id link);
 
@@ -46,7 +46,7 @@ class replica_connector {
   const Ice::ObjectAdapterPtr adapter_;
 
   std::mutex mutex_;
-  std::set<link_id> wanted_;  ///< the links that were opened and not yet closed
+  std::set<link_id> open_links_;  ///< the links that were opened and not yet closed
 };
 
 }  // namespace muster::ice

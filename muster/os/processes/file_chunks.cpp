@@ -138,16 +138,16 @@ std::optional<text_file> find_rotated(const std::filesystem::path& path, const b
 
 }  // namespace
 
-result<file_chunk> read_chunk(const std::filesystem::path& path, const node_protocol::file_read& wanted) {
+result<file_chunk> read_chunk(const std::filesystem::path& path, const node_protocol::file_read& request) {
   const auto file = text_file::open(path);
-  if (!wanted.from) {
+  if (!request.from) {
     if (!file) return fail(file.error());
-    auto start = file->find_last_lines(wanted.last_lines);
+    auto start = file->find_last_lines(request.last_lines);
     if (!start) return fail(start.error());
     return file_chunk{.next = *std::move(start)};
   }
-  const auto& from = *wanted.from;
-  const auto room = std::clamp(wanted.bytes_max, node_protocol::chunk_bytes_min, node_protocol::chunk_bytes_max);
+  const auto& from = *request.from;
+  const auto room = std::clamp(request.bytes_max, node_protocol::chunk_bytes_min, node_protocol::chunk_bytes_max);
   if (file && file->identity() == from.file) return file->read_on(from, room);
 
   if (const auto rotated = find_rotated(path, from.file)) {

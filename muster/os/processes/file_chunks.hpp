@@ -15,6 +15,6 @@ namespace muster::os {
 ///
 /// Fails with `unavailable` if the file cannot be read or is not a regular file.
 [[nodiscard]] result<node_protocol::file_chunk> read_chunk(const std::filesystem::path& path,
-                                                           const node_protocol::file_read& wanted);
+                                                           const node_protocol::file_read& request);
 
 }  // namespace muster::os

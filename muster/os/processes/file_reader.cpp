@@ -23,16 +23,16 @@ std::string_view stream_property(file_kind kind) {
 /// As in IceGrid, the path of a log is relative to the node's working directory. The path of a standard stream is
 /// relative to the server's working directory, because the server opens that file itself.
 result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan,
-                                             const node_protocol::file_read& wanted) {
-  if (wanted.kind == file_kind::log) {
-    const auto asked = full_path(wanted.log).lexically_normal();
+                                             const node_protocol::file_read& request) {
+  if (request.kind == file_kind::log) {
+    const auto asked = full_path(request.log).lexically_normal();
     for (const auto& log : plan.logs) {
       if (full_path(log).lexically_normal() == asked) return full_path(log);
     }
     return fail(errc::permission_denied, "server '{}' has no log '{}'; use a path from one of its <log> elements",
-                plan.id, wanted.log);
+                plan.id, request.log);
   }
-  const auto property = stream_property(wanted.kind);
+  const auto property = stream_property(request.kind);
   const auto path = plan.communicators.empty() ? "" : grid_node::property_value(plan.communicators.front(), property);
   if (path.empty()) {
     return fail(errc::unavailable, "server '{}' has no such file; set its {}, or IceGrid.Node.Output", plan.id,
@@ -43,28 +43,28 @@ result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan
 
 }  // namespace
 
-void file_reader::read_own(const streams& own, const node_protocol::file_read& wanted,
+void file_reader::read_own(const streams& own, const node_protocol::file_read& request,
                            const node_protocol::inspection_done& done) {
-  if (wanted.kind == file_kind::log) return done(fail(errc::permission_denied, "only servers have log files"));
-  const auto& name = wanted.kind == file_kind::standard_output ? own.output : own.errors;
+  if (request.kind == file_kind::log) return done(fail(errc::permission_denied, "only servers have log files"));
+  const auto& name = request.kind == file_kind::standard_output ? own.output : own.errors;
   if (name.empty()) {
-    return done(fail(errc::unavailable, "the process has no such file; set its {}", stream_property(wanted.kind)));
+    return done(fail(errc::unavailable, "the process has no such file; set its {}", stream_property(request.kind)));
   }
   const auto path = full_path(name);
-  auto read = [path, wanted] { return read_chunk(path, wanted); };
+  auto read = [path, request] { return read_chunk(path, request); };
   post(path, std::move(read), done);
 }
 
 void file_reader::read_of_server(const descriptor::server_plan& plan, bool allows_root,
-                                 const node_protocol::file_read& wanted, const node_protocol::inspection_done& done) {
-  const auto found = file_of_server(plan, wanted);
+                                 const node_protocol::file_read& request, const node_protocol::inspection_done& done) {
+  const auto found = file_of_server(plan, request);
   if (!found) return done(fail(found.error()));
-  auto read = [path = *found, name = plan.user, allows_root, wanted]() -> result<node_protocol::file_chunk> {
+  auto read = [path = *found, name = plan.user, allows_root, request]() -> result<node_protocol::file_chunk> {
     const auto user = account_for(name, allows_root);
     if (!user) return fail(user.error());
-    if (!*user) return read_chunk(path, wanted);
+    if (!*user) return read_chunk(path, request);
     const file_rights rights{**user};
-    if (rights.are_in_effect()) return read_chunk(path, wanted);
+    if (rights.are_in_effect()) return read_chunk(path, request);
     return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
   };
   post(*found, std::move(read), done);

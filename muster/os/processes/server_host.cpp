@@ -190,16 +190,16 @@ class server_host::parts {
   job_queues jobs_;
 };
 
-result<std::unique_ptr<server_host>> server_host::open(const options& wanted, callbacks report) {
-  auto node = node_directory::open(wanted.data_directory);
-  if (!node) return property_error("IceGrid.Node.Data", wanted.data_directory, node.error());
+result<std::unique_ptr<server_host>> server_host::open(const options& settings, callbacks report) {
+  auto node = node_directory::open(settings.data_directory);
+  if (!node) return property_error("IceGrid.Node.Data", settings.data_directory, node.error());
   std::string output;
-  if (!wanted.output_directory.empty()) {
-    const auto logs = directory::open(wanted.output_directory);
-    if (!logs) return property_error("IceGrid.Node.Output", wanted.output_directory, logs.error());
+  if (!settings.output_directory.empty()) {
+    const auto logs = directory::open(settings.output_directory);
+    if (!logs) return property_error("IceGrid.Node.Output", settings.output_directory, logs.error());
     output = logs->path();
   }
-  auto opened = std::make_unique<parts>(*std::move(node), output, wanted.allows_root, std::move(report));
+  auto opened = std::make_unique<parts>(*std::move(node), output, settings.allows_root, std::move(report));
   if (auto started = opened->start(); !started) return fail(started.error());
   return std::unique_ptr<server_host>{new server_host{std::move(opened)}};
 }

@@ -34,7 +34,7 @@ class server_host {
   /// Locks the data directory and looks for servers in it. Fails with `locked` if another node uses the directory.
   /// Raises this process's soft limit of open files, because each running server needs a file descriptor. The servers
   /// themselves get the original limit.
-  [[nodiscard]] static result<std::unique_ptr<server_host>> open(const options& wanted, callbacks report);
+  [[nodiscard]] static result<std::unique_ptr<server_host>> open(const options& settings, callbacks report);
 
   server_host(const server_host&) = delete;
   server_host& operator=(const server_host&) = delete;
