@@ -51,9 +51,9 @@ void audit_log::append(std::span<const registry::audit_record> records) {
     lines.append(R"({"time":")").append(to_event_time(time_ms)).append("\"");
     append_member(lines, "event", record.action);
     append_member(lines, "subject", record.subject);
-    append_member(lines, "user", record.by.user);
-    append_member(lines, "session", record.by.id.value());
-    append_member(lines, "address", record.by.address);
+    append_member(lines, "user", record.caller.user);
+    append_member(lines, "session", record.caller.id.value());
+    append_member(lines, "address", record.caller.address);
     append_member(lines, "serial", record.serial.value());
     append_member(lines, "detail", record.detail);
     if (!record.is_confirmed) append_member(lines, "outcome", "unknown");

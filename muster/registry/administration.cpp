@@ -48,13 +48,13 @@ result<void> administration::may_change() const {
               settings_.replica_name, reason);
 }
 
-void administration::propose(const requester& by, catalog::change change, service::change_done answer) {
+void administration::propose(const requester& caller, catalog::change change, service::change_done answer) {
   auto description = is_traced(settings_.trace, change) ? catalog::describe(change) : std::string{};
-  auto log_and_answer = [&log = ports_.log, &audit = ports_.service.audit(), record = audit_record_of(by, change),
+  auto log_and_answer = [&log = ports_.log, &audit = ports_.service.audit(), record = audit_record_of(caller, change),
                          description = std::move(description),
                          answer = std::move(answer)](const result<replication::serial>& outcome) mutable {
     if (outcome && !description.empty()) {
-      log.write(event{severity::info, "changed"}.with("user", record.by.user).with("change", description));
+      log.write(event{severity::info, "changed"}.with("user", record.caller.user).with("change", description));
     }
     audit.add(std::move(record), outcome);
     answer(outcome);
@@ -88,26 +88,26 @@ result<void> administration::may_add_object(const catalog::encoded_proxy& proxy)
   return may_change_object(proxy, "adding");
 }
 
-void administration::add_object(const requester& by, catalog::encoded_proxy proxy, std::string type, done answer) {
+void administration::add_object(const requester& caller, catalog::encoded_proxy proxy, std::string type, done answer) {
   if (const auto allowed = may_add_object(proxy); !allowed) return answer(refuse(allowed.error()));
   auto decided = about_object(identity_of(proxy), std::move(answer));
-  propose(by, catalog::add_object{std::move(type), std::move(proxy)}, std::move(decided));
+  propose(caller, catalog::add_object{std::move(type), std::move(proxy)}, std::move(decided));
 }
 
-void administration::update_object(const requester& by, catalog::encoded_proxy proxy, done answer) {
+void administration::update_object(const requester& caller, catalog::encoded_proxy proxy, done answer) {
   if (const auto allowed = may_change_object(proxy, "updating"); !allowed) return answer(refuse(allowed.error()));
   auto decided = about_object(identity_of(proxy), std::move(answer));
-  propose(by, catalog::update_object{std::move(proxy)}, std::move(decided));
+  propose(caller, catalog::update_object{std::move(proxy)}, std::move(decided));
 }
 
-void administration::remove_object(const requester& by, const Ice::Identity& id, done answer) {
+void administration::remove_object(const requester& caller, const Ice::Identity& id, done answer) {
   if (const auto allowed = may_change_object(id, "removing"); !allowed) return answer(refuse(allowed.error()));
-  propose(by, catalog::remove_object{id}, about_object(id, std::move(answer)));
+  propose(caller, catalog::remove_object{id}, about_object(id, std::move(answer)));
 }
 
-void administration::remove_adapter(const requester& by, const std::string& id, done answer) {
+void administration::remove_adapter(const requester& caller, const std::string& id, done answer) {
   if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
-  propose(by, catalog::remove_adapter{id}, [id, answer = std::move(answer)](const auto& outcome) {
+  propose(caller, catalog::remove_adapter{id}, [id, answer = std::move(answer)](const auto& outcome) {
     if (outcome) return answer({});
     const auto& cause = outcome.error();
     answer(cause.code == errc::not_found ? refuse(cause, admin_failure::adapter_unknown, id) : refuse(cause));

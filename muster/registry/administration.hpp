@@ -63,27 +63,28 @@ class administration : public std::enable_shared_from_this<administration> {
   /// The checks of `add_object`, for a caller that has to ask the object for its type first.
   [[nodiscard]] result<void> may_add_object(const catalog::encoded_proxy& proxy) const;
   /// The next three functions refuse an identity whose category is that of the registry's own objects.
-  void add_object(const requester& by, catalog::encoded_proxy proxy, std::string type, done answer);
-  void update_object(const requester& by, catalog::encoded_proxy proxy, done answer);
-  void remove_object(const requester& by, const Ice::Identity& id, done answer);
-  void remove_adapter(const requester& by, const std::string& id, done answer);
+  void add_object(const requester& caller, catalog::encoded_proxy proxy, std::string type, done answer);
+  void update_object(const requester& caller, catalog::encoded_proxy proxy, done answer);
+  void remove_object(const requester& caller, const Ice::Identity& id, done answer);
+  void remove_adapter(const requester& caller, const std::string& id, done answer);
 
   // --- Applications ---
 
   /// Takes the update lock: until it is released, other sessions cannot change applications. Waits until all changes
   /// that were accepted earlier are visible. Then answers with the serial that observers of applications see.
-  void start_update(const requester& by, admin_answer<std::int32_t> answer);
-  void finish_update(const requester& by, done answer);
+  void start_update(const requester& caller, admin_answer<std::int32_t> answer);
+  void finish_update(const requester& caller, done answer);
 
   /// These five answer once the connected nodes have applied the change. The change succeeds even if a node is
   /// disconnected or does not answer. If a node cannot install a server, the change stays stored, and the answer is an
   /// error that says so.
-  void add_application(const requester& by, IceGrid::ApplicationDescriptor application, done answer);
-  void sync_application(const requester& by, IceGrid::ApplicationDescriptor application, restarts policy, done answer);
-  void update_application(const requester& by, IceGrid::ApplicationUpdateDescriptor update, restarts policy,
+  void add_application(const requester& caller, IceGrid::ApplicationDescriptor application, done answer);
+  void sync_application(const requester& caller, IceGrid::ApplicationDescriptor application, restarts policy,
+                        done answer);
+  void update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update, restarts policy,
                           done answer);
-  void remove_application(const requester& by, const std::string& name, done answer);
-  void instantiate_server(const requester& by, const std::string& application, const std::string& node,
+  void remove_application(const requester& caller, const std::string& name, done answer);
+  void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
                           IceGrid::ServerInstanceDescriptor instance, done answer);
 
   /// Never null.
@@ -103,12 +104,12 @@ class administration : public std::enable_shared_from_this<administration> {
   /// The node's last report of the server.
   void server_status(const std::string& id, admin_answer<node_protocol::server_status> answer) const;
   /// Answers when the server is active.
-  void start_server(const requester& by, const std::string& id, done answer) const;
+  void start_server(const requester& caller, const std::string& id, done answer) const;
   /// Answers when the process has ended.
-  void stop_server(const requester& by, const std::string& id, done answer) const;
+  void stop_server(const requester& caller, const std::string& id, done answer) const;
   /// `signal` is a name or a number.
-  void signal_server(const requester& by, const std::string& id, const std::string& signal, done answer) const;
-  void enable_server(const requester& by, const std::string& id, bool is_enabled, done answer) const;
+  void signal_server(const requester& caller, const std::string& id, const std::string& signal, done answer) const;
+  void enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const;
 
   /// The connected nodes and those that applications name, sorted.
   [[nodiscard]] std::vector<std::string> node_names() const;
@@ -117,21 +118,21 @@ class administration : public std::enable_shared_from_this<administration> {
   /// Asks the node for its present load.
   void measure_node(const std::string& name, admin_answer<node_description> answer) const;
   void ping_node(const std::string& name, done answer) const;
-  void shut_down_node(const requester& by, const std::string& name, done answer) const;
+  void shut_down_node(const requester& caller, const std::string& name, done answer) const;
 
   // --- Facets and files. A slave reaches all servers and nodes, but no other replica. ---
 
   /// For a server, the name of its node. For a node or a replica, its own name. Fails if the process is unknown.
   [[nodiscard]] admin_result<std::string> host_of(const process_name& process) const;
   /// These two may answer on any thread.
-  void call_facet(const requester& by, const process_name& process, node_protocol::facet_call call,
+  void call_facet(const requester& caller, const process_name& process, node_protocol::facet_call call,
                   admin_answer<node_protocol::facet_reply> answer) const;
-  void read_file(const process_name& process, node_protocol::file_read wanted,
+  void read_file(const process_name& process, node_protocol::file_read request,
                  admin_answer<node_protocol::file_chunk> answer) const;
 
  private:
   struct application_request {
-    requester by;
+    requester caller;
     std::string application;
     change_queue::kind kind;
     std::function<result<catalog::change>(const published&)> make_change;
@@ -140,14 +141,14 @@ class administration : public std::enable_shared_from_this<administration> {
 
   /// Proposes a change, records it in the `audit_trail`, and writes a trace line if tracing is on for that kind of
   /// change.
-  void propose(const requester& by, catalog::change change, service::change_done answer);
+  void propose(const requester& caller, catalog::change change, service::change_done answer);
 
   /// `doing` is "adding", "updating" or "removing".
   [[nodiscard]] result<void> may_change_object(const Ice::Identity& id, std::string_view doing) const;
   [[nodiscard]] result<void> may_change_object(const catalog::encoded_proxy& proxy, std::string_view doing) const;
 
-  [[nodiscard]] catalog::edited edited_now(const requester& by) const;
-  void change_application(const requester& by, const std::string& name, catalog::change change, restarts policy,
+  [[nodiscard]] catalog::edited edited_now(const requester& caller) const;
+  void change_application(const requester& caller, const std::string& name, catalog::change change, restarts policy,
                           done answer);
   void enqueue(application_request request);
   // These two run on the strand.
@@ -159,7 +160,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void command_server(const std::string& id, node_protocol::command command, admin_failure if_refused,
                       done answer) const;
   void command_node(const std::string& name, node_protocol::command command, done answer) const;
-  void inspect(const process_name& process, node_protocol::inspection wanted,
+  void inspect(const process_name& process, node_protocol::inspection request,
                admin_answer<node_protocol::finding> answer) const;
 
   const config::registry_settings& settings_;

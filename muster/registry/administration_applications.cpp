@@ -48,9 +48,9 @@ admin_result<void> patch(const std::string& application, bool application_has_fi
 
 // --- The update lock ---
 
-void administration::start_update(const requester& by, admin_answer<std::int32_t> answer) {
+void administration::start_update(const requester& caller, admin_answer<std::int32_t> answer) {
   auto& replica = ports_.service;
-  replica.sessions().acquire_lock(by.id, [&replica, answer = std::move(answer)](const auto& outcome) {
+  replica.sessions().acquire_lock(caller.id, [&replica, answer = std::move(answer)](const auto& outcome) {
     if (!outcome) return answer(refuse_access(outcome.error()));
     // The session will read applications and write them back changed, so it must first see the changes of other
     // sessions. `settle` waits until those are visible.
@@ -58,40 +58,43 @@ void administration::start_update(const requester& by, admin_answer<std::int32_t
   });
 }
 
-void administration::finish_update(const requester& by, done answer) {
-  ports_.service.sessions().release_lock(by.id, [answer = std::move(answer)](const auto& outcome) {
+void administration::finish_update(const requester& caller, done answer) {
+  ports_.service.sessions().release_lock(caller.id, [answer = std::move(answer)](const auto& outcome) {
     outcome ? answer({}) : answer(refuse_access(outcome.error()));
   });
 }
 
 // --- Changes ---
 
-catalog::edited administration::edited_now(const requester& by) const { return {ports_.wall_clock_ms(), by.user}; }
-
-void administration::add_application(const requester& by, IceGrid::ApplicationDescriptor application, done answer) {
-  const catalog::add_application change{ports_.make_uuid(), edited_now(by), share(std::move(application))};
-  change_application(by, change.descriptor->name, change, restarts::allowed, std::move(answer));
+catalog::edited administration::edited_now(const requester& caller) const {
+  return {ports_.wall_clock_ms(), caller.user};
 }
 
-void administration::sync_application(const requester& by, IceGrid::ApplicationDescriptor application, restarts policy,
-                                      done answer) {
-  const catalog::sync_application change{edited_now(by), share(std::move(application))};
-  change_application(by, change.descriptor->name, change, policy, std::move(answer));
+void administration::add_application(const requester& caller, IceGrid::ApplicationDescriptor application, done answer) {
+  const catalog::add_application change{ports_.make_uuid(), edited_now(caller), share(std::move(application))};
+  change_application(caller, change.descriptor->name, change, restarts::allowed, std::move(answer));
 }
 
-void administration::update_application(const requester& by, IceGrid::ApplicationUpdateDescriptor update,
+void administration::sync_application(const requester& caller, IceGrid::ApplicationDescriptor application,
+                                      restarts policy, done answer) {
+  const catalog::sync_application change{edited_now(caller), share(std::move(application))};
+  change_application(caller, change.descriptor->name, change, policy, std::move(answer));
+}
+
+void administration::update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,
                                         restarts policy, done answer) {
-  const catalog::update_application change{edited_now(by), share(std::move(update))};
-  change_application(by, change.update->name, change, policy, std::move(answer));
+  const catalog::update_application change{edited_now(caller), share(std::move(update))};
+  change_application(caller, change.update->name, change, policy, std::move(answer));
 }
 
-void administration::remove_application(const requester& by, const std::string& name, done answer) {
-  change_application(by, name, catalog::remove_application{name}, restarts::allowed, std::move(answer));
+void administration::remove_application(const requester& caller, const std::string& name, done answer) {
+  change_application(caller, name, catalog::remove_application{name}, restarts::allowed, std::move(answer));
 }
 
-void administration::instantiate_server(const requester& by, const std::string& application, const std::string& node,
-                                        IceGrid::ServerInstanceDescriptor instance, done answer) {
-  auto make_change = [edited = edited_now(by), application, node,
+void administration::instantiate_server(const requester& caller, const std::string& application,
+                                        const std::string& node, IceGrid::ServerInstanceDescriptor instance,
+                                        done answer) {
+  auto make_change = [edited = edited_now(caller), application, node,
                       instance = std::move(instance)](const published& at) -> result<catalog::change> {
     const auto found = find_application(at, application);
     if (!found) return fail(found.error());
@@ -99,17 +102,17 @@ void administration::instantiate_server(const requester& by, const std::string& 
     if (!update) return fail(update.error());
     return catalog::update_application{edited, share(*std::move(update))};
   };
-  enqueue({by, application, change_queue::kind::reads_state, std::move(make_change), std::move(answer)});
+  enqueue({caller, application, change_queue::kind::reads_state, std::move(make_change), std::move(answer)});
 }
 
-void administration::change_application(const requester& by, const std::string& name, catalog::change change,
+void administration::change_application(const requester& caller, const std::string& name, catalog::change change,
                                         restarts policy, done answer) {
   auto make_change = [name, change = std::move(change), policy](const published& at) -> result<catalog::change> {
     if (policy == restarts::allowed) return change;
     return check_no_restart(at, name, change).map([&] { return change; });
   };
   const auto kind = policy == restarts::allowed ? change_queue::kind::independent : change_queue::kind::reads_state;
-  enqueue({by, name, kind, std::move(make_change), std::move(answer)});
+  enqueue({caller, name, kind, std::move(make_change), std::move(answer)});
 }
 
 void administration::enqueue(application_request request) {
@@ -121,12 +124,12 @@ void administration::enqueue(application_request request) {
     if (!queued) shared->answer(refuse(queued.error()));
   };
   auto deny = [shared](const session::access_denied& why) { shared->answer(refuse_access(why)); };
-  ports_.service.sessions().when_not_locked(shared->by.id, std::move(push), std::move(deny));
+  ports_.service.sessions().when_not_locked(shared->caller.id, std::move(push), std::move(deny));
 }
 
 void administration::begin_change(const application_request& request) {
   // Another session may have taken the lock while this change was waiting.
-  if (const auto allowed = ports_.service.sessions().check_lock(request.by.id); !allowed) {
+  if (const auto allowed = ports_.service.sessions().check_lock(request.caller.id); !allowed) {
     request.answer(refuse_access(allowed.error()));
     return queue_.finish();
   }
@@ -137,7 +140,7 @@ void administration::begin_change(const application_request& request) {
   };
   auto change = request.make_change(*ports_.service.current());
   if (!change) return decided(fail(change.error()));
-  propose(request.by, *std::move(change), std::move(decided));
+  propose(request.caller, *std::move(change), std::move(decided));
 }
 
 void administration::roll_out(const std::string& application, replication::serial change, done answer) {

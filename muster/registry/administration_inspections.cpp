@@ -27,12 +27,14 @@ bool changes_process(const node_protocol::facet_call& call) {
 
 }  // namespace
 
-void administration::call_facet(const requester& by, const process_name& process, node_protocol::facet_call call,
+void administration::call_facet(const requester& caller, const process_name& process, node_protocol::facet_call call,
                                 admin_answer<node_protocol::facet_reply> answer) const {
   if (changes_process(call)) {
-    auto record = recording(
-        {.by = by, .action = "call_facet", .subject = process.name, .detail = call.facet + "." + call.operation},
-        [](const admin_result<void>&) {});
+    auto record = recording({.caller = caller,
+                             .action = "call_facet",
+                             .subject = process.name,
+                             .detail = call.facet + "." + call.operation},
+                            [](const admin_result<void>&) {});
     answer = [&strand = ports_.service.sessions().strand(), record = std::move(record),
               reply = std::move(answer)](const admin_result<node_protocol::facet_reply>& outcome) {
       if (!outcome || outcome->is_ok) strand.post([record, ended = outcome.map([](const auto&) {})] { record(ended); });
@@ -42,12 +44,12 @@ void administration::call_facet(const requester& by, const process_name& process
   inspect(process, std::move(call), expecting(std::move(answer)));
 }
 
-void administration::read_file(const process_name& process, node_protocol::file_read wanted,
+void administration::read_file(const process_name& process, node_protocol::file_read request,
                                admin_answer<node_protocol::file_chunk> answer) const {
-  inspect(process, std::move(wanted), expecting(std::move(answer)));
+  inspect(process, std::move(request), expecting(std::move(answer)));
 }
 
-void administration::inspect(const process_name& process, node_protocol::inspection wanted,
+void administration::inspect(const process_name& process, node_protocol::inspection request,
                              admin_answer<node_protocol::finding> answer) const {
   const auto host = host_of(process);
   if (!host) return answer(tl::unexpected{host.error()});
@@ -58,7 +60,7 @@ void administration::inspect(const process_name& process, node_protocol::inspect
       answer(refuse(outcome.error(), is_reached ? admin_failure::not_inspected : admin_failure::replica_unreachable,
                     name));
     };
-    return ports_.service.inspections().inspect(*host, std::move(wanted), std::move(on_reply));
+    return ports_.service.inspections().inspect(*host, std::move(request), std::move(on_reply));
   }
   auto on_reply = [name = *host, answer = std::move(answer)](const deployment::request_outcome& outcome) {
     if (outcome) return answer(*outcome);
@@ -67,7 +69,7 @@ void administration::inspect(const process_name& process, node_protocol::inspect
                   name));
   };
   const auto server = process.kind == process_kind::server ? process.name : std::string{};
-  ports_.service.nodes().send(*host, node_protocol::inspect{server, std::move(wanted)}, std::move(on_reply));
+  ports_.service.nodes().send(*host, node_protocol::inspect{server, std::move(request)}, std::move(on_reply));
 }
 
 }  // namespace muster::registry

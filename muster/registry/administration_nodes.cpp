@@ -99,25 +99,25 @@ void administration::server_status(const std::string& id, admin_answer<node_prot
   });
 }
 
-void administration::start_server(const requester& by, const std::string& id, done answer) const {
+void administration::start_server(const requester& caller, const std::string& id, done answer) const {
   command_server(id, node_protocol::start_server{id}, admin_failure::server_not_started,
-                 recording({by, "start_server", id}, std::move(answer)));
+                 recording({caller, "start_server", id}, std::move(answer)));
 }
 
-void administration::stop_server(const requester& by, const std::string& id, done answer) const {
+void administration::stop_server(const requester& caller, const std::string& id, done answer) const {
   command_server(id, node_protocol::stop_server{id}, admin_failure::server_not_stopped,
-                 recording({by, "stop_server", id}, std::move(answer)));
+                 recording({caller, "stop_server", id}, std::move(answer)));
 }
 
-void administration::signal_server(const requester& by, const std::string& id, const std::string& signal,
+void administration::signal_server(const requester& caller, const std::string& id, const std::string& signal,
                                    done answer) const {
   command_server(id, node_protocol::signal_server{id, signal}, admin_failure::server_not_signalled,
-                 recording({by, "signal_server", id, signal}, std::move(answer)));
+                 recording({caller, "signal_server", id, signal}, std::move(answer)));
 }
 
-void administration::enable_server(const requester& by, const std::string& id, bool is_enabled, done answer) const {
+void administration::enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const {
   command_server(id, node_protocol::enable_server{id, is_enabled}, admin_failure::refused,
-                 recording({by, is_enabled ? "enable_server" : "disable_server", id}, std::move(answer)));
+                 recording({caller, is_enabled ? "enable_server" : "disable_server", id}, std::move(answer)));
 }
 
 void administration::command_server(const std::string& id, node_protocol::command command, admin_failure if_refused,
@@ -161,8 +161,8 @@ void administration::ping_node(const std::string& name, done answer) const {
   command_node(name, node_protocol::ping_node{}, std::move(answer));
 }
 
-void administration::shut_down_node(const requester& by, const std::string& name, done answer) const {
-  command_node(name, node_protocol::shut_down_node{}, recording({by, "shut_down_node", name}, std::move(answer)));
+void administration::shut_down_node(const requester& caller, const std::string& name, done answer) const {
+  command_node(name, node_protocol::shut_down_node{}, recording({caller, "shut_down_node", name}, std::move(answer)));
 }
 
 void administration::command_node(const std::string& name, node_protocol::command command, done answer) const {

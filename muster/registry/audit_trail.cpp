@@ -52,9 +52,9 @@ struct change_recorder {
 
 }  // namespace
 
-audit_record audit_record_of(requester by, const catalog::change& change) {
+audit_record audit_record_of(requester caller, const catalog::change& change) {
   auto record = std::visit(change_recorder{}, change);
-  record.by = std::move(by);
+  record.caller = std::move(caller);
   return record;
 }
 

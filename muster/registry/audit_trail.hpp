@@ -16,7 +16,7 @@ namespace muster::registry {
 
 /// One entry of the event log (docs/events.md).
 struct audit_record {
-  requester by{};
+  requester caller{};
   std::string_view action{};  ///< a literal, such as "add_object"
   std::string subject{};
   std::string detail{};
@@ -25,7 +25,7 @@ struct audit_record {
   instant time{};                ///< set by `audit_trail`
 };
 
-[[nodiscard]] audit_record audit_record_of(requester by, const catalog::change& change);
+[[nodiscard]] audit_record audit_record_of(requester caller, const catalog::change& change);
 
 /// Stores records. It is called on the strand, the executor that runs the registry's tasks one at a time.
 using audit_sink = std::function<void(std::span<const audit_record>)>;

@@ -7,9 +7,9 @@ namespace muster::registry {
 observer_registry::observer_registry(std::size_t queue_max, ports used) : ports_{std::move(used)}, feed_{queue_max} {}
 
 void observer_registry::set(requester session, links observers, done answer) {
-  const auto asked = std::make_shared<request>(request{std::move(session), std::move(observers), std::move(answer)});
-  const auto posted = ports_.strand.try_post([this, asked] { requests_.push_back(std::move(*asked)); });
-  if (!posted) asked->answer(posted);
+  const auto pending = std::make_shared<request>(request{std::move(session), std::move(observers), std::move(answer)});
+  const auto posted = ports_.strand.try_post([this, pending] { requests_.push_back(std::move(*pending)); });
+  if (!posted) pending->answer(posted);
 }
 
 void observer_registry::remove(session::session_id session) {
@@ -30,7 +30,7 @@ void observer_registry::handle_published(const published& state) {
 }
 
 void observer_registry::turn() {
-  for (const auto& asked : std::exchange(requests_, {})) admit(asked);
+  for (const auto& pending : std::exchange(requests_, {})) admit(pending);
   auto effects = feed_.poll_ready();
   for (const auto id : effects.overflowed) {
     drop(id, "it does not keep up, and its queue is full (Muster.Registry.ObserverQueueMax)");
@@ -38,18 +38,18 @@ void observer_registry::turn() {
   for (auto& next : effects.deliveries) deliver(std::move(next));
 }
 
-void observer_registry::admit(const request& asked) {
-  if (!ports_.is_open(asked.session.id)) return asked.answer(fail(errc::not_found, "the session has ended"));
-  remove(asked.session.id);
-  for (std::size_t index = 0; index < asked.observers.size(); ++index) {
-    if (!asked.observers[index]) continue;
+void observer_registry::admit(const request& pending) {
+  if (!ports_.is_open(pending.session.id)) return pending.answer(fail(errc::not_found, "the session has ended"));
+  remove(pending.session.id);
+  for (std::size_t index = 0; index < pending.observers.size(); ++index) {
+    if (!pending.observers[index]) continue;
     const auto subject = static_cast<observation::topic>(index);
     const auto id = feed_.subscribe(subject);
-    observers_.emplace(id, observer{asked.session, subject, asked.observers[index]});
-    by_session_[asked.session.id].push_back(id);
+    observers_.emplace(id, observer{pending.session, subject, pending.observers[index]});
+    by_session_[pending.session.id].push_back(id);
   }
   ports_.metrics.observers.set_count(observers_.size());
-  asked.answer({});
+  pending.answer({});
 }
 
 void observer_registry::deliver(observation::delivery next) {

@@ -62,7 +62,7 @@ class observer_registry {
     std::shared_ptr<observer_link> link;
   };
 
-  void admit(const request& asked);
+  void admit(const request& pending);
   void deliver(observation::delivery next);
   void drop(observation::subscription_id id, std::string_view reason);
   void end(observation::subscription_id id);

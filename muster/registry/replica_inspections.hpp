@@ -26,9 +26,9 @@ class replica_inspections {
   /// Call it once, before the first inspection of this replica.
   void attach(inspector own) { own_ = std::move(own); }
 
-  void inspect(const std::string& replica, node_protocol::inspection wanted,
+  void inspect(const std::string& replica, node_protocol::inspection request,
                const node_protocol::inspection_done& done);
-  void handle_forwarded(replication::peer_id from, node_protocol::inspection wanted,
+  void handle_forwarded(replication::peer_id from, node_protocol::inspection request,
                         const node_protocol::inspection_done& done);
 
  private:

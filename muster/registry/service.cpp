@@ -182,11 +182,12 @@ void service::set_endpoints(replica_endpoints own) {
   });
 }
 
-void service::shut_down_replica(const requester& by, const std::string& name, std::function<void(result<void>)> done) {
-  strand_.post([this, by, name, done = std::move(done)] {
+void service::shut_down_replica(const requester& caller, const std::string& name,
+                                std::function<void(result<void>)> done) {
+  strand_.post([this, caller, name, done = std::move(done)] {
     const auto slave = driver_.replica().slave_peer(name);
     if (name != name_ && !slave) return done(fail(errc::not_found, "no active replica is named '{}'", name));
-    audit_.add({by, "shut_down_replica", name});
+    audit_.add({caller, "shut_down_replica", name});
     if (slave) peers_.shut_down(*slave);
     done({});
     if (name == name_) listener_.on_must_end({});

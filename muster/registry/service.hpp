@@ -115,7 +115,7 @@ class service {
   void set_endpoints(replica_endpoints own);
 
   /// Shuts down this replica's process, or that of an active slave, by name. `not_found` for any other name.
-  void shut_down_replica(const requester& by, const std::string& name, std::function<void(result<void>)> done);
+  void shut_down_replica(const requester& caller, const std::string& name, std::function<void(result<void>)> done);
 
   // The transport calls these, from any thread.
   void handle_message(replication::peer_id from, replication::message message);

@@ -32,7 +32,7 @@ class transport {
   virtual void shut_down(replication::peer_id slave) = 0;
   /// Asks a slave of this master to call one of its admin facets or to read one of its files. Fails with
   /// `outcome_unknown` if no answer comes within a time limit.
-  virtual void inspect(replication::peer_id slave, const node_protocol::inspection& wanted,
+  virtual void inspect(replication::peer_id slave, const node_protocol::inspection& request,
                        const node_protocol::inspection_done& done) = 0;
 };
 

@@ -147,19 +147,19 @@ void follower::list_answering_replicas() {
   shared_.set_replicas(false, std::move(serving));
 }
 
-void follower::open_session(const discovery::answer& with, instant now) {
-  asked_ = with;
+void follower::open_session(const discovery::answer& upstream, instant now) {
+  upstream_ = upstream;
   step_ = step::opening;
   due_ = now + shared_.options.open_timeout;
   set_phase(phase::opening);
-  shared_.send(with.from, open{.attempt = ++attempts_,
-                               .purpose = copy_from_.empty() ? open_purpose::follow : open_purpose::copy,
-                               .wants_snapshot = wants_snapshot_,
-                               .from = shared_.describe_self()});
+  shared_.send(upstream.from, open{.attempt = ++attempts_,
+                                   .purpose = copy_from_.empty() ? open_purpose::follow : open_purpose::copy,
+                                   .wants_snapshot = wants_snapshot_,
+                                   .from = shared_.describe_self()});
 }
 
 void follower::handle_refused(peer_id from, const refused& received, instant now) {
-  if (step_ != step::opening || received.attempt != attempts_ || from != asked_.from) return;
+  if (step_ != step::opening || received.attempt != attempts_ || from != upstream_.from) return;
   const bool is_temporary = received.reason == refusal::not_master || received.reason == refusal::not_ready;
   if (!copy_from_.empty()) {
     copy_failed(received.sentence, !is_temporary, now);
@@ -173,7 +173,7 @@ void follower::handle_refused(peer_id from, const refused& received, instant now
 }
 
 void follower::handle_opened(peer_id from, const opened& received, instant now) {
-  const bool awaited = step_ == step::opening && received.attempt == attempts_ && from == asked_.from;
+  const bool awaited = step_ == step::opening && received.attempt == attempts_ && from == upstream_.from;
   if (!awaited) {
     if (!session_ || session_->id != received.session) {
       shared_.send(from,

@@ -99,7 +99,7 @@ class follower {
   [[nodiscard]] std::optional<discovery::answer> choose(instant now);
   [[nodiscard]] std::optional<discovery::answer> choose_source(instant now);
   void list_answering_replicas();
-  void open_session(const discovery::answer& with, instant now);
+  void open_session(const discovery::answer& upstream, instant now);
   [[nodiscard]] bool accept(const opened& received, follow_verdict& histories, instant now);
   void save_tail_after(serial fork, const self_description& master);
   void begin_session(instant now);
@@ -135,7 +135,7 @@ class follower {
   std::string last_master_;
   discovery round_;
   std::uint64_t attempts_{0};
-  discovery::answer asked_;
+  discovery::answer upstream_;
   std::optional<session> session_;
   bool wants_snapshot_{false};
   bool tail_being_saved_{false};

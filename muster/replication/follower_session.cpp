@@ -284,12 +284,12 @@ void follower::lose_master(const std::string& sentence, instant now) {
   if (!copy_from_.empty()) {
     copy_failed(fmt::format("'{}' did not finish sending its database: {}", copy_from_, sentence), false, now);
   } else {
-    shared_.report(event_kind::master_lost, asked_.replica.name,
-                   fmt::format("'{}' has lost master '{}' at change {}: {}", shared_.options.name, asked_.replica.name,
-                               shared_.position().last, sentence));
+    shared_.report(event_kind::master_lost, upstream_.replica.name,
+                   fmt::format("'{}' has lost master '{}' at change {}: {}", shared_.options.name,
+                               upstream_.replica.name, shared_.position().last, sentence));
     if (shared_.roster.master_first) {
       std::vector<replica_info> remaining = shared_.roster.replicas;
-      std::erase_if(remaining, [&](const replica_info& replica) { return replica.name == asked_.replica.name; });
+      std::erase_if(remaining, [&](const replica_info& replica) { return replica.name == upstream_.replica.name; });
       shared_.set_replicas(false, std::move(remaining));
     }
   }
@@ -307,7 +307,7 @@ void follower::handle_peer_gone(peer_id peer, instant now) {
   if (session_ && session_->peer == peer) {
     leave(std::nullopt, {});
     lose_master("its connection broke", now);
-  } else if (step_ == step::opening && asked_.from == peer) {
+  } else if (step_ == step::opening && upstream_.from == peer) {
     rest(now);
   }
 }

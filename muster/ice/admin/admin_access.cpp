@@ -47,18 +47,18 @@ std::shared_ptr<Ice::ObjectPrx> admin_access::callback_template() {
   return host_->server_adapter()->createProxy({"callback", callback_category_});
 }
 
-void admin_access::open_file(const registry::process_name& process, const node_protocol::file_read& wanted,
+void admin_access::open_file(const registry::process_name& process, const node_protocol::file_read& request,
                              file_reply response, session_host::failed exception) {
-  auto on_found = [self = shared_from_this(), process, wanted, response = std::move(response),
+  auto on_found = [self = shared_from_this(), process, request, response = std::move(response),
                    exception](const node_protocol::file_chunk& start) {
     try {
-      const auto id = self->add_iterator(process, {wanted.kind, wanted.log, start.next});
+      const auto id = self->add_iterator(process, {request.kind, request.log, start.next});
       response(Ice::uncheckedCast<IceGrid::FileIteratorPrx>(self->proxy_of(id)));
     } catch (const Ice::Exception&) {
       exception(std::current_exception());
     }
   };
-  host_->administration().read_file(process, wanted, answering(std::move(on_found), std::move(exception)));
+  host_->administration().read_file(process, request, answering(std::move(on_found), std::move(exception)));
 }
 
 Ice::Identity admin_access::add_iterator(const registry::process_name& process, node_protocol::file_read first) {

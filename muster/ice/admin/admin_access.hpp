@@ -28,7 +28,7 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
   /// The proxy for `AdminSession::getAdminCallbackTemplate`: servers reach the administrator's own objects through it.
   /// Null for a session through Glacier2, because Glacier2 routes such callbacks.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> callback_template();
-  void open_file(const registry::process_name& process, const node_protocol::file_read& wanted, file_reply response,
+  void open_file(const registry::process_name& process, const node_protocol::file_read& request, file_reply response,
                  session_host::failed exception);
   void close();
 

@@ -26,7 +26,7 @@ class admin_client {
 
   /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
   /// `.Password`, `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`.
-  [[nodiscard]] static result<admin_client> log_in(const Ice::CommunicatorPtr& communicator, purpose wanted);
+  [[nodiscard]] static result<admin_client> log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose);
 
   admin_client(admin_client&&) noexcept = default;
   admin_client& operator=(admin_client&&) = delete;

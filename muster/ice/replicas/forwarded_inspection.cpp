@@ -26,12 +26,12 @@ result<node_protocol::finding> decode_finding(byte_view encoded) {
 
 }  // namespace
 
-void replica_transport::inspect(replication::peer_id slave, const node_protocol::inspection& wanted,
+void replica_transport::inspect(replication::peer_id slave, const node_protocol::inspection& request,
                                 const node_protocol::inspection_done& done) {
   const auto link = find(slave);
   if (!link) return done(fail(errc::outcome_unknown, "the connection to the replica is gone"));
-  const auto request = node_protocol::encode_inspection(wanted);
-  if (request.size() > inspection_bytes_max) {
+  const auto encoded = node_protocol::encode_inspection(request);
+  if (encoded.size() > inspection_bytes_max) {
     return done(
         fail(errc::limit_exceeded, "a request to another replica may have at most {} bytes", inspection_bytes_max));
   }
@@ -42,7 +42,7 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
   };
   const auto answered = [done](const replica_servant::array& reply) { done(decode_finding(to_view(reply))); };
   try {
-    link->remote()->ice_invocationTimeout(inspection_timeout_ms)->inspectAsync(to_range(request), answered, failed);
+    link->remote()->ice_invocationTimeout(inspection_timeout_ms)->inspectAsync(to_range(encoded), answered, failed);
   } catch (const Ice::LocalException&) {
     failed(std::current_exception());
   }

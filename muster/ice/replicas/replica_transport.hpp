@@ -60,7 +60,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   void forward(replication::peer_id master, registry::process_registration registration,
                registry::registration_done done) override;
   void shut_down(replication::peer_id slave) override;
-  void inspect(replication::peer_id slave, const node_protocol::inspection& wanted,
+  void inspect(replication::peer_id slave, const node_protocol::inspection& request,
                const node_protocol::inspection_done& done) override;
 
   // For the servant.
