@@ -9,7 +9,7 @@ void activations::activate(const std::string& adapter) {
   const auto& activity = pictures_.current().activity;
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
   // The caller may have used older reports of the nodes, so check again that the adapter can be started.
-  if (deployed != nullptr && activity.prospect_of(deployed->entry) == locator::prospect::startable) {
+  if (deployed != nullptr && activity.startability_of(deployed->entry) == locator::startability::startable) {
     begin(deployed->entry);
   }
 }
@@ -80,9 +80,9 @@ bool activations::advance(search& pending) {
 bool activations::pursue(search& pending, const std::string& adapter) {
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
   if (deployed == nullptr) return false;
-  const auto outlook = pictures_.current().activity.prospect_of(deployed->entry);
-  if (outlook == locator::prospect::none) return false;
-  if (outlook == locator::prospect::awaited) {
+  const auto start = pictures_.current().activity.startability_of(deployed->entry);
+  if (start == locator::startability::none) return false;
+  if (start == locator::startability::awaited) {
     if (shared_.now - pending.since >= shared_.settings.arrival_timeout) return false;
     pending.tried.erase(adapter);  // try again: an earlier attempt ended when the node lost its session
     return true;

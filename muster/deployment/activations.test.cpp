@@ -62,11 +62,11 @@ TEST_F(activation, failure_makes_the_server_a_last_resort_for_a_while) {
   locate("a", {"a"});
   EXPECT_EQ(requested(), names{"a"});
   fail_last();
-  EXPECT_EQ(seen.activity.servers.find("a")->start, locator::prospect::doubtful);
+  EXPECT_EQ(seen.activity.servers.find("a")->start, locator::startability::doubtful);
   locate("a", {"a"});
   EXPECT_EQ(requested(), names{"a"});
   pass(6s);
-  EXPECT_EQ(seen.activity.servers.find("a")->start, locator::prospect::startable);
+  EXPECT_EQ(seen.activity.servers.find("a")->start, locator::startability::startable);
 }
 
 TEST_F(activation, of_another_member_begins_while_the_first_member_hangs) {

@@ -163,7 +163,7 @@ void picture_builder::show_server(const connected_node& node, const reported_ser
   if (status.state == server_state::active) failing_.erase(status.id);
   picture_.servers.set(&server);
   picture_.activity.servers.set(make_record<locator::server_condition>(
-      status.id, status.is_enabled, prospect_of(status), load_factor_of(placed->entry.load_factor, node.facts)));
+      status.id, status.is_enabled, startability_of(status), load_factor_of(placed->entry.load_factor, node.facts)));
   if (!status.is_enabled) {
     // As in Ice 3.7, clients do not find a disabled server even while it runs.
     ++picture_.activity.disabled_servers;
@@ -201,14 +201,14 @@ bool picture_builder::is_placed(const node_protocol::active_adapter& adapter, st
   return deployed != nullptr && deployed->entry.server == server;
 }
 
-locator::prospect picture_builder::prospect_of(const node_protocol::server_status& status) const {
-  using locator::prospect;
-  if (!status.is_enabled || !status.starts_on_demand) return prospect::none;
+locator::startability picture_builder::startability_of(const node_protocol::server_status& status) const {
+  using locator::startability;
+  if (!status.is_enabled || !status.starts_on_demand) return startability::none;
   const bool is_starting = status.state == server_state::activating;
   const bool can_start = status.state == server_state::inactive || status.state == server_state::deactivating;
-  if (!is_starting && !can_start) return prospect::none;
-  if (failing_.contains(status.id)) return prospect::doubtful;
-  return is_starting ? prospect::starting : prospect::startable;
+  if (!is_starting && !can_start) return startability::none;
+  if (failing_.contains(status.id)) return startability::doubtful;
+  return is_starting ? startability::starting : startability::startable;
 }
 
 // --- Queries ---

@@ -57,7 +57,7 @@ class picture_builder {
   void hide_server(const reported_server& server);
   void refresh_server(std::string_view id);
   [[nodiscard]] bool is_placed(const node_protocol::active_adapter& adapter, std::string_view server) const;
-  [[nodiscard]] locator::prospect prospect_of(const node_protocol::server_status& status) const;
+  [[nodiscard]] locator::startability startability_of(const node_protocol::server_status& status) const;
 
   shared_state& shared_;
   by_name<connected_node> nodes_;

@@ -4,14 +4,14 @@
 
 namespace muster::locator {
 
-prospect activity::prospect_of(const descriptor::adapter_entry& adapter) const noexcept {
+startability activity::startability_of(const descriptor::adapter_entry& adapter) const noexcept {
   const auto* node = nodes.find(adapter.node);
-  if (node == nullptr) return prospect::none;
-  if (node->presence == node_presence::awaited) return prospect::awaited;
+  if (node == nullptr) return startability::none;
+  if (node->presence == node_presence::awaited) return startability::awaited;
   const auto* server = servers.find(adapter.server);
-  if (server == nullptr) return prospect::doubtful;
-  return node->presence == node_presence::silent && server->start != prospect::none ? prospect::doubtful
-                                                                                    : server->start;
+  if (server == nullptr) return startability::doubtful;
+  return node->presence == node_presence::silent && server->start != startability::none ? startability::doubtful
+                                                                                        : server->start;
 }
 
 float activity::load_of(const descriptor::adapter_entry& adapter, std::size_t sample) const noexcept {

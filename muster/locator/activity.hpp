@@ -13,7 +13,7 @@
 namespace muster::locator {
 
 /// Whether an adapter that is not registered now can become active for a locate request.
-enum class prospect : std::uint8_t {
+enum class startability : std::uint8_t {
   startable,  ///< its server starts on demand
   starting,   ///< its server is being activated
   awaited,    ///< its node is expected to report soon
@@ -39,14 +39,14 @@ struct node_condition final : catalog::counted<node_condition> {
 };
 
 struct server_condition final : catalog::counted<server_condition> {
-  server_condition(std::string in_name, bool in_is_enabled, prospect in_start, float in_load_factor)
+  server_condition(std::string in_name, bool in_is_enabled, startability in_start, float in_load_factor)
       : name{std::move(in_name)}, is_enabled{in_is_enabled}, start{in_start}, load_factor{in_load_factor} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return name; }
 
   std::string name;
   bool is_enabled;
-  prospect start;
+  startability start;
   float load_factor;  ///< multiplies the load of its node
 };
 
@@ -58,7 +58,7 @@ struct activity {
   catalog::persistent_map<catalog::by_id<node_condition>> nodes;
   std::size_t disabled_servers{0};
 
-  [[nodiscard]] prospect prospect_of(const descriptor::adapter_entry& adapter) const noexcept;
+  [[nodiscard]] startability startability_of(const descriptor::adapter_entry& adapter) const noexcept;
 
   /// The load of the adapter's node, multiplied by the server's load factor. Infinite unless the node is responsive.
   /// `sample` is an index of `node_condition::load`.

@@ -36,10 +36,10 @@ usable_members usable_members_of(const catalog::replica_group& group, const acti
       const auto* node = running.nodes.find(adapter.node);
       const bool is_silent = node != nullptr && node->presence == node_presence::silent;
       (is_silent ? members.last_resort : members.preferred).push_back({&adapter, proxy});
-    } else if (const auto outlook = running.prospect_of(adapter); outlook == prospect::doubtful) {
+    } else if (const auto start = running.startability_of(adapter); start == startability::doubtful) {
       members.last_resort.push_back({&adapter});
-    } else if (outlook != prospect::none) {
-      members.preferred.push_back({.adapter = &adapter, .is_startable = outlook == prospect::startable});
+    } else if (start != startability::none) {
+      members.preferred.push_back({.adapter = &adapter, .is_startable = start == startability::startable});
     }
   }
   return members;

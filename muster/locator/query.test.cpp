@@ -106,8 +106,8 @@ view_builder objects_on_two_nodes() {
   from.application(application("app", "", nullptr,
                                {{.adapter = "A", .objects = {described("a", "", "::T")}},
                                 {.adapter = "B", .objects = {described("b", "", "::T")}, .node = "m"}}));
-  from.node("n", node_presence::responsive, {1, 0, 3}).reported("A", prospect::startable);
-  from.node("m", node_presence::responsive, {2, 0, 2}).reported("B", prospect::startable);
+  from.node("n", node_presence::responsive, {1, 0, 3}).reported("A", startability::startable);
+  from.node("m", node_presence::responsive, {2, 0, 2}).reported("B", startability::startable);
   return from;
 }
 

@@ -100,7 +100,7 @@ located find_deployed(const view& from, const descriptor::adapter_entry& adapter
     return !proxy.is_null() && speaks(proxy, requested) ? found_as_dummy(proxy, merged) : unavailable();
   }
   auto answer = unavailable();
-  if (from.running.prospect_of(adapter) != prospect::none) answer.missing.adapters.push_back(adapter.id);
+  if (from.running.startability_of(adapter) != startability::none) answer.missing.adapters.push_back(adapter.id);
   return answer;
 }
 

@@ -259,14 +259,16 @@ TEST(find_adapter, waits_only_for_an_adapter_that_may_become_active) {
   EXPECT_FALSE(ask.adapter("m1").should_wait());
   from.node("n", node_presence::awaited);
   EXPECT_TRUE(ask.adapter("m1").should_wait());
-  from.node("n", node_presence::responsive).reported("m1", prospect::startable).disabled("m2");
+  from.node("n", node_presence::responsive).reported("m1", startability::startable).disabled("m2");
   EXPECT_EQ(ask.adapter("m1").missing.adapters, ids{"m1"});
   EXPECT_FALSE(ask.adapter("m2").should_wait());
 }
 
 TEST(find_adapter, answers_with_an_active_member_and_activates_the_inactive_one_that_round_robin_chose) {
   auto from = three_members(policy<IceGrid::RoundRobinLoadBalancingPolicy>("1"), {1});
-  from.node("n", node_presence::responsive).reported("m2", prospect::startable).reported("m3", prospect::starting);
+  from.node("n", node_presence::responsive)
+      .reported("m2", startability::startable)
+      .reported("m3", startability::starting);
   resolver_client ask{from};
   for (const auto& activated : {ids{}, ids{"m2"}, ids{}}) {
     const auto answer = ask.adapter("G");
@@ -277,8 +279,8 @@ TEST(find_adapter, answers_with_an_active_member_and_activates_the_inactive_one_
 
 TEST(find_adapter, tries_a_failing_member_last_and_not_at_all_while_another_is_active) {
   auto from = three_members(policy<IceGrid::OrderedLoadBalancingPolicy>("1"), {});
-  from.node("n", node_presence::responsive).reported("m3", prospect::doubtful);
-  from.reported("m1", prospect::startable).reported("m2", prospect::startable);
+  from.node("n", node_presence::responsive).reported("m3", startability::doubtful);
+  from.reported("m1", startability::startable).reported("m2", startability::startable);
   EXPECT_EQ(resolver_client{from}.adapter("G").missing.adapters, (ids{"m2", "m1", "m3"}));
   from.active("m2", dummy({2}));
   EXPECT_EQ(resolver_client{from}.adapter("G").missing.adapters, ids{});
@@ -288,11 +290,11 @@ TEST(find_adapter, orders_by_load_times_load_factor_and_avoids_nodes_that_do_not
   view_builder from;
   from.application(application("app", "G", std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("0", "5"),
                                {{.adapter = "m1", .group = "G"}, {.adapter = "m2", .group = "G", .node = "m"}}));
-  from.node("n", node_presence::responsive, {0, 4, 0}).reported("m1", prospect::none).active("m1", dummy({1}));
-  from.node("m", node_presence::responsive, {9, 2, 9}).reported("m2", prospect::none).active("m2", dummy({2}));
+  from.node("n", node_presence::responsive, {0, 4, 0}).reported("m1", startability::none).active("m1", dummy({1}));
+  from.node("m", node_presence::responsive, {9, 2, 9}).reported("m2", startability::none).active("m2", dummy({2}));
   resolver_client ask{from};
   for (int i = 0; i < 10; ++i) EXPECT_EQ(ask.ports("G"), (std::vector{2, 1}));
-  from.reported("m1", prospect::none, 0.25F);
+  from.reported("m1", startability::none, 0.25F);
   for (int i = 0; i < 10; ++i) EXPECT_EQ(ask.ports("G"), (std::vector{1, 2}));
   from.node("n", node_presence::silent);
   EXPECT_EQ(ask.ports("G"), std::vector{2});

@@ -43,13 +43,13 @@ class view_builder {
   }
 
   /// A node reports that the server of this adapter is enabled.
-  view_builder& reported(const std::string& adapter, prospect start, float load_factor = 1) {
+  view_builder& reported(const std::string& adapter, startability start, float load_factor = 1) {
     made_.running.servers.set(new server_condition{"server of " + adapter, true, start, load_factor});
     return *this;
   }
 
   view_builder& disabled(const std::string& adapter) {
-    made_.running.servers.set(new server_condition{"server of " + adapter, false, prospect::none, 1});
+    made_.running.servers.set(new server_condition{"server of " + adapter, false, startability::none, 1});
     ++made_.running.disabled_servers;
     return *this;
   }
