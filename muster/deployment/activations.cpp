@@ -6,7 +6,7 @@
 namespace muster::deployment {
 
 void activations::activate(const std::string& adapter) {
-  const auto& activity = pictures_.current().activity;
+  const auto& activity = grid_.current().activity;
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
   // The caller may have used older reports of the nodes, so check again that the adapter can be started.
   if (deployed != nullptr && activity.startability_of(deployed->entry) == locator::startability::startable) {
@@ -41,7 +41,7 @@ void activations::handle_outcome(const std::string& adapter, const request_outco
                   .with("server", attempt.server)
                   .with("node", attempt.node)
                   .with("message", outcome.error().cause.message));
-  if (outcome.error().origin == failure_origin::node) pictures_.handle_failed_activation(attempt.server);
+  if (outcome.error().origin == failure_origin::node) grid_.handle_failed_activation(attempt.server);
 }
 
 void activations::review() {
@@ -62,7 +62,7 @@ void activations::fail_all(const request_failure& failure) {
 
 bool activations::advance(search& pending) {
   auto& demand = pending.demand;
-  const auto& active = pictures_.current().activity.adapters;
+  const auto& active = grid_.current().activity.adapters;
   if (std::ranges::any_of(demand.adapters, [&](const auto& id) { return active.find(id) != nullptr; })) return false;
 
   // Start more members of the replica group over time, so that a member that hangs does not block clients.
@@ -80,7 +80,7 @@ bool activations::advance(search& pending) {
 bool activations::pursue(search& pending, const std::string& adapter) {
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter);
   if (deployed == nullptr) return false;
-  const auto start = pictures_.current().activity.startability_of(deployed->entry);
+  const auto start = grid_.current().activity.startability_of(deployed->entry);
   if (start == locator::startability::none) return false;
   if (start == locator::startability::awaited) {
     if (shared_.now - pending.since >= shared_.settings.arrival_timeout) return false;

@@ -13,8 +13,8 @@ namespace muster::deployment {
 /// until one is active.
 class activations {
  public:
-  activations(shared_state& shared, picture_builder& pictures, node_requests& requests)
-      : shared_{shared}, pictures_{pictures}, requests_{requests} {}
+  activations(shared_state& shared, grid_state_builder& grid, node_requests& requests)
+      : shared_{shared}, grid_{grid}, requests_{requests} {}
 
   /// Activates the adapter if it can be started. Unlike `locate`, this keeps no request waiting for the outcome.
   void activate(const std::string& adapter);
@@ -50,7 +50,7 @@ class activations {
   void answer(const search& pending, const request_outcome& outcome);
 
   shared_state& shared_;
-  picture_builder& pictures_;
+  grid_state_builder& grid_;
   node_requests& requests_;
   by_name<activation> running_;  ///< by adapter
   by_name<search> searches_;     ///< by the id that clients ask for

@@ -135,7 +135,7 @@ void assignments::review() {
 }
 
 void assignments::add(draft& next, const descriptor::server_entry& server, const descriptor::server_entry* former) {
-  const auto& known = pictures_.current();
+  const auto& known = grid_.current();
   // A server that moves is withheld from its new node until it has stopped on its old node. But never withhold it from
   // a node that has not reported its servers yet. That node may already have the server, and would drop it if the
   // assignment lacked it.

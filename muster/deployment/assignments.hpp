@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "muster/deployment/grid_state_builder.hpp"
 #include "muster/deployment/node_sessions.hpp"
-#include "muster/deployment/picture_builder.hpp"
 #include "muster/deployment/server_changes.hpp"
 
 namespace muster::deployment {
@@ -22,15 +22,16 @@ struct confirmation {
 /// Sends each subscribed node its servers: first all of them, and later those whose `server_plan` (how the node runs
 /// the server) changes. Each such message is an *assignment*.
 ///
-/// A server that moves is withheld from its new node while it still runs on its old one (`picture::leaving_servers`).
+/// A server that moves is withheld from its new node while it still runs on its old one
+/// (`grid_state::leaving_servers`).
 ///
 /// A *removal* tells a node to delete the data of a removed server or service. It is held back until `release_removals`
 /// or `cancel_removals`, so that a failed update deletes nothing. Removals stay in memory until their node confirms
 /// them, so a disconnected node gets them when it returns, unless the master has restarted.
 class assignments {
  public:
-  assignments(shared_state& shared, node_sessions& sessions, const picture_builder& pictures)
-      : shared_{shared}, sessions_{sessions}, pictures_{pictures} {}
+  assignments(shared_state& shared, node_sessions& sessions, const grid_state_builder& grid)
+      : shared_{shared}, sessions_{sessions}, grid_{grid} {}
 
   void subscribe(const std::string& node);
   void unsubscribe(const std::string& node);
@@ -86,7 +87,7 @@ class assignments {
 
   shared_state& shared_;
   node_sessions& sessions_;
-  const picture_builder& pictures_;
+  const grid_state_builder& grid_;
   by_name<std::deque<unconfirmed>> subscribers_;
   by_name<name_set> withheld_;                      ///< by node; no set is empty
   by_name<std::vector<pending_removal>> removals_;  ///< by node

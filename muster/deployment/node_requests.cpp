@@ -50,7 +50,7 @@ void node_requests::start(requester owner, const std::string& node, node_protoco
             fmt::format("{} requests are already waiting for node '{}'", settings.requests_max, node)});
     return;
   }
-  const bool is_awaited = pictures_.presence_of(node) == node_presence::awaited;
+  const bool is_awaited = grid_.presence_of(node) == node_presence::awaited;
   pending entry{.owner = std::move(owner),
                 .request = {++last_id_, std::move(command)},
                 .deadline = shared_.now + (is_awaited ? settings.arrival_timeout : settings.silence_timeout)};
@@ -92,7 +92,7 @@ void node_requests::advance_all(const std::string& node, queue& requests) {
 }
 
 bool node_requests::advance(const std::string& node, pending& entry) {
-  const auto presence = pictures_.presence_of(node);
+  const auto presence = grid_.presence_of(node);
   const bool is_responsive = presence == node_presence::responsive;
   if (is_responsive && !entry.is_sent) {
     entry.is_sent = true;
@@ -116,7 +116,7 @@ duration node_requests::time_for(const node_protocol::command& command) const {
   }
   const auto* id = awaited_server(command);
   if (id == nullptr) return basic;
-  const auto* server = pictures_.current().servers.find(*id);
+  const auto* server = grid_.current().servers.find(*id);
   if (server == nullptr) return basic + default_server_timeout;
   return basic + server->status.activation_timeout + server->status.deactivation_timeout;
 }

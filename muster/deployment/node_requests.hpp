@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
+#include "muster/deployment/grid_state_builder.hpp"
 #include "muster/deployment/node_sessions.hpp"
-#include "muster/deployment/picture_builder.hpp"
 
 namespace muster::deployment {
 
@@ -23,8 +23,8 @@ class node_requests {
  public:
   using finished = std::vector<std::pair<requester, request_outcome>>;
 
-  node_requests(shared_state& shared, node_sessions& sessions, const picture_builder& pictures)
-      : shared_{shared}, sessions_{sessions}, pictures_{pictures} {}
+  node_requests(shared_state& shared, node_sessions& sessions, const grid_state_builder& grid)
+      : shared_{shared}, sessions_{sessions}, grid_{grid} {}
 
   void start(requester owner, const std::string& node, node_protocol::command command);
   void handle_reply(const std::string& node, const node_protocol::reply& reply);
@@ -55,7 +55,7 @@ class node_requests {
 
   shared_state& shared_;
   node_sessions& sessions_;
-  const picture_builder& pictures_;
+  const grid_state_builder& grid_;
   by_name<queue> pending_;  ///< by node; `tick` removes empty queues
   finished finished_;
   std::uint64_t last_id_{0};

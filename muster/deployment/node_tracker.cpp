@@ -50,12 +50,12 @@ void node_tracker::handle_replica(replica_state present, instant now) {
   const auto previous = std::exchange(shared_.replica, std::move(present));
   const auto& replica = shared_.replica;
   const bool applications_changed = !previous.contents.applications().is_same_as(replica.contents.applications());
-  if (applications_changed) pictures_.handle_applications_changed();
+  if (applications_changed) grid_.handle_applications_changed();
   if (!stays_master_in_term(previous, replica)) assignments_.forget_removals();
   if (!replica.serves) {
     sessions_.expel_all("this replica is no longer serving");
   } else if (!previous.serves) {
-    for (const auto& node : nodes_named_in(replica.contents)) pictures_.expect(node);
+    for (const auto& node : nodes_named_in(replica.contents)) grid_.expect(node);
   } else {
     if (concerns_nodes(previous.status, replica.status)) sessions_.broadcast(replica.status);
     if (applications_changed) handle_applications_changed(previous);
@@ -104,7 +104,7 @@ void node_tracker::handle_message(node_protocol::link_id link, std::string addre
     handle_report(link, *node, std::move(*report));
   } else if (const auto* pong = std::get_if<node_protocol::pong>(&message)) {
     sessions_.handle_pong(*node);
-    pictures_.handle_load(*node, pong->load);
+    grid_.handle_load(*node, pong->load);
   } else if (const auto* reply = std::get_if<node_protocol::reply>(&message)) {
     requests_.handle_reply(*node, *reply);
   } else if (const auto* applied = std::get_if<node_protocol::applied>(&message)) {
@@ -119,8 +119,8 @@ void node_tracker::handle_message(node_protocol::link_id link, std::string addre
 }
 
 void node_tracker::handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report) {
-  const bool is_first = pictures_.current().nodes.find(node) == nullptr;
-  if (const auto taken = pictures_.handle_report(node, std::move(report.servers)); !taken) {
+  const bool is_first = grid_.current().nodes.find(node) == nullptr;
+  if (const auto taken = grid_.handle_report(node, std::move(report.servers)); !taken) {
     shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", taken.error().message));
     sessions_.expel(link, taken.error().message);
   } else if (is_first) {
@@ -133,16 +133,16 @@ void node_tracker::handle_closed(node_protocol::link_id link, instant now) {
   sessions_.handle_closed(link);
 }
 
-void node_tracker::on_opened(const connecting_node& node) { pictures_.handle_opened(node); }
+void node_tracker::on_opened(const connecting_node& node) { grid_.handle_opened(node); }
 
 void node_tracker::on_silence_changed(const std::string& node, bool is_silent) {
-  pictures_.handle_silence(node, is_silent);
+  grid_.handle_silence(node, is_silent);
   requests_.review(node);
 }
 
 void node_tracker::on_ended(const std::string& node) {
   assignments_.unsubscribe(node);
-  pictures_.handle_ended(node);
+  grid_.handle_ended(node);
   requests_.review(node);
 }
 
@@ -173,7 +173,7 @@ void node_tracker::handle_activate(const std::string& adapter, instant now) {
 
 void node_tracker::handle_owner(const std::string& server, const descriptor::server_owner& owner, instant now) {
   shared_.now = now;
-  pictures_.handle_owner(server, owner);
+  grid_.handle_owner(server, owner);
   assignments_.handle_owner_changed(server);
 }
 
@@ -188,21 +188,21 @@ ready node_tracker::poll_ready(instant now) {
   shared_.now = now;
   const bool is_due = now >= next_deadline();
   if (is_due) tick();
-  if (is_due || pictures_.has_changed() || requests_.has_finished()) {
+  if (is_due || grid_.has_changed() || requests_.has_finished()) {
     assignments_.review();
     do {
       route_outcomes();
       activations_.review();
     } while (requests_.has_finished());
   }
-  if (pictures_.take_change() && !is_stopped_) shared_.out.picture = pictures_.current();
+  if (grid_.take_change() && !is_stopped_) shared_.out.grid_state = grid_.current();
   return std::exchange(shared_.out, {});
 }
 
 void node_tracker::tick() {
   next_sweep_ = shared_.now + sweep_interval;
   sessions_.tick();
-  pictures_.tick();
+  grid_.tick();
   requests_.tick();
   rollouts_.tick();
 }
@@ -218,7 +218,7 @@ void node_tracker::route_outcomes() {
 }
 
 instant node_tracker::next_deadline() const noexcept {
-  const bool has_timers = pictures_.has_timers() || requests_.has_timers() || rollouts_.has_timers();
+  const bool has_timers = grid_.has_timers() || requests_.has_timers() || rollouts_.has_timers();
   return std::min(sessions_.next_deadline(), has_timers ? next_sweep_ : instant_never);
 }
 

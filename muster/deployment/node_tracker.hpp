@@ -10,7 +10,7 @@
 namespace muster::deployment {
 
 /// A replica's side of the node protocol (docs/protocols/nodes.md). It keeps sessions with the nodes, collects their
-/// reports in a `picture`, assigns servers to them, forwards requests, and activates servers. Sans-IO, owned by one
+/// reports in a `grid_state`, assigns servers to them, forwards requests, and activates servers. Sans-IO, owned by one
 /// strand.
 ///
 /// Call `poll_ready` after any number of inputs, and at `next_deadline`. Each call that takes a `ticket` gets exactly
@@ -39,7 +39,7 @@ class node_tracker final : private node_sessions::observer {
   /// Answered in `ready::rollouts`. The change with this serial must already have been passed to `handle_replica`.
   void handle_await_applied(ticket caller, std::uint64_t serial, instant now);
 
-  /// Ends all sessions, and fails pending and later calls. The last `picture` stays valid for requests in progress.
+  /// Ends all sessions, and fails pending and later calls. The last `grid_state` stays valid for requests in progress.
   void handle_stop(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);
@@ -59,11 +59,11 @@ class node_tracker final : private node_sessions::observer {
 
   shared_state shared_;
   node_sessions sessions_{shared_, *this};
-  picture_builder pictures_{shared_};
-  node_requests requests_{shared_, sessions_, pictures_};
-  activations activations_{shared_, pictures_, requests_};
-  assignments assignments_{shared_, sessions_, pictures_};
-  rollouts rollouts_{shared_, pictures_, assignments_};
+  grid_state_builder grid_{shared_};
+  node_requests requests_{shared_, sessions_, grid_};
+  activations activations_{shared_, grid_, requests_};
+  assignments assignments_{shared_, sessions_, grid_};
+  rollouts rollouts_{shared_, grid_, assignments_};
   instant next_sweep_{};
   bool is_stopped_{false};
 };

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "muster/base/event.hpp"
+#include "muster/deployment/grid_state.hpp"
 #include "muster/deployment/outcomes.hpp"
-#include "muster/deployment/picture.hpp"
 
 namespace muster::deployment {
 
@@ -25,9 +25,9 @@ struct finished_activation {
 };
 
 /// The effects of the `node_tracker`. The code that calls `poll_ready` performs them in the order of the members. So it
-/// publishes the new `picture`, this replica's knowledge of nodes and servers, before it delivers any answer.
+/// publishes the new `grid_state`, this replica's knowledge of nodes and servers, before it delivers any answer.
 struct ready {
-  std::optional<deployment::picture> picture;
+  std::optional<deployment::grid_state> grid_state;
   std::vector<outgoing> messages;
   std::vector<node_protocol::link_id> links_to_close;
   std::vector<event> events;

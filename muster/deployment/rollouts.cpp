@@ -15,7 +15,7 @@ constexpr duration caller_margin = std::chrono::seconds{30};
 }  // namespace
 
 void rollouts::begin(std::uint64_t first_serial, name_set nodes) {
-  std::erase_if(nodes, [this](const auto& node) { return !pictures_.presence_of(node); });
+  std::erase_if(nodes, [this](const auto& node) { return !grid_.presence_of(node); });
   const auto last_serial = shared_.replica.status.at.serial;
   if (!nodes.empty() || assignments_.has_removals(last_serial)) {
     running_.push_back({first_serial, last_serial, shared_.now, std::move(nodes)});
@@ -50,7 +50,7 @@ void rollouts::handle_confirmation(const std::string& node, const confirmation& 
 void rollouts::tick() {
   for (auto& change : running_) {
     for (const auto& node : change.pending_nodes) {
-      change.longest_deactivation = std::max(change.longest_deactivation, pictures_.longest_deactivation(node));
+      change.longest_deactivation = std::max(change.longest_deactivation, grid_.longest_deactivation(node));
       if (shared_.now - change.since >= time_for(node, change)) change.outcome.unconfirmed.push_back(node);
     }
     for (const auto& node : change.outcome.unconfirmed) change.pending_nodes.erase(node);
@@ -70,7 +70,7 @@ void rollouts::give_up_all() {
 }
 
 duration rollouts::time_for(const std::string& node, const rollout& change) const {
-  const auto presence = pictures_.presence_of(node);
+  const auto presence = grid_.presence_of(node);
   if (!presence) return duration::zero();
   if (presence == locator::node_presence::silent) return shared_.settings.silence_timeout;
   if (!assignments_.is_subscribed(node)) return shared_.settings.arrival_timeout;

@@ -17,8 +17,8 @@ namespace muster::deployment {
 /// outcomes are kept, because the nodes may finish before that call.
 class rollouts {
  public:
-  rollouts(shared_state& shared, const picture_builder& pictures, assignments& assigned)
-      : shared_{shared}, pictures_{pictures}, assignments_{assigned} {}
+  rollouts(shared_state& shared, const grid_state_builder& grid, assignments& assigned)
+      : shared_{shared}, grid_{grid}, assignments_{assigned} {}
 
   /// Tracks the changes from `first_serial` up to the replica's present serial.
   void begin(std::uint64_t first_serial, name_set nodes);
@@ -49,7 +49,7 @@ class rollouts {
   void answer_finished();
 
   shared_state& shared_;
-  const picture_builder& pictures_;
+  const grid_state_builder& grid_;
   assignments& assignments_;
   std::vector<rollout> running_;
   std::deque<rollout> finished_;

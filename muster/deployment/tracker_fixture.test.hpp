@@ -111,7 +111,7 @@ class tracker_fixture : public ::testing::Test {
 
   void poll() {
     auto effects = tracker->poll_ready(now);
-    if (effects.picture) seen = *effects.picture;
+    if (effects.grid_state) seen = *effects.grid_state;
     for (const auto ended : effects.links_to_close) closed.insert(ended.value());
     for (const auto& answer : effects.answers) EXPECT_TRUE(answers.insert(answer).second) << "a second answer";
     for (const auto& answer : effects.rollouts) EXPECT_TRUE(rolled_out.insert(answer).second) << "a second answer";
@@ -127,7 +127,7 @@ class tracker_fixture : public ::testing::Test {
   replica_state replica{.status = {.is_master = true}, .serves = true, .takes_changes = true};
   std::unique_ptr<node_tracker> tracker;
   instant now{};
-  picture seen;
+  grid_state seen;
   std::map<link_number, std::vector<wire::to_node>> inboxes;
   std::set<link_number> closed;
   std::set<link_number> paused;  ///< their nodes answer no pings

@@ -43,7 +43,7 @@ const catalog::object* unless_deployed(const catalog::object* object) {
 }
 
 /// A server that has been moved or removed stays on its former node until its process has ended.
-const server_status* find_status(const deployment::picture& nodes, std::string_view node, std::string_view id) {
+const server_status* find_status(const deployment::grid_state& nodes, std::string_view node, std::string_view id) {
   for (const auto* server : {nodes.servers.find(id), nodes.leaving_servers.find(id)}) {
     if (server != nullptr && server->node == node && !is_gone(server->status)) return &server->status;
   }
@@ -73,8 +73,8 @@ void append_server_changes(notification_list& list, const std::string& node, con
 }
 
 /// The node and the id of each server whose report may differ.
-std::set<std::pair<std::string, std::string>> touched_servers(const deployment::picture& before,
-                                                              const deployment::picture& after) {
+std::set<std::pair<std::string, std::string>> touched_servers(const deployment::grid_state& before,
+                                                              const deployment::grid_state& after) {
   std::set<std::pair<std::string, std::string>> touched;
   const auto touch = [&](const auto* old_server, const auto* new_server) {
     if (old_server != nullptr) touched.emplace(old_server->node, old_server->id());
@@ -134,7 +134,7 @@ notification_list changes_of(const catalog::application_map& before, const catal
   return list;
 }
 
-notification_list changes_of(const deployment::picture& before, const deployment::picture& after) {
+notification_list changes_of(const deployment::grid_state& before, const deployment::grid_state& after) {
   const auto stays = [&](std::string_view node) {
     const auto* old_node = before.nodes.find(node);
     const auto* new_node = after.nodes.find(node);

@@ -19,6 +19,6 @@ namespace muster::observation {
                                            const catalog::application_map& after, std::int32_t& serial);
 
 /// When a node connects or disconnects, there are no separate notifications for its servers.
-[[nodiscard]] notification_list changes_of(const deployment::picture& before, const deployment::picture& after);
+[[nodiscard]] notification_list changes_of(const deployment::grid_state& before, const deployment::grid_state& after);
 
 }  // namespace muster::observation

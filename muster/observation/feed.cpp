@@ -8,7 +8,7 @@ namespace muster::observation {
 
 subscription_id feed::subscribe(topic subject) {
   const subscription_id id{++last_id_};
-  const first_picture first{subject, std::make_shared<const snapshot>(present_)};
+  const initial_state first{subject, std::make_shared<const snapshot>(present_)};
   subscriptions_[id] = {.subject = subject, .waiting = {std::make_shared<const notification>(first)}};
   ++observer_counts_[static_cast<std::size_t>(subject)];
   ready_to_deliver_.insert(id);
@@ -37,7 +37,7 @@ void feed::handle_catalog(const catalog::state& contents) {
   if (is_observed(topic::objects)) enqueue(topic::objects, changes_of(before.objects(), contents.objects()));
 }
 
-void feed::handle_nodes(const deployment::picture& nodes) {
+void feed::handle_nodes(const deployment::grid_state& nodes) {
   if (is_observed(topic::nodes)) enqueue(topic::nodes, changes_of(present_.nodes, nodes));
   present_.nodes = nodes;
 }

@@ -28,7 +28,7 @@ struct ready {
 };
 
 /// Turns the successive states of one replica into a queue of notifications for each observer: first the whole state
-/// (`first_picture`), then each change once and in order. It does no I/O, and only the replica's strand may call it.
+/// (`initial_state`), then each change once and in order. It does no I/O, and only the replica's strand may call it.
 ///
 /// An observer has at most one delivery in progress. Changes that happen meanwhile wait, and form its next delivery.
 class feed {
@@ -49,7 +49,7 @@ class feed {
   // Each of these compares the new state with the previous one, and queues the differences for the observers. It skips
   // a topic without observers, except for applications, because `application_serial` must count every change.
   void handle_catalog(const catalog::state& contents);
-  void handle_nodes(const deployment::picture& nodes);
+  void handle_nodes(const deployment::grid_state& nodes);
   void handle_replicas(replica_hosts replicas, const locator::well_known& own);
 
   [[nodiscard]] ready poll_ready();

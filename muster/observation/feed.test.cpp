@@ -50,7 +50,7 @@ TEST_F(observer_feed, shows_a_change_either_in_the_initial_state_or_in_a_later_n
   commit({new_object("late")});
   const auto calls = feed_.poll_ready().deliveries.at(0).notifications;
   ASSERT_EQ(calls.size(), 2U);
-  EXPECT_EQ(std::get<first_picture>(*calls[0]).state->contents.objects().size(), 1U);
+  EXPECT_EQ(std::get<initial_state>(*calls[0]).state->contents.objects().size(), 1U);
   EXPECT_EQ(std::get<object_changed>(*calls[1]).after->identity().name, "late");
 }
 

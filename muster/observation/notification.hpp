@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "muster/catalog/state.hpp"
-#include "muster/deployment/picture.hpp"
+#include "muster/deployment/grid_state.hpp"
 
 namespace muster::observation {
 
@@ -34,14 +34,14 @@ struct snapshot {
   replica_hosts replicas{};
   catalog::object_map own_objects{};
   catalog::state contents{};
-  deployment::picture nodes{};
+  deployment::grid_state nodes{};
   /// Counts the changes of applications that this process has seen. IceGridGUI expects this number to grow by exactly
   /// one with each change.
   std::int32_t application_serial{0};
 };
 
 /// The first notification of a subscription: the whole state of its topic.
-struct first_picture {
+struct initial_state {
   topic subject{};
   std::shared_ptr<const snapshot> state;
 };
@@ -57,7 +57,7 @@ struct replica_down {
 
 struct node_up {
   std::string name;
-  deployment::picture nodes;  ///< has the node and its servers
+  deployment::grid_state nodes;  ///< has the node and its servers
 };
 
 struct node_down {
@@ -116,7 +116,7 @@ struct application_changed {
 
 /// One call to an observer. Large parts are references to immutable state, so the replica's strand creates a
 /// notification cheaply, and another thread can convert it to Ice's types.
-using notification = std::variant<first_picture, replica_up, replica_down, node_up, node_down, server_changed,
+using notification = std::variant<initial_state, replica_up, replica_down, node_up, node_down, server_changed,
                                   server_adapter_changed, application_changed, adapter_changed, object_changed>;
 
 /// The observers of a topic share each notification.

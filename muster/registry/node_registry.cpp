@@ -28,7 +28,7 @@ void call_back(Callbacks& callbacks, deployment::ticket caller, Outcome outcome)
 }  // namespace
 
 node_registry::node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics,
-                             deployment::options options, picture_observer publish)
+                             deployment::options options, grid_state_observer publish)
     : strand_{strand},
       log_{log},
       metrics_{metrics},
@@ -118,7 +118,7 @@ void node_registry::close() {
 
 void node_registry::perform(deployment::ready effects) {
   measure(effects);
-  if (effects.picture) publish_(*effects.picture);
+  if (effects.grid_state) publish_(*effects.grid_state);
   for (const auto& message : effects.messages) transport_->send(message.link, message.content);
   for (const auto link : effects.links_to_close) transport_->close(link);
   for (const auto& line : effects.events) log_.write(line);
@@ -127,10 +127,10 @@ void node_registry::perform(deployment::ready effects) {
 }
 
 void node_registry::measure(const deployment::ready& effects) {
-  if (effects.picture) {
-    metrics_.active_nodes.set_count(effects.picture->nodes.size());
-    metrics_.active_adapters.set_count(effects.picture->activity.adapters.size());
-    metrics_.disabled_servers.set_count(effects.picture->activity.disabled_servers);
+  if (effects.grid_state) {
+    metrics_.active_nodes.set_count(effects.grid_state->nodes.size());
+    metrics_.active_adapters.set_count(effects.grid_state->activity.adapters.size());
+    metrics_.disabled_servers.set_count(effects.grid_state->activity.disabled_servers);
   }
   metrics_.locates_waiting.set_count(tracker_->waiting_locates());
   metrics_.node_sessions_ended.add(effects.sessions_ended);

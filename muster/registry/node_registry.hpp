@@ -10,9 +10,9 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/executor.hpp"
+#include "muster/deployment/grid_state.hpp"
 #include "muster/deployment/options.hpp"
 #include "muster/deployment/outcomes.hpp"
-#include "muster/deployment/picture.hpp"
 #include "muster/metrics/registry_metrics.hpp"
 #include "muster/registry/node_transport.hpp"
 #include "muster/registry/published.hpp"
@@ -34,11 +34,11 @@ class node_registry {
  public:
   using request_done = std::function<void(deployment::request_outcome)>;
   using rollout_done = std::function<void(deployment::rollout_outcome)>;
-  using picture_observer = std::function<void(const deployment::picture&)>;
+  using grid_state_observer = std::function<void(const deployment::grid_state&)>;
 
   /// `publish` is called on the strand with each new state of the nodes and their servers.
   node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics, deployment::options options,
-                picture_observer publish);
+                grid_state_observer publish);
   node_registry(const node_registry&) = delete;
   node_registry& operator=(const node_registry&) = delete;
   ~node_registry();
@@ -52,8 +52,8 @@ class node_registry {
   void handle_closed(node_protocol::link_id link);
 
   /// Sends a command to a node. The command fails immediately if the node has no session and is not expected to connect
-  /// soon (`picture::is_awaited`). It fails within a few seconds if the node is silent. A responsive node may take as
-  /// long as the server's timeouts to start or stop a server.
+  /// soon (`grid_state::is_awaited`). It fails within a few seconds if the node is silent. A responsive node may take
+  /// as long as the server's timeouts to start or stop a server.
   void send(std::string node, node_protocol::command command, request_done done);
 
   /// Records that a client's session has allocated or released a server. The server's node gets the resulting
@@ -90,7 +90,7 @@ class node_registry {
   executor& strand_;
   event_log& log_;
   metrics::registry_metrics& metrics_;
-  picture_observer publish_;
+  grid_state_observer publish_;
   node_transport* transport_{nullptr};
 
   std::unique_ptr<deployment::node_tracker> tracker_;

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "muster/deployment/picture.hpp"
+#include "muster/deployment/grid_state.hpp"
 #include "muster/locator/view.hpp"
 #include "muster/registry/replica_endpoints.hpp"
 #include "muster/replication/messages.hpp"
@@ -28,7 +28,7 @@ struct replica_list {
 /// of the role or of the replicas makes a new one. A reader holds its pointer for as long as it reads.
 struct published {
   locator::view view;
-  deployment::picture nodes;
+  deployment::grid_state nodes;
   std::shared_ptr<const replica_list> replicas;  ///< never null
   replication::role role{replication::role::slave};
   /// This replica has a copy of the data, and its start is complete. Until then it must not answer locate requests: its

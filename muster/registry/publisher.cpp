@@ -64,7 +64,7 @@ void publisher::set_endpoints(replica_endpoints own) {
   adopt(roster_);
 }
 
-void publisher::set_nodes(const deployment::picture& nodes) {
+void publisher::set_nodes(const deployment::grid_state& nodes) {
   nodes_ = nodes;
   republish();
 }

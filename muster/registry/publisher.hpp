@@ -39,7 +39,7 @@ class publisher {
   /// Publishes new endpoints of this replica.
   void set_endpoints(replica_endpoints own);
   /// Publishes a new state of the grid's nodes and their servers.
-  void set_nodes(const deployment::picture& nodes);
+  void set_nodes(const deployment::grid_state& nodes);
 
  private:
   /// Returns nothing if this replica has never met a master.
@@ -55,7 +55,7 @@ class publisher {
   std::shared_ptr<const replication::roster> roster_;  ///< the latest from the replication core; null before the first
   std::shared_ptr<const locator::well_known> own_objects_;
   std::shared_ptr<const replica_list> replicas_;
-  deployment::picture nodes_;
+  deployment::grid_state nodes_;
   application_problems problems_;
   std::string trouble_;           ///< `published::trouble`
   std::string last_master_name_;  ///< `published::last_master_name`

@@ -11,7 +11,7 @@
 namespace muster::registry {
 namespace {
 
-bool is_stopped(const deployment::picture& nodes, const descriptor::server_entry& server) {
+bool is_stopped(const deployment::grid_state& nodes, const descriptor::server_entry& server) {
   if (nodes.nodes.find(server.node) == nullptr) return false;
   const auto* reported = nodes.servers.find(server.id);
   return reported == nullptr || reported->status.state == node_protocol::server_state::inactive;

@@ -40,7 +40,7 @@ service::service(const service_options& options, const ports& used, std::uint64_
       driver_{{used.strand, used.store, used.peers, used.tails, used.log, metrics_}, options.replica_trace, seed},
       publisher_{options.instance_name, with_name(options.own, name_), driver_, used.log},
       nodes_{used.strand, used.log, used.metrics, options.nodes,
-             [this](const deployment::picture& present) { publisher_.set_nodes(present); }},
+             [this](const deployment::grid_state& present) { publisher_.set_nodes(present); }},
       registrar_{{name_, options.dynamic_registration},
                  {used.strand, driver_, publisher_, nodes_, used.peers, used.log, audit_}},
       sessions_{used.strand, used.metrics, options.sessions},

@@ -15,7 +15,7 @@ struct node_search {
   registration_done done;
 };
 
-std::set<std::string> nodes_that_may_be_ahead(const deployment::picture& reported) {
+std::set<std::string> nodes_that_may_be_ahead(const deployment::grid_state& reported) {
   std::set<std::string> names;
   for (const auto& server : reported.leaving_servers) names.insert(server.node);
   for (const auto& server : reported.servers) {

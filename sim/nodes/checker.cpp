@@ -39,7 +39,7 @@ std::string_view flaw_of(const node_protocol::server_status& status, const inten
   return {};
 }
 
-bool shows(const deployment::picture& seen, const node_protocol::server_status& status) {
+bool shows(const deployment::grid_state& seen, const node_protocol::server_status& status) {
   const auto* server = seen.servers.find(status.id);
   if (server == nullptr || server->status != status) return false;
   const auto* adapter = seen.activity.adapters.find(status.id);
@@ -63,7 +63,7 @@ result<void> check_node(const node& checked, const grid& all) {
     const auto flaw = is_wanted ? flaw_of(status, wanted->second, checked.host()) : "does not belong there";
     if (!flaw.empty()) return fail(errc::conflict, "server {} on {} {}", status.id, name, flaw);
     for (const auto& viewer : all.replicas) {
-      if (!shows(viewer.picture(), status)) {
+      if (!shows(viewer.grid_state(), status)) {
         return fail(errc::conflict, "{} has an incorrect view of {}", viewer.name(), status.id);
       }
     }
@@ -84,7 +84,7 @@ result<void> check_quiet(const grid& all) {
   }
   for (const auto& viewer : all.replicas) {
     if (viewer.has_open_calls()) return fail(errc::conflict, "{} has left a call without an answer", viewer.name());
-    const auto& seen = viewer.picture();
+    const auto& seen = viewer.grid_state();
     if (seen.nodes.size() != all.nodes.size() || seen.servers.size() != all.committed.desired().size() ||
         !seen.leaving_servers.empty()) {
       return fail(errc::conflict, "{} has an incorrect view of the nodes", viewer.name());

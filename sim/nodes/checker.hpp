@@ -8,7 +8,7 @@ namespace muster::sim::nodes {
 /// - Each node has exactly the servers that the administrator wants there, with up-to-date files.
 /// - Each process belongs to an active server, and runs with that server's current program and properties.
 /// - Each enabled `always` server runs, and a server's enabled flag equals the one stored in its directory.
-/// - What each replica knows about the servers (`deployment::picture`) equals their state on the nodes.
+/// - What each replica knows about the servers (`deployment::grid_state`) equals their state on the nodes.
 /// - No call or request is unanswered.
 [[nodiscard]] result<void> check_quiet(const grid& all);
 

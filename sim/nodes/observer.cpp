@@ -15,7 +15,7 @@ std::string observed_value(const node_protocol::active_adapter& adapter) {
 
 }  // namespace
 
-observer::facts observer::facts_of(const deployment::picture& nodes) {
+observer::facts observer::facts_of(const deployment::grid_state& nodes) {
   facts all;
   for (const auto& active : nodes.nodes) all[{active.facts.name, ""}] = "up";
   const auto add_server = [&](const deployment::reported_server& server) {
@@ -29,7 +29,7 @@ observer::facts observer::facts_of(const deployment::picture& nodes) {
   return all;
 }
 
-void observer::handle_picture(const deployment::picture& nodes) {
+void observer::handle_grid_state(const deployment::grid_state& nodes) {
   present_ = nodes;
   feed_.handle_nodes(nodes);
   turn();
@@ -60,7 +60,7 @@ void observer::turn() {
 
 void observer::receive(const observation::notification& call) {
   if (site_.defect == sabotage::loses_notifications && site_.random.chance(1, 20)) return;
-  if (const auto* first = std::get_if<observation::first_picture>(&call)) {
+  if (const auto* first = std::get_if<observation::initial_state>(&call)) {
     known_ = facts_of(first->state->nodes);
   } else if (const auto* up = std::get_if<observation::node_up>(&call)) {
     for (const auto& [subject, value] : facts_of(up->nodes)) {

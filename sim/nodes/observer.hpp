@@ -16,14 +16,14 @@ class observer {
  public:
   explicit observer(site& place) : site_{place}, subscription_{feed_.subscribe(observation::topic::nodes)} {}
 
-  void handle_picture(const deployment::picture& nodes);
+  void handle_grid_state(const deployment::grid_state& nodes);
 
  private:
   /// The observed value of each node, server and adapter. The key is the node's name and the item's name. Default
   /// values have no entry.
   using facts = std::map<std::pair<std::string, std::string>, std::string>;
 
-  [[nodiscard]] static facts facts_of(const deployment::picture& nodes);
+  [[nodiscard]] static facts facts_of(const deployment::grid_state& nodes);
   void turn();
   void receive(const observation::notification& call);
   void learn(const facts::key_type& subject, const std::string& value);
@@ -31,7 +31,7 @@ class observer {
   site& site_;
   observation::feed feed_{8};
   observation::subscription_id subscription_;
-  deployment::picture present_;
+  deployment::grid_state present_;
   facts known_;
   bool is_busy_{false};
 };

@@ -51,8 +51,8 @@ void replica::kill() {
   if (!runs()) return;
   site_.note(name_, "** ends");
   tracker_.reset();
-  picture_ = {};
-  observer_.handle_picture(picture_);
+  grid_state_ = {};
+  observer_.handle_grid_state(grid_state_);
   view_ = {};
   for (const auto& [link, open] : std::exchange(links_, {})) open->to_node.close();
   for (const auto& [caller, done] : std::exchange(calls_, {})) done(false);
@@ -100,10 +100,10 @@ void replica::receive(node_protocol::link_id link, std::optional<node_protocol::
 void replica::turn() {
   if (!runs()) return;
   auto effects = tracker_->poll_ready(site_.clock.now());
-  if (effects.picture) {
-    picture_ = *effects.picture;
-    view_.running = picture_.activity;
-    observer_.handle_picture(picture_);
+  if (effects.grid_state) {
+    grid_state_ = *effects.grid_state;
+    view_.running = grid_state_.activity;
+    observer_.handle_grid_state(grid_state_);
   }
   for (auto& message : effects.messages) send(std::move(message));
   for (const auto link : effects.links_to_close) {

@@ -40,7 +40,7 @@ class replica {
   [[nodiscard]] bool runs() const noexcept { return tracker_ != nullptr; }
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const catalog::encoded_proxy& address() const noexcept { return address_; }
-  [[nodiscard]] const deployment::picture& picture() const noexcept { return picture_; }
+  [[nodiscard]] const deployment::grid_state& grid_state() const noexcept { return grid_state_; }
   [[nodiscard]] bool has_open_calls() const noexcept { return !calls_.empty(); }
   [[nodiscard]] std::uint64_t successes() const noexcept { return successes_; }
 
@@ -62,7 +62,7 @@ class replica {
   node_protocol::position stored_;
 
   std::unique_ptr<deployment::node_tracker> tracker_;
-  deployment::picture picture_;
+  deployment::grid_state grid_state_;
   locator::view view_;
   locator::resolver resolver_;
   std::map<node_protocol::link_id, connection*> links_;

@@ -41,10 +41,10 @@ struct observer_parameters {
   }
 
   /// All nodes, or only the named one.
-  [[nodiscard]] IceGrid::NodeDynamicInfoSeq nodes(const deployment::picture& picture,
+  [[nodiscard]] IceGrid::NodeDynamicInfoSeq nodes(const deployment::grid_state& grid,
                                                   std::optional<std::string_view> only = {}) const {
     std::map<std::string_view, IceGrid::NodeDynamicInfo> named;
-    for (const auto& node : picture.nodes) {
+    for (const auto& node : grid.nodes) {
       if (!only || node.id() == *only) named[node.id()].info = to_slice(node.facts);
     }
     const auto add_server = [&](const deployment::reported_server& server) {
@@ -54,8 +54,8 @@ struct observer_parameters {
       if (summary != observation::server_summary{}) node->second.servers.push_back(info_of(server.status.id, summary));
       for (const auto& adapter : server.status.adapters) node->second.adapters.push_back(info_of(adapter));
     };
-    picture.servers.for_each(add_server);
-    picture.leaving_servers.for_each(add_server);
+    grid.servers.for_each(add_server);
+    grid.leaving_servers.for_each(add_server);
     return values_of(std::move(named));
   }
 
@@ -109,7 +109,7 @@ struct observer_call {
     return Ice::uncheckedCast<Proxy>(observer);
   }
 
-  void operator()(const observation::first_picture& first) const {
+  void operator()(const observation::initial_state& first) const {
     using observation::topic;
     const auto& state = *first.state;
     switch (first.subject) {

@@ -44,7 +44,7 @@ struct owned_server final : catalog::counted<owned_server> {
 using reported_server_map = catalog::persistent_map<catalog::by_id<reported_server>>;
 
 /// The nodes and their servers, as one replica knows them at one moment. Copies are cheap, and any thread may read one.
-struct picture {
+struct grid_state {
   catalog::persistent_map<catalog::by_id<active_node>> nodes;
   /// The servers that active nodes have reported. A server is listed only if the catalog places it on the reporting
   /// node.

@@ -1,4 +1,4 @@
-#include "muster/deployment/picture_builder.hpp"
+#include "muster/deployment/grid_state_builder.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -47,18 +47,18 @@ std::vector<std::string> take_expired(by_name<instant>& deadlines, instant now) 
 
 // --- Inputs ---
 
-void picture_builder::expect(const std::string& node) {
+void grid_state_builder::expect(const std::string& node) {
   awaited_[node] = shared_.now + shared_.settings.arrival_timeout;
   show_node(node);
 }
 
-void picture_builder::handle_opened(const connecting_node& node) {
+void grid_state_builder::handle_opened(const connecting_node& node) {
   nodes_.emplace(node.name(), connected_node{node.hello.facts, node.address, comparable(node.hello.load)});
   expect(node.name());
 }
 
-result<void> picture_builder::handle_report(const std::string& node,
-                                            std::vector<node_protocol::server_status> servers) {
+result<void> grid_state_builder::handle_report(const std::string& node,
+                                               std::vector<node_protocol::server_status> servers) {
   auto& reporter = nodes_.at(node);
   for (auto& status : servers) {
     if (const auto previous = reporter.servers.erase(status.id)) hide_server(*previous);
@@ -79,12 +79,12 @@ result<void> picture_builder::handle_report(const std::string& node,
   return {};
 }
 
-void picture_builder::handle_load(const std::string& node, const node_protocol::load_averages& load) {
+void grid_state_builder::handle_load(const std::string& node, const node_protocol::load_averages& load) {
   const auto present = comparable(load);
   if (std::exchange(nodes_.at(node).load, present) != present) show_node(node);
 }
 
-void picture_builder::handle_silence(const std::string& node, bool is_silent) {
+void grid_state_builder::handle_silence(const std::string& node, bool is_silent) {
   auto& connected = nodes_.at(node);
   connected.is_silent = is_silent;
   show_node(node);
@@ -94,56 +94,56 @@ void picture_builder::handle_silence(const std::string& node, bool is_silent) {
   }
 }
 
-void picture_builder::handle_ended(const std::string& node) {
+void grid_state_builder::handle_ended(const std::string& node) {
   const auto ended = nodes_.extract(node);
   for (const auto& server : ended.mapped().servers) hide_server(server);
   show_node(node);
 }
 
-void picture_builder::handle_applications_changed() {
-  picture_.servers = {};
-  picture_.leaving_servers = {};
-  picture_.activity.servers = {};
-  picture_.activity.adapters = {};
-  picture_.activity.disabled_servers = 0;
+void grid_state_builder::handle_applications_changed() {
+  current_.servers = {};
+  current_.leaving_servers = {};
+  current_.activity.servers = {};
+  current_.activity.adapters = {};
+  current_.activity.disabled_servers = 0;
   failing_.clear();  // the change may have repaired the servers that failed to start
   for (const auto& [name, node] : nodes_) {
     for (const auto& server : node.servers) show_server(node, server);
   }
 }
 
-void picture_builder::handle_owner(const std::string& server, const descriptor::server_owner& owner) {
+void grid_state_builder::handle_owner(const std::string& server, const descriptor::server_owner& owner) {
   has_changed_ = true;
   if (owner.allocation == 0) {
-    picture_.owned.erase(server);
+    current_.owned.erase(server);
   } else {
-    picture_.owned.set(make_record<owned_server>(server, owner));
+    current_.owned.set(make_record<owned_server>(server, owner));
   }
 }
 
-void picture_builder::handle_failed_activation(const std::string& server) {
+void grid_state_builder::handle_failed_activation(const std::string& server) {
   failing_[server] = shared_.now + shared_.settings.failure_pause;
   refresh_server(server);
 }
 
-void picture_builder::tick() {
+void grid_state_builder::tick() {
   for (const auto& node : take_expired(awaited_, shared_.now)) show_node(node);
   for (const auto& server : take_expired(failing_, shared_.now)) refresh_server(server);
 }
 
-// --- The picture ---
+// --- The grid state ---
 
-void picture_builder::show_node(const std::string& name) {
+void grid_state_builder::show_node(const std::string& name) {
   has_changed_ = true;
-  auto& conditions = picture_.activity.nodes;
+  auto& conditions = current_.activity.nodes;
   if (const auto found = nodes_.find(name); found != nodes_.end() && found->second.has_reported) {
     const auto& node = found->second;
-    picture_.nodes.set(make_record<active_node>(node.facts, node.address, node.load));
+    current_.nodes.set(make_record<active_node>(node.facts, node.address, node.load));
     const auto presence = node.is_silent ? node_presence::silent : node_presence::responsive;
     conditions.set(make_record<locator::node_condition>(name, presence, node.load));
     return;
   }
-  picture_.nodes.erase(name);
+  current_.nodes.erase(name);
   if (awaited_.contains(name)) {
     conditions.set(make_record<locator::node_condition>(name, node_presence::awaited, node_protocol::load_averages{}));
   } else {
@@ -151,57 +151,57 @@ void picture_builder::show_node(const std::string& name) {
   }
 }
 
-void picture_builder::show_server(const connected_node& node, const reported_server& server) {
+void grid_state_builder::show_server(const connected_node& node, const reported_server& server) {
   has_changed_ = true;
   const auto& status = server.status;
   const auto* placed = shared_.replica.contents.find_server(status.id);
   if (placed == nullptr || placed->entry.node != node.facts.name) {
     const bool may_run = status.state != server_state::inactive;
-    if (may_run && !node.is_silent) picture_.leaving_servers.set(&server);
+    if (may_run && !node.is_silent) current_.leaving_servers.set(&server);
     return;
   }
   if (status.state == server_state::active) failing_.erase(status.id);
-  picture_.servers.set(&server);
-  picture_.activity.servers.set(make_record<locator::server_condition>(
+  current_.servers.set(&server);
+  current_.activity.servers.set(make_record<locator::server_condition>(
       status.id, status.is_enabled, startability_of(status), load_factor_of(placed->entry.load_factor, node.facts)));
   if (!status.is_enabled) {
     // As in Ice 3.7, clients do not find a disabled server even while it runs.
-    ++picture_.activity.disabled_servers;
+    ++current_.activity.disabled_servers;
     return;
   }
   for (const auto& adapter : status.adapters) {
     if (adapter.proxy.is_null() || !is_placed(adapter, status.id)) continue;
-    picture_.activity.adapters.set(catalog::adapter::make(adapter.id, "", adapter.proxy.content(), 0));
+    current_.activity.adapters.set(catalog::adapter::make(adapter.id, "", adapter.proxy.content(), 0));
   }
 }
 
-void picture_builder::hide_server(const reported_server& server) {
+void grid_state_builder::hide_server(const reported_server& server) {
   has_changed_ = true;
   const auto& status = server.status;
   // Two nodes may report the same server id. Only the entry that came from this report is erased.
-  if (picture_.leaving_servers.find(status.id) == &server) picture_.leaving_servers.erase(status.id);
-  if (picture_.servers.find(status.id) != &server) return;
-  picture_.servers.erase(status.id);
-  picture_.activity.servers.erase(status.id);
-  if (!status.is_enabled) --picture_.activity.disabled_servers;
+  if (current_.leaving_servers.find(status.id) == &server) current_.leaving_servers.erase(status.id);
+  if (current_.servers.find(status.id) != &server) return;
+  current_.servers.erase(status.id);
+  current_.activity.servers.erase(status.id);
+  if (!status.is_enabled) --current_.activity.disabled_servers;
   for (const auto& adapter : status.adapters) {
-    if (is_placed(adapter, status.id)) picture_.activity.adapters.erase(adapter.id);
+    if (is_placed(adapter, status.id)) current_.activity.adapters.erase(adapter.id);
   }
 }
 
-void picture_builder::refresh_server(std::string_view id) {
-  const auto* server = picture_.servers.find(id);
+void grid_state_builder::refresh_server(std::string_view id) {
+  const auto* server = current_.servers.find(id);
   if (server == nullptr) return;
   hide_server(*server);
   show_server(nodes_.at(shared_.replica.contents.find_server(id)->entry.node), *server);
 }
 
-bool picture_builder::is_placed(const node_protocol::active_adapter& adapter, std::string_view server) const {
+bool grid_state_builder::is_placed(const node_protocol::active_adapter& adapter, std::string_view server) const {
   const auto* deployed = shared_.replica.contents.find_deployed_adapter(adapter.id);
   return deployed != nullptr && deployed->entry.server == server;
 }
 
-locator::startability picture_builder::startability_of(const node_protocol::server_status& status) const {
+locator::startability grid_state_builder::startability_of(const node_protocol::server_status& status) const {
   using locator::startability;
   if (!status.is_enabled || !status.starts_on_demand) return startability::none;
   const bool is_starting = status.state == server_state::activating;
@@ -213,12 +213,12 @@ locator::startability picture_builder::startability_of(const node_protocol::serv
 
 // --- Queries ---
 
-std::optional<node_presence> picture_builder::presence_of(std::string_view node) const noexcept {
-  const auto* condition = picture_.activity.nodes.find(node);
+std::optional<node_presence> grid_state_builder::presence_of(std::string_view node) const noexcept {
+  const auto* condition = current_.activity.nodes.find(node);
   return condition != nullptr ? std::optional{condition->presence} : std::nullopt;
 }
 
-duration picture_builder::longest_deactivation(std::string_view node) const {
+duration grid_state_builder::longest_deactivation(std::string_view node) const {
   duration longest{};
   if (const auto found = nodes_.find(node); found != nodes_.end()) {
     for (const auto& server : found->second.servers) longest = std::max(longest, server.status.deactivation_timeout);

@@ -10,12 +10,12 @@
 
 namespace muster::deployment {
 
-/// Builds the `picture`: this replica's view of the grid's nodes and their servers. It keeps each node's reports, and
-/// uses the parts that agree with the catalog (the replicated database). A report may arrive before or after the change
-/// of the catalog that it belongs to.
-class picture_builder {
+/// Builds the `grid_state`: this replica's view of the grid's nodes and their servers. It keeps each node's reports,
+/// and uses the parts that agree with the catalog (the replicated database). A report may arrive before or after the
+/// change of the catalog that it belongs to.
+class grid_state_builder {
  public:
-  explicit picture_builder(shared_state& shared) : shared_{shared} {}
+  explicit grid_state_builder(shared_state& shared) : shared_{shared} {}
 
   /// Marks a node as *awaited* until its first report arrives, or for at most `arrival_timeout`. A node is *active*
   /// once it has a session and has reported.
@@ -32,8 +32,8 @@ class picture_builder {
   void handle_failed_activation(const std::string& server);
   void tick();
 
-  [[nodiscard]] const picture& current() const noexcept { return picture_; }
-  /// Whether the picture has changed since the last `take_change`.
+  [[nodiscard]] const grid_state& current() const noexcept { return current_; }
+  /// Whether the grid state has changed since the last `take_change`.
   [[nodiscard]] bool has_changed() const noexcept { return has_changed_; }
   [[nodiscard]] bool take_change() noexcept { return std::exchange(has_changed_, false); }
   [[nodiscard]] bool has_timers() const noexcept { return !awaited_.empty() || !failing_.empty(); }
@@ -63,7 +63,7 @@ class picture_builder {
   by_name<connected_node> nodes_;
   by_name<instant> awaited_;  ///< by node: the time when the wait for its first report ends
   by_name<instant> failing_;  ///< servers that failed to start, with the end of their `failure_pause`
-  picture picture_;
+  grid_state current_;
   bool has_changed_{false};
 };
 

@@ -3,9 +3,9 @@
 namespace muster::deployment::tests {
 namespace {
 
-using node_picture = tracker_fixture;
+using reported_state = tracker_fixture;
 
-TEST_F(node_picture, shows_an_adapter_whether_its_node_reports_it_before_or_after_it_is_deployed) {
+TEST_F(reported_state, shows_an_adapter_whether_its_node_reports_it_before_or_after_it_is_deployed) {
   const auto node = connect("n", {active("a")});
   EXPECT_TRUE(seen.activity.adapters.empty());
   deploy(application_with({{"a"}, {"b"}}));
@@ -18,7 +18,7 @@ TEST_F(node_picture, shows_an_adapter_whether_its_node_reports_it_before_or_afte
   EXPECT_TRUE(seen.servers.empty());
 }
 
-TEST_F(node_picture, lets_no_node_set_or_remove_the_adapters_of_another) {
+TEST_F(reported_state, lets_no_node_set_or_remove_the_adapters_of_another) {
   deploy(application_with({{"a"}, {.adapter = "b", .node = "m"}}));
   auto claims_a = active("a");
   claims_a.id = "b";
@@ -30,7 +30,7 @@ TEST_F(node_picture, lets_no_node_set_or_remove_the_adapters_of_another) {
   EXPECT_NE(seen.servers.find("a"), nullptr);
 }
 
-TEST_F(node_picture, hides_the_adapters_of_a_disabled_server_and_forgets_a_destroyed_one) {
+TEST_F(reported_state, hides_the_adapters_of_a_disabled_server_and_forgets_a_destroyed_one) {
   deploy(application_with({{"a"}}));
   auto status = active("a");
   status.is_enabled = false;
@@ -43,7 +43,7 @@ TEST_F(node_picture, hides_the_adapters_of_a_disabled_server_and_forgets_a_destr
   EXPECT_EQ(seen.activity.disabled_servers, 0U);
 }
 
-TEST_F(node_picture, divides_the_load_by_the_processors_unless_the_application_has_a_load_factor) {
+TEST_F(reported_state, divides_the_load_by_the_processors_unless_the_application_has_a_load_factor) {
   auto application = application_with({{"a"}});
   deploy(application);
   say(connect("n", {active("a")}), wire::pong{{8, std::numeric_limits<float>::quiet_NaN(), 0}});
