@@ -25,7 +25,7 @@ enum class side : std::uint8_t { pg, muster };
   return contender == side::pg ? line.stock : line.muster;
 }
 
-/// What the Erlang nodes need: the compiled pg_peer.erl, and a private port mapper (epmd) that ends with the benchmark.
+/// Gives the Erlang nodes the compiled pg_peer.erl, and a private port mapper (epmd) that ends with the benchmark.
 class pg_environment {
  public:
   pg_environment(work_directory& folder, const std::filesystem::path& source);

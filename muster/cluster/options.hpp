@@ -29,7 +29,7 @@ struct options {
   /// may join.
   std::vector<std::string> seeds;
   bytes meta;  ///< shown to all members; membership::meta_bytes_max at most
-  /// What this node is for, such as "worker". Shown to all members. The roles count towards the size of `meta`.
+  /// This node's roles, such as "worker". Shown to all members. They count towards the size of `meta`.
   std::vector<std::string> roles{};
 
   /// The timing and limits of the membership protocol. The node overwrites the fields `name`, `incarnation`, `address`,

@@ -52,7 +52,7 @@ struct lost_letter {
   std::string name{};  ///< the message's name; empty if unknown
 };
 
-/// What the caller of `node_core` must do next, in the order of the fields. This order ensures that the actor system
+/// The next steps for the caller of `node_core`, in the order of the fields. This order ensures that the actor system
 /// learns this node's new incarnation before frames use it, and that a watcher gets a remote actor's messages before
 /// its `terminated`.
 struct ready {

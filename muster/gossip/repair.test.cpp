@@ -383,7 +383,8 @@ TEST_F(repair, digests_of_origins_with_long_names_are_split_and_still_cover_all_
   for (const std::string& name : names) {
     net_.gossip("B").handle_member_up(net_.at(name).id, net_.now());
   }
-  (void)net_.gossip("B").poll_ready();  // its greetings are lost
+  // Drop B's `greeting` messages to these nodes. Their answers would make B fetch registrations without a digest.
+  (void)net_.gossip("B").poll_ready();
   net_.introduce("A", "B");
   net_.introduce("B", "A");
   EXPECT_TRUE(net_.run_until([&] { return known("B") == 60; }, seconds{30}));

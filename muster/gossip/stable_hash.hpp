@@ -33,7 +33,7 @@ inline constexpr std::size_t bucket_count = 256;
 
 [[nodiscard]] place place_of(const node_id& node) noexcept;
 
-/// What one incarnation of a node, with its registrations at version `at`, contributes to the hash of its bucket and to
+/// The share of one incarnation of a node, with its registrations at version `at`, in the hash of its bucket and in
 /// the hash over all nodes (docs/protocols/gossip.md). Zero at version 0.
 [[nodiscard]] std::uint64_t digest_of(place where, incarnation life, version at) noexcept;
 

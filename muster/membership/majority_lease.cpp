@@ -40,8 +40,8 @@ bool majority_lease::is_majority(among target, const Agrees& agrees, tie at_tie)
     }
   };
   for (const auto& [index, entry] : voters_) {
-    // While this participant is a newcomer (not `is_settled_`), it cannot tell whether a member that does not agree was
-    // there before the latest membership changes. So that member counts as a vote against.
+    // While this participant is a newcomer (not `is_settled_`), it cannot tell whether a member that does not agree is
+    // established. So that member counts as a vote against.
     const bool is_here = agrees(entry);
     if (!entry.is_stopped && (target == among::all || entry.counts || (!is_settled_ && !is_here))) {
       count(entry.member->address, is_here);

@@ -80,7 +80,9 @@ class majority_lease {
   struct voter {
     member_ptr member;
     instant added_at;
-    bool counts{false};  ///< it is *established*: it was a member before the latest membership changes
+    /// It is *established*, not a newcomer: it started `newcomer_time_` or more before this participant, or was a
+    /// member while all answered and none joined for `delay_` (see `settle`).
+    bool counts{false};
     bool has_answered{false};
     bool is_stopped{false};
     bool is_silenced{false};  ///< already reported to the driver as silenced
@@ -105,7 +107,7 @@ class majority_lease {
   [[nodiscard]] bool is_majority(among target, const Agrees& agrees, tie at_tie) const;
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
-  /// Whether this participant knows the members from before the latest changes.
+  /// Whether this participant is established itself (`is_settled_`), or knows an established member.
   [[nodiscard]] bool knows_established() const;
   [[nodiscard]] bool has_majority(instant from) const;
   /// While this participant is new (not `is_settled_`), its member table may be incomplete, so it loses a tied vote.

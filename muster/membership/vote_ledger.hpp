@@ -74,7 +74,7 @@ class vote_ledger {
   [[nodiscard]] instant next_expiry(instant now) const;
 
  private:
-  /// What this participant knows about how one member, the voter, sees another member.
+  /// One member's (the voter's) view of another member, as far as this participant knows it.
   struct voter_view {
     bool knows{false};                  ///< the voter has the other one in its table
     instant stated_at{instant::min()};  ///< when the latest confirmed statement was sent

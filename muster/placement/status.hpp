@@ -8,7 +8,7 @@
 
 namespace muster::placement {
 
-/// What a node announces about itself. Each placed actor is identified by a key, and a *slot* is a group of keys whose
+/// The state that a node announces. Each placed actor is identified by a key, and a *slot* is a group of keys whose
 /// actors run on the same node (slots.hpp).
 struct announcement {
   bool is_host{false};

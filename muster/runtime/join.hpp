@@ -41,7 +41,7 @@ struct join_options {
   /// proxies in messages. All others are ignored.
   config::property_map properties{};
   bytes meta{};  ///< shown to all members; 256 bytes at most
-  /// What this node is for, such as "worker" (`roles`, comma-separated). The roles and `meta` together must fit into
+  /// This node's roles, such as "worker" (`roles`, comma-separated). The roles and `meta` together must fit into
   /// the size limit of `meta`.
   std::vector<std::string> roles{};
 

@@ -11,7 +11,7 @@
 
 namespace muster::sim::nodes {
 
-/// What all parts of one simulation run share: the clock, the randomness, the trace, and the first violation found.
+/// The shared state of one simulation run: the clock, the randomness, the trace, and the first violation found.
 struct site {
   const scenario& settings;
   sabotage defect;
