@@ -98,7 +98,7 @@ and what is allowed.
 | a property of Ice 3.7 that is not supported yet | a warning |
 | `IceGrid.Node.…` | a warning, because these properties are only [for nodes](node-properties.md) |
 | `Ice.…`, `IceSSL.…`, `IceMX.…` | passed on to Ice; a warning if Ice does not know the name |
-| `Glacier2CryptPermissionsVerifier.…` and its plug-in | read as `CryptPasswords` and `AdminCryptPasswords` |
+| the plug-in `Glacier2CryptPermissionsVerifier` | built in; its properties that end in `.PermissionsVerifier` and `.AdminPermissionsVerifier` are read as `CryptPasswords` and `AdminCryptPasswords`, respectively |
 | any other name, except `IceGridAdmin.…` and those that begin with the name of a loaded plug-in | a warning |
 | a line without `=`, or a line that a later line of the same file overrides | a warning |
 | a property of a disabled feature, or a word such as `true` where Ice expects a number | a warning |

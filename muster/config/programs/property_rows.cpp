@@ -72,8 +72,8 @@ constexpr auto rows = std::to_array<property_row>({
      ""},
     {"IceGrid.Registry.ReplicaSessionTimeout", seconds, "30", 1, day_s, supported,
      "A slave searches for another master when its master is silent for this time, or for "
-     "Muster.Registry.MasterSilenceTimeout if that is shorter. If the connection stays silent, the slave opens a new "
-     "one. A master drops a silent slave sooner: see Muster.Registry.ReplicationTimeout.",
+     "Muster.Registry.MasterSilenceTimeout if that is shorter. After two searches without an answer on a connection, "
+     "the slave opens a new one. A master drops a silent slave sooner: see Muster.Registry.ReplicationTimeout.",
      ""},
     {"IceGrid.Registry.NodeSessionTimeout", seconds, "30", 0, day_s, supported,
      "A node's session ends when the node is silent for this time. With 0, it ends only when its connection closes.",
@@ -352,7 +352,9 @@ constexpr auto proxy_rows = std::to_array<property_row>({
     {"CollocationOptimized", boolean, "", 0, int_max, passed_on, "Call objects of this process without a connection.",
      ""},
     {"Locator", proxy, "", 0, 0, passed_on,
-     "Locator of this proxy. A permissions verifier is always located through this registry.", ""},
+     "Locator of this proxy. It has no effect on a permissions verifier, which is always located through this "
+     "registry.",
+     ""},
     {"Router", proxy, "", 0, 0, passed_on, "Router of this proxy.", ""},
     {"Context.*", text, "", 0, 0, passed_on, "Entries of the request context.", ""},
 });
