@@ -13,7 +13,6 @@ std::string_view value_reader::raw(std::string_view name) const {
 std::string value_reader::text(std::string_view name) {
   const property_row* row = find_property(name);
   MUSTER_INVARIANT(row != nullptr, "a property that the program reads must be in the property table");
-  names_read_.emplace(name);
   const std::string_view value = raw(name);
   if (value.empty()) return std::string{row->fallback};
   if (auto fits = check_value(name, *row, value); !fits) {

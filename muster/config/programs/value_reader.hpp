@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -36,12 +35,9 @@ class value_reader {
   [[nodiscard]] std::string_view raw(std::string_view name) const;
 
   [[nodiscard]] result<void> outcome() const;
-  /// The names that have been read so far.
-  [[nodiscard]] const std::set<std::string, std::less<>>& names_read() const { return names_read_; }
 
  private:
   const property_map& properties_;
-  std::set<std::string, std::less<>> names_read_;
   result<void> outcome_;
 };
 
