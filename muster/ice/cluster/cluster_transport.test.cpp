@@ -129,6 +129,7 @@ TEST(cluster_transport, limits_the_bytes_in_flight_to_a_peer_that_does_not_read)
   EXPECT_TRUE(a.in->wait_for_loss(deaf.address()));
   EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(deaf.address(), channel::gossip) == 0; }));
   EXPECT_GT(a.wire->counted().lost, 0U);
+  EXPECT_TRUE(a.in->wait_for_lost_frames(1));
   EXPECT_TRUE(a.wire->has_room(deaf.address(), channel::gossip, frame.size()));
 }
 
@@ -151,6 +152,64 @@ TEST(cluster_transport, reports_a_broken_connection) {
   ASSERT_TRUE(eventually([&] { return a.wire->counted().connections == 1; }));
   dying.hang_up();
   EXPECT_TRUE(a.in->wait_for_loss(dying.address()));
+}
+
+TEST(cluster_transport, reports_each_frame_that_it_drops_when_it_cannot_connect) {
+  cluster_transport_options settings;
+  settings.connect_timeout = 100ms;
+  const test_node a{settings};
+  const raw_peer mute;
+  ASSERT_EQ(a.send(mute.address(), "first", channel::actors), send_outcome::accepted);
+  ASSERT_EQ(a.send(mute.address(), "second", channel::actors), send_outcome::accepted);
+  ASSERT_TRUE(a.in->wait_for_lost_frames(2));
+  const auto dropped = a.in->lost_frames();
+  ASSERT_EQ(dropped.size(), 2U);
+  EXPECT_EQ(dropped[0].text, "first");
+  EXPECT_EQ(dropped[1].text, "second");
+  for (const auto& frame : dropped) EXPECT_EQ(frame.address, mute.address());
+}
+
+TEST(cluster_transport, refuses_a_connection_to_itself_when_another_node_is_expected_at_the_address) {
+  const test_node a;
+  a.wire->expect(a.address, "b");
+  ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
+  ASSERT_TRUE(a.in->wait_for_refusal(a.address));
+  EXPECT_TRUE(a.log.wait_for("node_address_is_own", a.address, "not to 'b'"));
+  EXPECT_TRUE(a.in->received().empty());
+  EXPECT_EQ(a.in->lost_frames().size(), 1U);
+  EXPECT_EQ(a.in->losses(), 0U);
+}
+
+/// A node's own address may be one of its seeds.
+TEST(cluster_transport, connects_to_itself_when_no_node_is_expected_at_the_address) {
+  const test_node a;
+  ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
+  EXPECT_TRUE(a.in->wait_for_frames(1));
+  EXPECT_EQ(a.in->refusals(), 0U);
+}
+
+TEST(cluster_transport, connects_to_an_expected_node_at_another_port_of_its_own_host) {
+  const test_node a;
+  const test_node b;
+  a.wire->expect(b.address, "b");
+  ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
+  EXPECT_TRUE(b.in->wait_for_frames(1));
+  EXPECT_EQ(a.in->refusals(), 0U);
+}
+
+TEST(cluster_transport, uses_a_new_connection_on_each_channel_after_disconnect) {
+  const test_node a;
+  const test_node b;
+  const auto channels_used = {channel::membership, channel::gossip, channel::actors};
+  for (const auto on : channels_used) ASSERT_EQ(a.send(b.address, "before", on), send_outcome::accepted);
+  ASSERT_TRUE(b.in->wait_for_frames(3));
+  ASSERT_EQ(a.wire->counted().connections, 3U);
+
+  a.wire->disconnect(b.address);
+  ASSERT_TRUE(eventually([&] { return a.in->losses() == 3; })) << "each of the three connections closes";
+  for (const auto on : channels_used) ASSERT_EQ(a.send(b.address, "after", on), send_outcome::accepted);
+  ASSERT_TRUE(b.in->wait_for_frames(6));
+  EXPECT_EQ(a.wire->counted().connections, 6U);
 }
 
 TEST(cluster_transport, does_not_report_a_graceful_close_as_a_loss) {
