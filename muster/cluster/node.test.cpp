@@ -71,6 +71,20 @@ TEST(node, that_stops_responding_is_detected_by_probes) {
   EXPECT_TRUE(c.run_until([&] { return c.sees("A").reachable_keys().empty(); }, seconds{3}));
 }
 
+TEST(node, closes_its_connections_to_a_member_that_becomes_unreachable) {
+  std::vector<std::string> closed_by_a;
+  test_cluster c;
+  c.network.on_disconnect = [&](const std::string& from, const std::string& to) {
+    if (from == test_cluster::address_of("A")) closed_by_a.push_back(to);
+  };
+  c.start_all(3);
+  c.run(seconds{2});
+  EXPECT_TRUE(closed_by_a.empty());
+  c.split({"C"});
+  ASSERT_TRUE(c.run_until([&] { return c.at("A").count(kind::unreachable, "C") == 1; }, seconds{10}));
+  EXPECT_EQ(closed_by_a, std::vector<std::string>{test_cluster::address_of("C")});
+}
+
 TEST(node, restarted_at_the_same_address_is_a_new_member_without_stale_registrations) {
   test_cluster c;
   c.start_all(3);
@@ -367,6 +381,28 @@ TEST(node, that_leaves_is_gone_everywhere_without_a_timeout) {
   c.at("D").handle->leave([&] { again = true; });
   EXPECT_TRUE(c.run_until([&] { return again; }, milliseconds{10})) << "leaving twice completes at once";
   EXPECT_EQ(c.at("D").handle->members()->members.size(), 1U);
+}
+
+TEST(node, leaves_after_the_drain_timeout_though_a_peer_keeps_sending_to_a_kept_ref) {
+  test_cluster c;
+  c.start_all(2);
+  const muster::testing::probe<word> receiver{c.system("B")};
+  const auto kept = c.far("A", receiver.ref());
+  c.add("B", "api");
+  ASSERT_TRUE(c.run_until([&] { return c.everywhere("api", 1); }, seconds{1}));
+  const duration interval = c.settings.drain_quiet / 4;
+  const auto keep_sending_for = [&](duration span) {
+    for (duration passed{}; passed < span; passed += interval) {
+      kept.tell({"more"});
+      c.run(interval);
+    }
+  };
+  c.leave("B");
+  keep_sending_for(c.settings.drain_timeout - interval);
+  EXPECT_EQ(c.at("A").count(kind::left, "B"), 0U) << "the messages delay the leave until the timeout";
+  keep_sending_for(2 * interval);
+  EXPECT_EQ(c.at("A").count(kind::left, "B"), 1U);
+  EXPECT_TRUE(c.run_until([&] { return c.at("B").last_phase == phase::ended; }, c.settings.membership.leave_timeout));
 }
 
 TEST(node, announces_its_leave_when_its_system_shuts_down) {

@@ -251,6 +251,32 @@ TEST(remote_tell, is_limited_by_the_bytes_in_flight_in_the_transport) {
       << "refused messages leave no gap in the sequence numbers";
 }
 
+TEST(remote_tell, whose_frame_the_transport_drops_is_a_dead_letter_at_the_sender) {
+  std::vector<bytes> dropped;
+  test_cluster c;
+  c.start_all(2);
+  const probe<word> receiver{c.system("B")};
+  const probe<dead_letter> letters{c.system("A")};
+  c.system("A").dead_letters().subscribe(letters.ref());
+  c.split({"B"});
+  c.network.on_send = [&](const std::string& from, const std::string&, channel, const bytes& frame) {
+    if (from == test_cluster::address_of("A")) dropped.push_back(frame);
+  };
+  c.far("A", receiver.ref()).tell({"lost"});
+  c.add("A", "api");  // a lost gossip frame is not a dead letter
+  c.run(milliseconds{10});
+  ASSERT_TRUE(letters.messages().empty()) << "the transport has not reported the loss yet";
+
+  for (const bytes& frame : std::exchange(dropped, {})) {
+    c.network.report_lost(test_cluster::address_of("A"), test_cluster::address_of("B"), frame);
+  }
+  c.run(milliseconds{10});
+  ASSERT_EQ(letters.messages().size(), 1U);
+  EXPECT_EQ(letters.messages()[0].to.address(), receiver.ref().address());
+  EXPECT_EQ(letters.messages()[0].type, "test.word");
+  EXPECT_EQ(letters.messages()[0].reason, dead_letter_reason::unreachable);
+}
+
 TEST(remote_stop, stops_only_user_actors) {
   test_cluster c;
   c.start_all(2);

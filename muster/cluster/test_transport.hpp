@@ -35,6 +35,8 @@ class memory_network {
   faults link_faults;
   std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};  ///< to one address on one channel
   std::function<void(const std::string& from, const std::string& to, channel on, const bytes& frame)> on_send;
+  /// Called by `transport::disconnect`, which has no other effect in this network.
+  std::function<void(const std::string& from, const std::string& to)> on_disconnect;
   std::uint64_t frames{0};
   std::uint64_t sent_bytes{0};
 
@@ -87,6 +89,10 @@ class memory_network {
     const auto here = listeners_.find(to);
     if (here != listeners_.end()) here->second->receiver_->handle_frame(std::move(frame), authenticated);
   }
+  /// Tells the node at `from` that its transport has dropped this frame for `to`.
+  void report_lost(const std::string& from, const std::string& to, const bytes& frame) {
+    listeners_.at(from)->receiver_->handle_frame_lost(to, std::make_shared<const bytes>(frame));
+  }
 
  private:
   class memory_transport final : public transport {
@@ -116,6 +122,9 @@ class memory_network {
     bool has_room(const std::string& address, channel on, std::size_t frame_bytes) const override {
       const auto found = in_flight_->find({address, on});
       return (found == in_flight_->end() ? 0 : found->second) + frame_bytes <= network_.in_flight_bytes_max;
+    }
+    void disconnect(const std::string& address) override {
+      if (network_.on_disconnect) network_.on_disconnect(address_, address);
     }
 
    private:
