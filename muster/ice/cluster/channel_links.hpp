@@ -25,8 +25,8 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
   [[nodiscard]] cluster::send_outcome send(const std::string& address, const cluster::shared_frame& frame);
   [[nodiscard]] bool has_room(const std::string& address, std::size_t frame_bytes) const;
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address) const;
-  /// Call this when the node that is expected at the address changes (see `cluster::transport::expect`). With TLS, it
-  /// closes the connection if the peer's certificate has a different name.
+  /// Call this when the node that is expected at the address changes (see `cluster::transport::expect`). It closes
+  /// a connection that does not lead to that node.
   void check_name(const std::string& address);
   void disconnect(const std::string& address);
   void connect(const std::string& address);

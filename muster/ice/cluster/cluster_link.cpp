@@ -1,5 +1,6 @@
 #include "muster/ice/cluster/cluster_link.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -143,9 +144,37 @@ bool cluster_link::leads_back(const Ice::ConnectionPtr& connection) const {
   auto info = connection->getInfo();
   while (info->underlying) info = info->underlying;
   const auto ip = std::dynamic_pointer_cast<Ice::IPConnectionInfo>(info);
-  // Only one process can listen on a given address and port. So a connection to this host's address and to one of this
-  // process's ports leads to this process.
-  return ip && ip->remoteAddress == ip->localAddress && context_->own_ports.contains(ip->remotePort);
+  if (!ip) return false;
+  // Only one process can listen on a given address and port. If this process listens on all interfaces or by a host
+  // name, assume that it has the port on each address of this host.
+  return std::ranges::any_of(context_->listeners, [&](const link_context::listener& own) {
+    const bool is_one_address =
+        own.host != "0.0.0.0" && !own.host.empty() && own.host.find_first_not_of("0123456789.") == std::string::npos;
+    return own.port == ip->remotePort && ip->remoteAddress == (is_one_address ? own.host : ip->localAddress);
+  });
+}
+
+cluster_link::close_reason cluster_link::reason_to_refuse(const std::string& expected) const {
+  if (expected.empty()) return close_reason::none;
+  if (is_own_) return close_reason::own;
+  return context_->is_secure && peer_name_ != expected ? close_reason::misnamed : close_reason::none;
+}
+
+void cluster_link::refuse(const Ice::ConnectionPtr& connection, close_reason why, const std::string& peer_name,
+                          const std::string& expected) {
+  if (why == close_reason::own) {
+    context_->note_failure(
+        "node_address_is_own", address_,
+        fmt::format("this address leads to this process, not to '{}': two hosts have this address; publish "
+                    "one that is unique (cluster.published)",
+                    expected));
+  } else {
+    ++context_->counted.misnamed;
+    context_->note_failure(
+        "node_misnamed", address_,
+        fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected));
+  }
+  close_now(connection, Ice::ConnectionClose::Forcefully);
 }
 
 bool cluster_link::is_silent() const {
@@ -188,17 +217,15 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   last_heard_ = context_->now().time_since_epoch().count();
   const bool is_own = leads_back(connection);
   std::string expected;
-  bool is_expected = true;
-  bool is_usable = true;
+  close_reason why{};
   {
     const std::lock_guard lock{mutex_};
     // Read the expected node name under the lock, so that no change of it is missed. If it changes later, `check_name`
-    // finds the link open and compares the new name with the certificate.
+    // finds the link open and checks it again.
     expected = context_->expected_at(address_);
-    is_expected = expected.empty() || !context_->is_secure || expected == peer_name;
-    is_usable = is_expected && (expected.empty() || !is_own);
-    close_reason_ = is_usable ? close_reason::none : is_own ? close_reason::own : close_reason::misnamed;
     peer_name_ = peer_name;
+    is_own_ = is_own;
+    close_reason_ = why = reason_to_refuse(expected);
     connection_ = connection;
     proxy_ = Ice::uncheckedCast<Muster::ClusterNodePrx>(connection->createProxy({"node", ""})->ice_oneway());
     state_ = state::open;
@@ -213,46 +240,24 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
   });
   // Ice calls the callback immediately if the connection is already closed.
   connection->setCloseCallback([self](const Ice::ConnectionPtr& closed) { self->handle_closed(closed); });
-  if (!is_usable && is_own) {
-    context_->note_failure(
-        "node_address_is_own", address_,
-        fmt::format("this address leads to this process, not to '{}': two hosts have this address; publish "
-                    "one that is unique (cluster.published)",
-                    expected));
-    close_now(connection, Ice::ConnectionClose::Forcefully);
-    return;
-  }
-  if (!is_expected) {
-    ++context_->counted.misnamed;
-    context_->note_failure(
-        "node_misnamed", address_,
-        fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected));
-    close_now(connection, Ice::ConnectionClose::Forcefully);
-    return;
-  }
+  if (why != close_reason::none) return refuse(connection, why, peer_name, expected);
   context_->note_success(address_);
   pump();
 }
 
 void cluster_link::check_name() {
-  if (!context_->is_secure) return;
   const std::string expected = context_->expected_at(address_);
   Ice::ConnectionPtr to_close;
   std::string peer_name;
+  close_reason why{};
   {
     const std::lock_guard lock{mutex_};
-    if (expected.empty() || state_ != state::open || close_reason_ != close_reason::none || peer_name_ == expected) {
-      return;
-    }
-    close_reason_ = close_reason::misnamed;
+    if (state_ != state::open || close_reason_ != close_reason::none) return;
+    close_reason_ = why = reason_to_refuse(expected);
     to_close = connection_;
     peer_name = peer_name_;
   }
-  ++context_->counted.misnamed;
-  context_->note_failure(
-      "node_misnamed", address_,
-      fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected));
-  close_now(to_close, Ice::ConnectionClose::Forcefully);
+  if (why != close_reason::none) refuse(to_close, why, peer_name, expected);
 }
 
 void cluster_link::handle_not_connected(const std::exception_ptr& why) {

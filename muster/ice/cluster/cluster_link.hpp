@@ -45,8 +45,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
 
-  /// Call this when the node name that is expected at the address has changed. With TLS, it closes the connection if
-  /// the peer's certificate does not have the expected name.
+  /// Call this when the node name that is expected at the address has changed. It closes the connection if that
+  /// leads back to this process, or if the peer's certificate does not have the expected name.
   void check_name();
   /// Retires the link if it has no connection and no queued frames. A retired link accepts no frames.
   [[nodiscard]] bool try_retire();
@@ -78,6 +78,11 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   void drop(const std::deque<cluster::shared_frame>& frames);
   void lose(const cluster::shared_frame& frame);
   [[nodiscard]] bool leads_back(const Ice::ConnectionPtr& connection) const;
+  /// Why the open connection must not be used for the `expected` node, or `none`. Call it under the lock.
+  [[nodiscard]] close_reason reason_to_refuse(const std::string& expected) const;
+  /// Logs the reason and closes the connection.
+  void refuse(const Ice::ConnectionPtr& connection, close_reason why, const std::string& peer_name,
+              const std::string& expected);
   void end(bool is_closing);
   [[nodiscard]] bool is_silent() const;
 
@@ -101,6 +106,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   Ice::ConnectionPtr connection_;
   std::shared_ptr<Muster::ClusterNodePrx> proxy_;
   std::string peer_name_;
+  bool is_own_{false};  // the connection leads back to this process
 };
 
 }  // namespace muster::ice

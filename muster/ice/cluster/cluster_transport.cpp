@@ -162,7 +162,9 @@ class cluster_transport::parts {
     for (const auto& endpoint : adapter_->getEndpoints()) {
       auto info = endpoint->getInfo();
       while (info->underlying) info = info->underlying;
-      if (const auto ip = std::dynamic_pointer_cast<Ice::IPEndpointInfo>(info)) context_->own_ports.insert(ip->port);
+      if (const auto ip = std::dynamic_pointer_cast<Ice::IPEndpointInfo>(info)) {
+        context_->listeners.push_back({ip->host, ip->port});
+      }
     }
     const auto address = options_.published.empty() ? parse_cluster_address(real)
                                                     : parse_cluster_address(options_.published, first_port(real));

@@ -197,6 +197,23 @@ TEST(cluster_transport, connects_to_an_expected_node_at_another_port_of_its_own_
   EXPECT_EQ(a.in->refusals(), 0U);
 }
 
+TEST(cluster_transport, does_not_refuse_a_node_with_the_same_port_on_another_address_of_its_host) {
+  const test_node a{{.listen = "tcp -h 127.0.0.1"}};
+  const test_node b{{.listen = "tcp -h 127.0.0.2 -p " + a.address.substr(a.address.rfind(' ') + 1)}};
+  b.wire->expect(a.address, "a");
+  ASSERT_EQ(b.send(a.address, "x"), send_outcome::accepted);
+  EXPECT_TRUE(a.in->wait_for_frames(1));
+  EXPECT_EQ(b.in->refusals(), 0U);
+}
+
+TEST(cluster_transport, does_not_keep_a_connection_to_itself_once_another_node_is_expected_at_the_address) {
+  const test_node a;
+  ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
+  ASSERT_TRUE(a.in->wait_for_frames(1));
+  a.wire->expect(a.address, "b");
+  EXPECT_TRUE(a.in->wait_for_refusal(a.address));
+}
+
 TEST(cluster_transport, uses_a_new_connection_on_each_channel_after_disconnect) {
   const test_node a;
   const test_node b;

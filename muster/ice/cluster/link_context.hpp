@@ -13,6 +13,7 @@
 #include <string_view>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/event.hpp"
@@ -78,7 +79,11 @@ struct link_context {
   event_log& log;
   const std::function<instant()> now;
   bool is_secure{false};
-  std::set<int> own_ports;  ///< the listening ports; written before the adapter is activated
+  struct listener {
+    std::string host;
+    int port{0};
+  };
+  std::vector<listener> listeners;  ///< where this process listens; written before the adapter is activated
   std::size_t frame_bytes_max{0};
   duration silence_timeout{};
   receiver_gate receiver;
