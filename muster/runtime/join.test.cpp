@@ -1,10 +1,14 @@
 #include "muster/runtime/join.hpp"
 
 #include <atomic>
+#include <cstdint>
 #include <fstream>
+#include <future>
 #include <mutex>
 #include <set>
 
+#include "muster/cluster/node_core.hpp"
+#include "muster/os/base/turn_schedule.hpp"
 #include "muster/runtime/programs.test.hpp"
 #include "tests/support/certificate_authority.hpp"
 #include "tests/support/scratch_directory.hpp"
@@ -62,6 +66,13 @@ class stop_watcher : public actor<std::variant<actor_ref<order>, terminated>> {
  private:
   text_recorder* const into_;
 };
+
+/// The number of probes that this node has started and that have not failed.
+std::uint64_t successful_probes(const program& prober) {
+  membership::counters counted;
+  prober.node->inspect([&](const node_core& core) { counted = core.membership_status().counters; }).get();
+  return counted.probes - counted.probes_failed;
+}
 
 TEST(join, two_programs_become_one_cluster_whose_actors_find_and_tell_each_other) {
   program a{"a"};
@@ -159,6 +170,65 @@ TEST(join, a_node_that_leaves_is_removed_immediately) {
   EXPECT_TRUE(eventually([&] { return has_left.load(); }, 5s));
   EXPECT_TRUE(eventually([&] { return a.members() == 2 && c.members() == 2; }, 5s));
   EXPECT_EQ(b.node->members()->phase, phase::ended);
+}
+
+TEST(join, a_node_that_has_left_joins_again_and_its_registered_actor_gets_messages) {
+  std::atomic<bool> has_left{false};
+  text_recorder answers;
+  const program a{"a"};
+  const join_options settings{
+      .name = "b", .listen = fmt::format("tcp -h 127.0.0.1 -p {}", free_port()), .seeds = {a.node->address()}};
+  const program b{"b", settings};
+  ASSERT_TRUE(are_one_cluster(a, b));
+  b.services->tell(receptionist::register_{order_key, spawn_kitchen(*b.system, "kitchen")});
+  ASSERT_TRUE(eventually([&] { return a.services->lookup(order_key).refs.size() == 1; }));
+
+  b.node->leave([&] { has_left = true; });
+  ASSERT_TRUE(eventually([&] { return has_left.load(); }));
+  ASSERT_TRUE(eventually([&] { return a.members() == 1 && a.services->lookup(order_key).all_refs.empty(); }));
+
+  const auto again = try_join(*b.system, settings);
+  ASSERT_TRUE(again) << again.error().message;
+  ASSERT_TRUE(are_one_cluster(a, b));
+  ASSERT_TRUE(eventually([&] { return a.services->lookup(order_key).refs.size() == 1; }))
+      << "the node must restore the registration that it withdrew";
+  a.services->lookup(order_key).refs[0].tell({"soup", spawn_recorder(*a.system, answers)});
+  ASSERT_TRUE(eventually([&] { return !answers.texts().empty(); }));
+  EXPECT_EQ(answers.texts().front(), "soup from kitchen");
+}
+
+TEST(join, a_node_answers_probes_while_user_actors_block_all_threads_that_they_may_have) {
+  // With these settings a silent node becomes unreachable within 1.7 s. The probes below take at least 2 s.
+  join_options settings{.probe_interval = 20ms};
+  settings.more.membership.probe_timeout = 100ms;
+  settings.more.membership.suspicion_time = 1s;
+  constexpr std::uint64_t probes = 100;
+  constexpr std::size_t user_threads = 1 + os::turn_schedule::lent_max;
+  std::atomic<bool> was_unreachable{false};
+  std::atomic<std::size_t> blocked{0};
+  const program a{"a", settings};
+  settings.seeds = {a.node->address()};
+  const program b{"b", settings, os::actor_pool::make({.threads = 1}).value()};
+  ASSERT_TRUE(are_one_cluster(a, b));
+  a.node->subscribe(a.system->spawn<member_news>("listener", [&](const member_news& news) {
+    for (const auto& change : news.events) {
+      if (change.kind == member_event_kind::unreachable) was_unreachable = true;
+    }
+  }));
+
+  std::promise<void> release;  // Its destructor releases the actors, before `b` ends.
+  const auto block = [&blocked, released = release.get_future().share()](int) {
+    ++blocked;
+    released.wait();
+  };
+  for (std::size_t i = 0; i < user_threads + 20; ++i) b.system->spawn<int>("", block).tell(1);
+  ASSERT_TRUE(eventually([&] { return blocked == user_threads; }));
+
+  const std::uint64_t enough = successful_probes(a) + probes;
+  EXPECT_TRUE(eventually([&] { return was_unreachable || successful_probes(a) >= enough; }));
+  EXPECT_FALSE(was_unreachable.load());
+  EXPECT_TRUE(a.sees("b"));
+  EXPECT_EQ(blocked.load(), user_threads) << "the pool must have no thread left for the other user actors";
 }
 
 TEST(join, a_program_that_ends_is_removed_immediately) {
