@@ -1,5 +1,5 @@
-"""`cmake --install` installs the headers that the guides name, and the examples in the headers' comments compile
-against the installed files."""
+"""`cmake --install` installs the headers that the guides name. The names in docs/reference.md and the examples in the
+headers' comments compile against the installed files."""
 
 import os
 import re
@@ -10,6 +10,17 @@ import unittest
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # These test headers are installed, because users need them for their own tests.
 FOR_USERS_TESTS = {"actor/test_system.hpp"}
+# The headers that docs/reference.md named in the released build d0d1d53. Programs include them, so never remove one.
+RELEASED_HEADERS = (
+    "actor/actor.hpp", "actor/actor_address.hpp", "actor/actor_ref.hpp", "actor/actor_system.hpp",
+    "actor/conflated_ref.hpp", "actor/dead_letters.hpp", "actor/message_name.hpp", "actor/spawn_options.hpp",
+    "actor/supervision.hpp", "base/error.hpp", "base/event.hpp", "base/instant.hpp", "base/result.hpp",
+    "cluster/members.hpp", "cluster/node.hpp", "cluster/options.hpp", "gossip/options.hpp", "membership/options.hpp",
+    "message/codec.hpp", "message/reader.hpp", "message/writer.hpp", "muster.hpp", "os/actor_pool.hpp",
+    "os/configuration_file.hpp", "receptionist/any_listing.hpp", "receptionist/group_router.hpp",
+    "receptionist/listing.hpp", "receptionist/messages.hpp", "receptionist/options.hpp",
+    "receptionist/receptionist.hpp", "receptionist/service_key.hpp", "runtime/join.hpp",
+)
 
 API = """struct api_message { static constexpr std::string_view message_name = "shop.api"; std::string path; };
 class api_actor : public muster::actor<api_message> { public: void receive(context&, api_message) override {} };
@@ -59,6 +70,17 @@ def read(*path):
         return file.read()
 
 
+def reference_rows():
+    """Yields the qualified names and the headers of each table row in docs/reference.md."""
+    for row in re.findall(r"^\| *`.*", read(SOURCES, "docs", "reference.md"), re.MULTILINE):
+        names, headers = (re.findall(r"`([^`]+)`", cell) for cell in row.split("|")[1:3])
+        # A name without a namespace is in the namespace of the row's first name. Only the receptionist's messages have
+        # rows with no namespace at all.
+        namespace = names[0].rpartition("::")[0] or "muster::receptionist"
+        yield [f"muster::{name.removeprefix('muster::')}" if "::" in name else f"{namespace}::{name}"
+               for name in names], headers
+
+
 class InstallTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -85,6 +107,22 @@ class InstallTest(unittest.TestCase):
                     for folder, _, names in os.walk(self.headers) for name in names
                     if name.startswith("test_") or ".test." in name}
         self.assertEqual(of_tests, FOR_USERS_TESTS)
+
+    def test_headers_that_the_released_reference_named_are_still_installed(self):
+        for header in RELEASED_HEADERS:
+            self.assertTrue(os.path.exists(os.path.join(self.headers, header)), header)
+
+    def test_names_in_the_reference_compile_against_the_installed_headers(self):
+        text = ""
+        # Each row's names follow its headers, and muster.hpp comes last. So a header that only forwards to another one,
+        # such as os/actor_pool.hpp, must itself provide its names.
+        for names, headers in reference_rows():
+            text += "".join(f"#include <muster/{header}>\n" for header in headers)
+            text += "".join(f"namespace uses_{name.replace('::', '_')} {{ using {name}; }}\n" for name in names)
+        self.assertIn("using muster::cluster::try_join;", text)
+        named = re.findall(r"(?:muster/)?([a-z_/]+\.hpp)", read(SOURCES, "docs", "reference.md"))
+        text += "".join(f"#include <muster/{header}>\n" for header in sorted({*named, *RELEASED_HEADERS}))
+        self.compile(text)
 
     def test_muster_hpp_includes_the_standard_and_fmt_headers_that_programs_rely_on(self):
         self.compile("#include <muster/muster.hpp>\n"
