@@ -202,6 +202,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
     handle = std::make_shared<node>(state);
   }
   state->handle = handle;
+  if (former) (void)state->tell(node_input::adopt_followers{});
   return handle;
 }
 

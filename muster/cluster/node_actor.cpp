@@ -73,7 +73,9 @@ bool node_actor::guard(context& self, std::string_view doing, Function&& functio
   }
 }
 
-void node_actor::on_start(context& self) {
+void node_actor::on_start(context& self) { settle(self); }
+
+void node_actor::handle(context& self, node_input::adopt_followers&) {
   settle(self);
   for (auto& subscriber : std::exchange(inherited_.subscribers, {})) subscribe(self, subscriber);
   for (auto& observer : std::exchange(inherited_.observers, {})) add_observer(self, observer, true);

@@ -63,6 +63,7 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::drain& input);
   void handle(context& self, const node_input::handed_over& input);
   void handle(context& self, node_input::leave& input);
+  void handle(context& self, node_input::adopt_followers& input);
   void handle(context& self, node_input::core_ended& input);
   void handle(context& self, node_input::tick& input);
 
@@ -124,7 +125,7 @@ class node_actor final : public actor<node_message>, private registrations {
 
   std::vector<std::shared_ptr<registration_observer>> observers_;
   std::vector<std::shared_ptr<registration_observer>> new_observers_;  // added to `observers_` at the end of the turn
-  node_followers inherited_;                                           // from the previous node; held until `on_start`
+  node_followers inherited_;                                           // from the previous node, until adopted
   std::vector<actor_ref<member_news>> subscribers_;
   std::vector<std::function<void()>> when_quiet_;
   std::vector<std::function<void()>> when_left_;

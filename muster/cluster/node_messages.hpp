@@ -142,6 +142,11 @@ struct drain {
 struct leave {
   std::function<void()> when_left;
 };
+/// Takes over the subscribers, observers and tenants of the system's previous node. They may react through the node's
+/// handle, so this message is sent only once the handle refers to the new node.
+struct adopt_followers {
+  static constexpr bool dies_with_actor = true;
+};
 /// The `node_core` has left the cluster. Stops the transport and runs the leave callbacks.
 struct core_ended {
   static constexpr bool dies_with_actor = true;
@@ -157,7 +162,7 @@ using node_message =
                  node_input::remote_tell, node_input::remote_watch, node_input::remote_stop, node_input::local_ended,
                  node_input::recheck_path, node_input::run_here, node_input::own_changes, node_input::withdraw_more,
                  node_input::inspect, node_input::subscription, node_input::gossip_interval, node_input::drain,
-                 node_input::leave, node_input::core_ended, node_input::tick, node_input::new_tenant,
-                 node_input::handed_over>;
+                 node_input::leave, node_input::adopt_followers, node_input::core_ended, node_input::tick,
+                 node_input::new_tenant, node_input::handed_over>;
 
 }  // namespace muster::cluster
