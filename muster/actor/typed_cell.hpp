@@ -102,7 +102,8 @@ class typed_cell final : public cell {
   }
   template <typename A>
   static tell_outcome accept_fetch(endpoint& to, fetch<A>&& token, on_refusal otherwise) {
-    return static_cast<typed_cell&>(to).template post<fetch_envelope<M, A>>(type_of<A>, otherwise, std::move(token));
+    return static_cast<typed_cell&>(to).template post<fetch_envelope<M, A>>(type_of<fetch<A>>, otherwise,
+                                                                            std::move(token));
   }
 
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {

@@ -195,7 +195,7 @@ TEST_F(subscribing, makes_no_dead_letter_if_a_listing_races_with_the_stop_of_its
   for (int steps = 0; steps < 4; ++steps) {
     for (const auto when : {stop_when::drained, stop_when::now}) {
       const probe<api_news> typed{t_.system};
-      const probe<any_listing> untyped{t_.system};
+      const probe<any_listing> untyped{t_.system, {.mailbox = {.capacity = 1}}};
       receptionist_.tell(subscribe{api_key, typed.ref()});
       receptionist_.tell(subscribe{any_key{api_key}, untyped.ref()});
       t_.run();
