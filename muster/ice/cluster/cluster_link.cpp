@@ -42,6 +42,12 @@ bool is_refusal(const std::exception_ptr& why) {
   }
 }
 
+/// True for a numeric address other than the wildcard.
+bool is_one_address(const std::string& host) {
+  if (host.empty() || host == "0.0.0.0" || host == "::") return false;
+  return host.find(':') != std::string::npos || host.find_first_not_of("0123456789.") == std::string::npos;
+}
+
 void close_now(const Ice::ConnectionPtr& connection, Ice::ConnectionClose mode) noexcept {
   if (connection) connection->close(mode);
 }
@@ -148,9 +154,7 @@ bool cluster_link::leads_back(const Ice::ConnectionPtr& connection) const {
   // Only one process can listen on a given address and port. If this process listens on all interfaces or by a host
   // name, assume that it has the port on each address of this host.
   return std::ranges::any_of(context_->listeners, [&](const link_context::listener& own) {
-    const bool is_one_address =
-        own.host != "0.0.0.0" && !own.host.empty() && own.host.find_first_not_of("0123456789.") == std::string::npos;
-    return own.port == ip->remotePort && ip->remoteAddress == (is_one_address ? own.host : ip->localAddress);
+    return own.port == ip->remotePort && ip->remoteAddress == (is_one_address(own.host) ? own.host : ip->localAddress);
   });
 }
 
