@@ -104,9 +104,11 @@ void node_actor::on_stop(context& self) {
   state_->actor.with([](auto& ref) { ref = {}; });
   state_->routes.with([](auto& routes) { routes.clear(); });
   std::ranges::move(new_observers_, std::back_inserter(observers_));
-  state_->followers.with([&](node_followers& left) {
-    left = {std::move(observers_), std::move(subscribers_), tenancy_.tenants()};
-  });
+  // Followers that this node has not adopted yet go to the next node too.
+  std::ranges::move(observers_, std::back_inserter(inherited_.observers));
+  std::ranges::move(subscribers_, std::back_inserter(inherited_.subscribers));
+  std::ranges::copy(tenancy_.tenants(), std::back_inserter(inherited_.tenants));
+  state_->followers.with([&](node_followers& left) { left = std::move(inherited_); });
   stop_transport(self);
 }
 

@@ -206,9 +206,11 @@ void node_core::handle_leave(instant now) {
 
 void node_core::handle_abort(std::string why, instant now) {
   if (phase_ == phase::ended) return;
+  // A node without reachable peers ends inside `take_membership`, so set the reason first.
+  why_ended_ = std::move(why);
   handle_leave(now);
   take_membership(now);
-  if (phase_ != phase::ended) end(std::move(why), now);
+  if (phase_ != phase::ended) end(why_ended_, now);
 }
 
 void node_core::handle_tick(instant now) {

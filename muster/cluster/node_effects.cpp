@@ -94,7 +94,7 @@ void node_core::take_membership(instant now) {
                              .with("members", peers_.size() + 1));
     }
     if (effects.left) {
-      end({}, now);
+      end(why_ended_, now);  // empty, unless `handle_abort` has begun this leave
     } else if (effects.must_leave) {
       end(*std::move(effects.must_leave), now);
     } else if (effects.replaced) {

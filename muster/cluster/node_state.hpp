@@ -69,8 +69,8 @@ struct node_state {
   /// this value as `membership::options::former_size`.
   std::atomic<std::size_t> size_to_remember{0};
   /// How many incoming frames were dropped for lack of room since this count was last logged.
-  std::atomic<bool> is_shutting_down{false};  ///< the actor system has begun its shutdown
   std::atomic<std::uint64_t> dropped_frames{0};
+  std::atomic<bool> is_shutting_down{false};  ///< the actor system has begun its shutdown
 
   /// Queues an input ahead of the mailbox and wakes the node. Returns false if there is no room.
   bool tell_urgent(node_input::urgent&& input, std::size_t size_bytes);

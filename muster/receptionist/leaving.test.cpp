@@ -1,5 +1,6 @@
 #include <string>
 
+#include "muster/actor/kernel_state.hpp"
 #include "muster/receptionist/test_receptionists.hpp"
 
 /// Tests of a node that leaves its cluster, voluntarily or by force, and joins again.
@@ -138,6 +139,45 @@ TEST_F(leaving, does_not_freeze_the_listings_if_the_actor_of_the_node_is_stopped
 
   r_.c.join_again("C", {"A"});
   EXPECT_TRUE(r_.c.run_until([&] { return r_.everywhere(3); }, seconds{10}));
+}
+
+TEST_F(leaving, is_not_reported_as_voluntary_if_the_actor_of_a_lone_node_is_stopped) {
+  begin(1);
+  r_.c.system("A").stop(r_.c.system("A").find("/system/cluster/node"));
+  r_.c.run(milliseconds{100});
+  EXPECT_NE(r_.c.at("A").handle->members()->why_ended.find("has failed or was stopped"), std::string::npos);
+}
+
+TEST_F(leaving, does_not_lose_registrations_if_the_new_node_runs_before_join_returns) {
+  begin();
+  r_.c.leave("C");
+  ASSERT_TRUE(r_.c.run_until([&] { return r_.c.at("C").last_phase == cluster::phase::ended; }, seconds{5}));
+  r_.c.run(milliseconds{100});
+  // `join` releases the old route after it has spawned the new node, and before it updates the handle.
+  bool has_run = false;
+  const auto old_route = r_.c.system("C").kernel()->route();
+  r_.c.system("C").set_route({old_route.get(), [&](const auto*) { has_run = r_.c.executor->run() > 0; }});
+  r_.c.join_again("C", {"A"});
+  ASSERT_TRUE(has_run);
+  EXPECT_TRUE(r_.c.run_until([&] { return r_.everywhere(3); }, seconds{10}));
+}
+
+TEST_F(leaving, does_not_lose_a_deregistration_that_races_with_joining_again) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    receptionists r{seed};
+    r.start_all(2);
+    const auto& old_actor = r.add("B", "old");
+    const auto& new_actor = r.actor("B", "new");
+    r.c.leave("B");
+    ASSERT_TRUE(r.c.run_until([&] { return r.c.at("B").last_phase == cluster::phase::ended; }, seconds{5}));
+    r.c.run(milliseconds{100});
+    r.c.join_again("B", {"A"});
+    r.at("B").tell(register_{word_key, new_actor.ref()});
+    (void)r.c.executor->step();
+    r.at("B").tell(deregister{word_key, old_actor.ref()});
+    r.c.run(seconds{3});
+    EXPECT_EQ(r.refs("A"), paths{"/user/new"}) << "seed " << seed;
+  }
 }
 
 TEST_F(leaving, by_force_empties_the_listings_of_the_node_until_it_has_rejoined) {

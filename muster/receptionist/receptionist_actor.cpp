@@ -152,7 +152,8 @@ void receptionist_actor::end_news(context& self, const directory_news& news) {
                    .with("path", rejected.registration.entry.path)
                    .with("cause", rejected.why));
   }
-  if (news.reopened) reopen(self);
+  // A registration may have reopened the receptionist already. Doing it again would lose uncommitted removals.
+  if (news.reopened && !closed_.empty()) reopen(self);
   if (news.closed) close(*news.closed);
 }
 
