@@ -148,6 +148,18 @@ TEST_F(leaving, is_not_reported_as_voluntary_if_the_actor_of_a_lone_node_is_stop
   EXPECT_NE(r_.c.at("A").handle->members()->why_ended.find("has failed or was stopped"), std::string::npos);
 }
 
+TEST_F(leaving, does_not_withhold_its_registrations_after_joining_a_cluster_that_has_none) {
+  r_.start_all(2);
+  r_.add("B", "host");
+  ASSERT_TRUE(r_.c.run_until([&] { return r_.everywhere(1); }, seconds{1}));
+  r_.c.leave("B");
+  ASSERT_TRUE(r_.c.run_until([&] { return r_.c.at("B").last_phase == cluster::phase::ended; }, seconds{5}));
+  r_.c.run(seconds{1});
+  ASSERT_EQ(r_.refs("A"), paths{});
+  r_.c.join_again("B", {"A"});
+  EXPECT_TRUE(r_.c.run_until([&] { return r_.everywhere(1); }, seconds{10}));
+}
+
 TEST_F(leaving, does_not_lose_registrations_if_the_new_node_runs_before_join_returns) {
   begin();
   r_.c.leave("C");
@@ -176,7 +188,7 @@ TEST_F(leaving, does_not_lose_a_deregistration_that_races_with_joining_again) {
     (void)r.c.executor->step();
     r.at("B").tell(deregister{word_key, old_actor.ref()});
     r.c.run(seconds{3});
-    EXPECT_EQ(r.refs("A"), paths{"/user/new"}) << "seed " << seed;
+    EXPECT_EQ(r.refs("A"), paths{"B/user/new"}) << "seed " << seed;
   }
 }
 

@@ -178,6 +178,8 @@ void receptionist_actor::reopen(context& self) {
       end_news(self, {.refused = {{own, added.error().message}}});
     }
   }
+  // Commit now. The listings may not have changed, and then `schedule` would not call `end_turn`.
+  shared_->directory->commit();
 }
 
 // --- registrations ---
