@@ -180,11 +180,13 @@ TEST_F(leaving, does_not_lose_a_deregistration_that_races_with_joining_again) {
     r.start_all(2);
     const auto& old_actor = r.add("B", "old");
     const auto& new_actor = r.actor("B", "new");
+    ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1); }, seconds{1}));
     r.c.leave("B");
     ASSERT_TRUE(r.c.run_until([&] { return r.c.at("B").last_phase == cluster::phase::ended; }, seconds{5}));
     r.c.run(milliseconds{100});
-    r.c.join_again("B", {"A"});
+    // The receptionist handles the registration first, and then the deregistration in one turn with the node's news.
     r.at("B").tell(register_{word_key, new_actor.ref()});
+    r.c.join_again("B", {"A"});
     (void)r.c.executor->step();
     r.at("B").tell(deregister{word_key, old_actor.ref()});
     r.c.run(seconds{3});

@@ -1,5 +1,6 @@
 #include "muster/os/http/http_server.hpp"
 
+#include <array>
 #include <future>
 #include <list>
 
@@ -200,25 +201,29 @@ TEST_F(http, does_not_hang_when_it_stops_while_connections_wait_to_be_accepted) 
   http_options options;
   options.host = "127.0.0.1";
   for (int attempt = 0; attempt < 20; ++attempt) {
-    // A request blocks the server's thread, so that the later connections queue up.
-    std::promise<void> entered;
-    std::promise<void> released;
-    const std::future<void> has_entered = entered.get_future();
-    const std::future<void> is_released = released.get_future();
+    // The first request blocks the server's thread, so that the later connections queue up. The second one blocks it
+    // again, after it has accepted some of them.
+    std::array<std::promise<void>, 2> entered;
+    std::array<std::promise<void>, 2> released;
+    std::size_t requests = 0;
     http_routes routes;
     routes["/block"] = [&] {
-      entered.set_value();
-      is_released.wait();
+      entered.at(requests).set_value();
+      released.at(requests++).get_future().wait();
       return http_response{200, "text/plain", ""};
     };
     auto started = http_server::start(options, std::move(routes));
     ASSERT_TRUE(started) << started.error().message;
     server_ = std::move(*started);
+    const std::string request = "GET /block HTTP/1.1\r\nHost: x\r\n\r\n";
     std::list<raw_client> clients;
-    clients.emplace_back(server_->port()).send("GET /block HTTP/1.1\r\nHost: x\r\n\r\n");
-    has_entered.wait();
+    clients.emplace_back(server_->port()).send(request);
+    entered[0].get_future().wait();
+    clients.emplace_back(server_->port()).send(request);
     for (int i = 0; i < 32; ++i) clients.emplace_back(server_->port());
-    released.set_value();
+    released[0].set_value();
+    entered[1].get_future().wait();
+    released[1].set_value();
     server_.reset();
   }
 }
