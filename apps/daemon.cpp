@@ -94,7 +94,7 @@ bool lifetime::ends_within(std::chrono::milliseconds limit) {
 int run_daemon(const daemon_description& described) {
   // This must happen before any thread exists: threads inherit the blocked signals, and a fork copies only the calling
   // thread.
-  os::let_writes_fail();
+  os::ignore_write_signals();
   os::block_signals({SIGINT, SIGTERM, SIGHUP});
   std::optional<os::daemon_link> link;
   if (const auto& background = described.background; background.is_enabled) {

@@ -83,7 +83,7 @@ result<console_end> run_node(const config::property_map& properties, bool writes
       {.fd = STDIN_FILENO,
        .on_line =
            [to](os::line_reader::line line) {
-             to.tell(console_line{line.number, std::move(line.text), line.is_too_long, std::move(line.held)});
+             to.tell(console_line{line.number, std::move(line.text), line.is_too_long, std::move(line.permit)});
            },
        .on_end = [to] { to.tell(console_message{end_console{}}); }});
   if (!input) return fail(std::move(input).error());
@@ -120,7 +120,7 @@ int run(const config::run_receptionist& command) {
   if (!logs) return refuse(logs.error());
 
   // This comes before any thread exists, because threads inherit the blocked signals.
-  os::let_writes_fail();
+  os::ignore_write_signals();
   os::block_signals({SIGINT, SIGTERM, SIGHUP});
   const auto log = os::log::open(*logs);
   if (!log) return refuse(log.error());

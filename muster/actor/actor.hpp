@@ -112,7 +112,7 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   void unhandled() const;
 
   /// Internal: tells `spawn` where in the tree of actors to create this actor's children.
-  [[nodiscard]] actor_kernel::place here() const;
+  [[nodiscard]] actor_kernel::spawn_location here() const;
 
  private:
   actor_kernel::typed_cell<M>& cell_;

@@ -479,8 +479,8 @@ TEST(message_name, comes_from_a_declaration_and_is_never_generated) {
   EXPECT_EQ(message_name<named>, "shop.named");
   EXPECT_TRUE(named_message<named>);
   EXPECT_FALSE(named_message<credit>);
-  EXPECT_EQ(actor_kernel::type_of<named>.in_log, "shop.named");
-  EXPECT_NE(actor_kernel::type_of<credit>.in_log.find("credit"), std::string_view::npos) << "for the log only";
+  EXPECT_EQ(actor_kernel::type_of<named>.log_name, "shop.named");
+  EXPECT_NE(actor_kernel::type_of<credit>.log_name.find("credit"), std::string_view::npos) << "for the log only";
 }
 
 RC_GTEST_PROP(actor, keeps_the_order_of_each_sender_in_any_order_of_turns, (std::uint64_t seed)) {

@@ -41,11 +41,11 @@ class any_ref {
   [[nodiscard]] bool is_stopped() const noexcept { return !target_ || target_->is_stopped(); }
 
   friend bool operator==(const any_ref& a, const any_ref& b) {
-    return a.target_ == b.target_ || (a.target_ && b.target_ && actor_kernel::same(*a.target_, *b.target_));
+    return a.target_ == b.target_ || (a.target_ && b.target_ && actor_kernel::is_same_actor(*a.target_, *b.target_));
   }
   friend std::strong_ordering operator<=>(const any_ref& a, const any_ref& b) {
     if (!a.target_ || !b.target_) return static_cast<bool>(a.target_) <=> static_cast<bool>(b.target_);
-    return actor_kernel::order(*a.target_, *b.target_);
+    return actor_kernel::compare_actors(*a.target_, *b.target_);
   }
   [[nodiscard]] std::size_t hash() const noexcept { return target_ ? target_->hash() : 0; }
   /// For Boost's containers.
@@ -118,7 +118,7 @@ class actor_ref : public any_ref {
   actor_ref() noexcept = default;
 
   template <typename N>
-  requires(!std::same_as<N, M> && actor_kernel::takes<N, M>)
+  requires(!std::same_as<N, M> && actor_kernel::accepts_message<N, M>)
       // Implicit on purpose: a ref that accepts more types can be used where fewer are needed.
       actor_ref(const actor_ref<N>& wider)  // NOLINT(google-explicit-constructor)
       : actor_ref{actor_kernel::refs::target(wider),
@@ -144,8 +144,8 @@ class actor_ref : public any_ref {
   /// or `invalid_argument` (null ref).
   [[nodiscard]] result<void> try_tell(M message) const {
     if (!target_) return fail(errc::invalid_argument, "cannot send a message to a null ref");
-    return actor_kernel::explain(accept_message()(*target_, std::move(message), actor_kernel::on_refusal::report),
-                                 *target_);
+    return actor_kernel::to_result(accept_message()(*target_, std::move(message), actor_kernel::on_refusal::report),
+                                   *target_);
   }
 
   /// Returns a ref for messages of type N if the actor accepts them. The check happens at run time.

@@ -49,7 +49,7 @@ const std::string& actor_system::name() const noexcept { return kernel_->name();
 
 instant actor_system::now() const { return kernel_->executor().now(); }
 
-muster::dead_letters& actor_system::dead_letters() noexcept { return kernel_->letters(); }
+muster::dead_letters& actor_system::dead_letters() noexcept { return kernel_->dead_letter_sink(); }
 
 void actor_system::write(const event& entry) { kernel_->write(entry); }
 
@@ -79,7 +79,7 @@ result<actor_kernel::endpoint_ptr> actor_system::find_on_this_node(const actor_a
 result<any_ref> actor_system::resolve(const actor_address& address) const {
   auto found = find_on_this_node(address);
   if (!found) return fail(std::move(found).error());
-  if (*found == nullptr) *found = new actor_kernel::departed<std::monostate>{kernel_, address};
+  if (*found == nullptr) *found = new actor_kernel::stopped_endpoint<std::monostate>{kernel_, address};
   return actor_kernel::refs::any(*std::move(found));
 }
 

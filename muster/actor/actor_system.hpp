@@ -11,9 +11,9 @@
 
 #include "muster/actor/actor.hpp"
 #include "muster/actor/dead_letters.hpp"
-#include "muster/actor/departed.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/remote.hpp"
+#include "muster/actor/stopped_endpoint.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
@@ -64,8 +64,8 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   }
   template <typename T, typename... Args>
   [[nodiscard]] auto try_spawn_system(const spawn_options& options, Args&&... args) {
-    return start<T>(actor_kernel::place{.kernel = kernel_, .at = actor_kernel::cell::level::system}, options,
-                    std::forward<Args>(args)...);
+    return start<T>(actor_kernel::spawn_location{.kernel = kernel_, .tree_level = actor_kernel::cell::level::system},
+                    options, std::forward<Args>(args)...);
   }
 
   /// Asks an actor to stop. Its children stop first, and its watchers then get `terminated`. Does nothing if it has
@@ -133,7 +133,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// busy. Those actors get no more messages, but their threads cannot be interrupted. Must not run on an actor's turn.
   [[nodiscard]] result<void> shutdown(duration bound);
 
-  [[nodiscard]] actor_kernel::place here() const { return {.kernel = kernel_}; }
+  [[nodiscard]] actor_kernel::spawn_location here() const { return {.kernel = kernel_}; }
 
  private:
   [[nodiscard]] result<actor_kernel::endpoint_ptr> find_on_this_node(const actor_address& address) const;
@@ -146,18 +146,18 @@ class actor_system : public actor_kernel::spawning<actor_system> {
 
 template <typename M>
 result<actor_ref<M>> actor_system::resolve(const actor_address& address) const {
-  using actor_kernel::departed;
   using actor_kernel::refs;
+  using actor_kernel::stopped_endpoint;
   auto found = find_on_this_node(address);
   if (!found) return fail(std::move(found).error());
   if (*found == nullptr) {
-    return refs::typed<M>(actor_kernel::endpoint_ptr{new departed<M>{kernel_, address}},
-                          &departed<M>::template accept<M>);
+    return refs::typed<M>(actor_kernel::endpoint_ptr{new stopped_endpoint<M>{kernel_, address}},
+                          &stopped_endpoint<M>::template accept<M>);
   }
   const auto accept_message = actor_kernel::acceptor_of<M>(**found);
   if (accept_message == nullptr) {
     return fail(errc::incompatible, "{} does not accept messages of type '{}'", address,
-                actor_kernel::type_of<M>.in_log);
+                actor_kernel::type_of<M>.log_name);
   }
   return refs::typed<M>(*std::move(found), accept_message);
 }

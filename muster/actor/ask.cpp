@@ -6,35 +6,36 @@ namespace muster::actor_kernel {
 
 std::uint64_t next_number(kernel_state& kernel) { return kernel.next_number(); }
 
-question::question(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout)
+pending_ask::pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target,
+                         duration timeout)
     : endpoint{"/system/ask/" + std::to_string(number), actor_incarnation{number},
                local_hash(actor_incarnation{number})},
       kernel_{std::move(kernel)},
       target_{std::move(target)},
       timeout_{timeout},
-      timer_{due_after(kernel_->executor().now(), timeout), number} {}
+      timer_{deadline_after(kernel_->executor().now(), timeout), number} {}
 
-actor_node question::node() const { return kernel_->node(); }
+actor_node pending_ask::node() const { return kernel_->node(); }
 
-void question::begin() {
-  if (!kernel_->add_question(this)) return handle_system_stopped();
+void pending_ask::begin() {
+  if (!kernel_->add_ask(this)) return handle_system_stopped();
   kernel_->timers().add(timer_, this);
   if (target_) target_->add_watcher(this);
-  // Another thread may have ended the question before the timer and the watch were added.
+  // Another thread may have ended the ask before the timer and the watch were added.
   if (is_stopped()) unregister();
 }
 
-void question::unregister() {
+void pending_ask::unregister() {
   kernel_->timers().cancel(timer_);
   if (target_) target_->remove_watcher(this);
-  kernel_->forget_question(*this);
+  kernel_->remove_ask(*this);
 }
 
-void question::handle_system_stopped() {
-  end_with({errc::unavailable, fmt::format("the actor system '{}' has stopped", kernel_->name())});
+void pending_ask::handle_system_stopped() {
+  fail_with({errc::unavailable, fmt::format("the actor system '{}' has stopped", kernel_->name())});
 }
 
-bool question::end() {
+bool pending_ask::end() {
   if (ended_.exchange(true, std::memory_order_acq_rel)) return false;
   const endpoint_ptr keep{this};
   unregister();
@@ -42,12 +43,12 @@ bool question::end() {
   return true;
 }
 
-void question::end_with(error cause) {
+void pending_ask::fail_with(error cause) {
   const endpoint_ptr keep{this};
   if (end()) complete(std::move(cause));
 }
 
-void question::handle_terminated(const endpoint_ptr&) {
+void pending_ask::handle_terminated(const endpoint_ptr&) {
   // The ask fails once the target has stopped and no actor that could answer holds its `reply_to`. This function writes
   // `target_stopped_` and then reads `holders_`. `release_holder` writes `holders_` and then reads `target_stopped_`.
   // So at least one of the two functions sees both writes.
@@ -55,28 +56,28 @@ void question::handle_terminated(const endpoint_ptr&) {
   if (holders_.load() <= 0) end_without_answer();
 }
 
-void question::release_holder() {
+void pending_ask::release_holder() {
   if (holders_.fetch_sub(1) <= 1 && target_stopped_.load()) end_without_answer();
 }
 
-void question::end_without_answer() {
-  end_with({errc::unavailable,
-            fmt::format("{} stopped before it answered", target_ ? target_->address() : actor_address{})});
+void pending_ask::end_without_answer() {
+  fail_with({errc::unavailable,
+             fmt::format("{} stopped before it answered", target_ ? target_->address() : actor_address{})});
 }
 
-void question::handle_alarm(std::uint64_t) {
-  end_with(
+void pending_ask::handle_alarm(std::uint64_t) {
+  fail_with(
       {errc::timed_out, fmt::format("no answer from {} within {} ms", target_ ? target_->address() : actor_address{},
                                     std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count())});
 }
 
-void question::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watcher, *this); }
+void pending_ask::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watcher, *this); }
 
-void question::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove(watcher); }
+void pending_ask::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove(watcher); }
 
-tell_outcome question::refuse(const message_type& type, on_refusal otherwise) {
+tell_outcome pending_ask::refuse(const message_type& type, on_refusal otherwise) {
   if (otherwise == on_refusal::dead_letter) {
-    kernel_->letters().publish(refs::any(this), type, dead_letter_reason::stopped);
+    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::stopped);
   }
   return tell_outcome::stopped;
 }

@@ -20,8 +20,8 @@ namespace muster::actor_kernel {
 /// - The request is refused, or the target's node is unreachable.
 /// - The target has stopped and no copy is left of `reply_to`, the ref that the request carries for the answer.
 ///
-/// After the question has ended, `reply_to` behaves like a ref to a stopped actor: a late answer is a dead letter.
-class question : public endpoint {
+/// After the ask has ended, `reply_to` behaves like a ref to a stopped actor: a late answer is a dead letter.
+class pending_ask : public endpoint {
  public:
   [[nodiscard]] actor_node node() const final;
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
@@ -31,13 +31,13 @@ class question : public endpoint {
   void handle_terminated(const endpoint_ptr& stopped) final;
   void handle_alarm(std::uint64_t number) final;
 
-  /// Starts the timer and watches the target. The question may already have ended when this returns.
+  /// Starts the timer and watches the target. The ask may already have ended when this returns.
   void begin();
-  /// Fails the question with this error, unless it has already ended.
-  void end_with(error cause);
+  /// Fails the ask with this error, unless it has already ended.
+  void fail_with(error cause);
   void handle_system_stopped();
   /// True if the target is a remote actor on that node.
-  [[nodiscard]] bool is_for(const actor_node& target_node) const {
+  [[nodiscard]] bool targets_node(const actor_node& target_node) const {
     return target_ && target_->is_remote() && target_->node() == target_node;
   }
 
@@ -48,14 +48,14 @@ class question : public endpoint {
   void handle_unanswered() final { release_holder(); }
 
  protected:
-  question(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout);
+  pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout);
 
-  /// Marks the question as ended. Returns true only for the first caller.
+  /// Marks the ask as ended. Returns true only for the first caller.
   [[nodiscard]] bool end();
   tell_outcome refuse(const message_type& type, on_refusal otherwise);
 
  private:
-  /// Called by the thread that ended the question.
+  /// Called by the thread that ended the ask.
   virtual void complete(error cause) = 0;
   void unregister();
   void end_without_answer();
@@ -71,22 +71,22 @@ class question : public endpoint {
 };
 
 template <typename Reply, typename Complete>
-class typed_question final : public question {
+class typed_ask final : public pending_ask {
  public:
-  typed_question(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout,
-                 Complete complete)
-      : question{std::move(kernel), number, std::move(target), timeout}, complete_{std::move(complete)} {}
+  typed_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout,
+            Complete complete)
+      : pending_ask{std::move(kernel), number, std::move(target), timeout}, complete_{std::move(complete)} {}
 
   template <typename A>
   static tell_outcome accept(endpoint& to, A&& answer, on_refusal otherwise) {
-    auto& self = static_cast<typed_question&>(to);
-    // `end` may drop the system's references to the question. The sender's ref keeps it alive.
+    auto& self = static_cast<typed_ask&>(to);
+    // `end` may drop the system's references to the ask. The sender's ref keeps it alive.
     if (!self.end()) return self.refuse(type_of<A>, otherwise);
     self.complete_(result<Reply>{Reply(std::forward<A>(answer))});
     return tell_outcome::accepted;
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
-    return acceptor_among<Reply, typed_question>(type);
+    return select_acceptor<Reply, typed_ask>(type);
   }
 
  private:
@@ -95,7 +95,7 @@ class typed_question final : public question {
   Complete complete_;
 };
 
-/// The endpoint that `reply_to` refers to. It forwards to the question, and is destroyed with the last local copy of
+/// The endpoint that `reply_to` refers to. It forwards to the ask, and is destroyed with the last local copy of
 /// `reply_to`.
 template <typename Reply, typename Asked>
 class reply_endpoint final : public endpoint {
@@ -113,16 +113,16 @@ class reply_endpoint final : public endpoint {
     return Asked::accept(*static_cast<reply_endpoint&>(to).to_, std::forward<A>(answer), otherwise);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
-    return acceptor_among<Reply, reply_endpoint>(type);
+    return select_acceptor<Reply, reply_endpoint>(type);
   }
   [[nodiscard]] actor_node node() const override { return to_->node(); }
   [[nodiscard]] const kernel_state& kernel() const noexcept override { return to_->kernel(); }
   [[nodiscard]] bool is_stopped() const noexcept override { return to_->is_stopped(); }
   void add_watcher(const endpoint_ptr& watcher) override { to_->add_watcher(watcher); }
   void remove_watcher(const endpoint_ptr& watcher) override { to_->remove_watcher(watcher); }
-  void handle_sent_away() override { to_->add_holder(); }
+  void handle_ref_sent() override { to_->add_holder(); }
   bool handle_refusal(const error& cause) override {
-    to_->end_with(cause);
+    to_->fail_with(cause);
     return true;
   }
 
@@ -137,16 +137,16 @@ class reply_endpoint final : public endpoint {
 template <typename Reply, typename Request, typename MakeRequest, typename Complete>
 void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& target, MakeRequest&& make_request,
          duration timeout, Complete&& complete) {
-  using question_type = typed_question<Reply, std::decay_t<Complete>>;
-  const boost::intrusive_ptr<question_type> pending{
-      new question_type{kernel, next_number(*kernel), refs::target(target), timeout, std::forward<Complete>(complete)}};
+  using ask_type = typed_ask<Reply, std::decay_t<Complete>>;
+  const boost::intrusive_ptr<ask_type> pending{
+      new ask_type{kernel, next_number(*kernel), refs::target(target), timeout, std::forward<Complete>(complete)}};
   pending->begin();
   if (pending->is_stopped()) return;
-  using reply_target = reply_endpoint<Reply, question_type>;
+  using reply_target = reply_endpoint<Reply, ask_type>;
   const auto reply_to =
       refs::typed<Reply>(endpoint_ptr{new reply_target{pending}}, &reply_target::template accept<Reply>);
   if (auto sent = target.try_tell(Request(std::forward<MakeRequest>(make_request)(reply_to))); !sent) {
-    pending->end_with(std::move(sent).error());
+    pending->fail_with(std::move(sent).error());
   }
 }
 

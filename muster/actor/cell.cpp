@@ -32,7 +32,7 @@ class child_stopped_signal final : public envelope {
 class terminated_signal final : public envelope {
  public:
   explicit terminated_signal(endpoint_ptr stopped) noexcept : stopped_{std::move(stopped)} {}
-  void deliver(cell& to) override { to.deliver_watched(stopped_); }
+  void deliver(cell& to) override { to.deliver_terminated(stopped_); }
 
  private:
   const endpoint_ptr stopped_;
@@ -73,12 +73,12 @@ struct cell::activities {
 
 cell::cell(init_args args)
     : endpoint{std::move(args.path), args.incarnation, local_hash(args.incarnation)},
-      runnable{turns_of(args.options, args.at)},
+      runnable{turns_of(args.options, args.tree_level)},
       kernel_{std::move(args.kernel)},
       executor_{kernel_->executor()},
       parent_{std::move(args.parent)},
-      lease_{parent_ ? parent_->lease_ : args.runs_under},
-      at_{args.at},
+      lease_{parent_ ? parent_->lease_ : args.run_lease},
+      at_{args.tree_level},
       supervision_{args.options.on_failure},
       capacity_{args.options.mailbox.capacity},
       batch_max_{args.options.batch_max != 0 ? args.options.batch_max : kernel_->batch_max()},
@@ -98,12 +98,12 @@ void cell::write(const event& entry) const { kernel_->write(entry); }
 
 void cell::signal(std::unique_ptr<envelope> item) {
   switch (mailbox_.push(*item)) {
-    case mailbox::pushed::queued: (void)item.release(); return;
-    case mailbox::pushed::wake:
+    case mailbox::push_result::queued: (void)item.release(); return;
+    case mailbox::push_result::wake:
       (void)item.release();
       executor_.execute(*this);
       return;
-    case mailbox::pushed::closed: return;
+    case mailbox::push_result::closed: return;
   }
 }
 
@@ -111,9 +111,9 @@ tell_outcome cell::offer(envelope& item) {
   if (capacity_ != 0 && waiting_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
     return refuse_full(*item.type(), on_refusal::report);
   }
-  const mailbox::pushed outcome = mailbox_.push(item);
-  if (outcome == mailbox::pushed::wake) executor_.execute(*this);
-  return outcome == mailbox::pushed::closed ? tell_outcome::stopped : tell_outcome::accepted;
+  const mailbox::push_result outcome = mailbox_.push(item);
+  if (outcome == mailbox::push_result::wake) executor_.execute(*this);
+  return outcome == mailbox::push_result::closed ? tell_outcome::stopped : tell_outcome::accepted;
 }
 
 void cell::handle_stop(stop_when when) {
@@ -142,20 +142,20 @@ tell_outcome cell::refuse_full(const message_type& type, on_refusal otherwise) {
   waiting_.fetch_sub(1, std::memory_order_relaxed);
   if (mailbox_.closed()) return refuse_stopped(type, otherwise);
   if (otherwise == on_refusal::dead_letter) {
-    kernel_->letters().publish(refs::any(this), type, dead_letter_reason::mailbox_full);
+    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::mailbox_full);
   }
   return tell_outcome::full;
 }
 
 tell_outcome cell::refuse_stopped(const message_type& type, on_refusal otherwise) {
   if (otherwise == on_refusal::dead_letter) {
-    kernel_->letters().publish(refs::any(this), type, dead_letter_reason::stopped);
+    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::stopped);
   }
   return tell_outcome::stopped;
 }
 
 void cell::publish_unhandled(const message_type& type) {
-  kernel_->letters().publish(refs::any(this), type, dead_letter_reason::unhandled);
+  kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::unhandled);
 }
 
 void cell::discard_all(envelope* list) noexcept {
@@ -168,7 +168,7 @@ void cell::discard(std::unique_ptr<envelope> item) noexcept {
   const message_type* type = item->type();
   if (type == nullptr) return;
   if (capacity_ != 0) waiting_.fetch_sub(1, std::memory_order_relaxed);
-  kernel_->letters().publish(refs::any(this), *type, dead_letter_reason::stopped);
+  kernel_->dead_letter_sink().publish(refs::any(this), *type, dead_letter_reason::stopped);
 }
 
 // --- the turn ---
@@ -236,7 +236,7 @@ void cell::handle(std::unique_ptr<envelope> item) noexcept {
     if (life_ == life::starting) return stash_.push_back(std::move(item));
     if (capacity_ != 0) waiting_.fetch_sub(1, std::memory_order_relaxed);
   }
-  guard(is_message ? item->type()->in_log : "a signal", [&] { item->deliver(*this); });
+  guard(is_message ? item->type()->log_name : "a signal", [&] { item->deliver(*this); });
 }
 
 template <typename Function>
@@ -282,7 +282,7 @@ void cell::fail(std::string_view doing, std::string_view cause) {
   drain_budget_ = 0;
   life_ = life::starting;
   if (supervision_.backoff > duration{0}) {
-    backoff_ = {due_after(executor_.now(), supervision_.backoff), kernel_->next_number()};
+    backoff_ = {deadline_after(executor_.now(), supervision_.backoff), kernel_->next_number()};
     kernel_->timers().add(backoff_, this);
   }
 }
@@ -319,7 +319,7 @@ void cell::begin_stop() noexcept {
 }
 
 void cell::end() noexcept {
-  // Keep the cell alive: `forget` below removes it from the actor system's directory, which holds a reference.
+  // Keep the cell alive: `remove` below removes it from the actor system's directory, which holds a reference.
   const endpoint_ptr keep{this};
   if (has_instance() && !has_lost_lease()) guard("its stop", [&] { call_on_stop(); });
   // `on_stop` may have added timers or watches.
@@ -329,7 +329,7 @@ void cell::end() noexcept {
   discard_all(std::exchange(inbox_, nullptr));
   discard_all(mailbox_.close().waiting);
   if (turns() == turn_kind::own_thread) executor_.dismiss(*this);
-  kernel_->forget(*this);
+  kernel_->remove(*this);
   watchers_.end(keep);
   if (parent_) parent_->signal(std::make_unique<child_stopped_signal>(keep));
   kernel_->handle_ended(*this);
@@ -358,7 +358,7 @@ void cell::unwatch(const any_ref& target) {
   if (activities_ && activities_->watched.erase(target) != 0 && target) refs::target(target)->remove_watcher(this);
 }
 
-void cell::deliver_watched(const endpoint_ptr& stopped) {
+void cell::deliver_terminated(const endpoint_ptr& stopped) {
   // The actor may have called `unwatch` while this signal was queued.
   if (!activities_) return;
   auto watched = activities_->watched.extract(refs::any(stopped));
@@ -371,7 +371,7 @@ void cell::deliver_watched(const endpoint_ptr& stopped) {
 }
 
 timer_id cell::set_timer(duration delay, duration period, std::unique_ptr<envelope> item) {
-  const timer_key key{due_after(executor_.now(), delay), kernel_->next_number()};
+  const timer_key key{deadline_after(executor_.now(), delay), kernel_->next_number()};
   ensure_activities().timers.emplace(key.number, activities::timer{key, period, std::move(item)});
   kernel_->timers().add(key, this);
   return timer_id{key.number};

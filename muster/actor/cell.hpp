@@ -55,12 +55,12 @@ class cell : public endpoint, public runnable {
   struct init_args {
     std::shared_ptr<kernel_state> kernel;
     boost::intrusive_ptr<cell> parent;  ///< null unless this actor is a child
-    level at{level::user};
+    level tree_level{level::user};
     std::string path;
     actor_incarnation incarnation;
     spawn_options options;
-    std::string_view actor_type;                ///< for the log
-    std::shared_ptr<const lease> runs_under{};  ///< may be null; a child uses its parent's lease instead
+    std::string_view actor_type;               ///< for the log
+    std::shared_ptr<const lease> run_lease{};  ///< may be null; a child uses its parent's lease instead
   };
 
   ~cell() override;
@@ -90,7 +90,7 @@ class cell : public endpoint, public runnable {
   /// True if the current turn runs on the sender's thread, inside `tell`.
   [[nodiscard]] bool is_at_teller() const noexcept { return suits_tellers() && executor_.is_at_teller(); }
 
-  [[nodiscard]] level at() const noexcept { return at_; }
+  [[nodiscard]] level tree_level() const noexcept { return at_; }
   [[nodiscard]] const std::shared_ptr<kernel_state>& shared_kernel() const noexcept { return kernel_; }
   [[nodiscard]] instant now() const { return executor_.now(); }
   void write(const event& entry) const;
@@ -100,7 +100,7 @@ class cell : public endpoint, public runnable {
   void call_when_drained() noexcept {
     if (drain_budget_ == 0) drain_budget_ = drain_messages_max;
   }
-  [[nodiscard]] bool takes_children() const noexcept { return life_ == life::running && !stop_asked_; }
+  [[nodiscard]] bool accepts_children() const noexcept { return life_ == life::running && !stop_asked_; }
   void add_child(boost::intrusive_ptr<cell> child);
   /// If `notification` is not null, it is delivered instead of `terminated`.
   void watch(const any_ref& target, std::unique_ptr<envelope> notification);
@@ -114,7 +114,7 @@ class cell : public endpoint, public runnable {
   // Envelopes call these functions during the actor's turn.
   void deliver_stop();
   void deliver_child_stopped(const endpoint_ptr& stopped);
-  void deliver_watched(const endpoint_ptr& stopped);
+  void deliver_terminated(const endpoint_ptr& stopped);
   void deliver_alarm(std::uint64_t number);
   [[nodiscard]] bool is_running() const noexcept { return life_ == life::running; }
 
@@ -131,12 +131,12 @@ class cell : public endpoint, public runnable {
     // Read this before the push: afterwards another thread may own the envelope.
     const bool may_run_inline = suits_tellers() && item->type()->teller_may_handle;
     switch (mailbox_.push(*item)) {
-      case mailbox::pushed::queued: (void)item.release(); return tell_outcome::accepted;
-      case mailbox::pushed::wake:
+      case mailbox::push_result::queued: (void)item.release(); return tell_outcome::accepted;
+      case mailbox::push_result::wake:
         (void)item.release();
         may_run_inline ? executor_.execute_here(*this) : executor_.execute(*this);
         return tell_outcome::accepted;
-      case mailbox::pushed::closed: break;
+      case mailbox::push_result::closed: break;
     }
     // For a variant, log the alternative that it holds.
     const message_type* const held = item->type();

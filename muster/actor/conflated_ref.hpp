@@ -38,12 +38,12 @@ class slot {
 /// Exactly one token exists while the slot is full. An unused token empties the slot when it is destroyed, so that the
 /// next message gets a new token.
 template <typename M>
-class fetch {
+class slot_token {
  public:
-  explicit fetch(std::shared_ptr<slot<M>> from) noexcept : from_{std::move(from)} {}
-  fetch(fetch&&) noexcept = default;
-  fetch& operator=(fetch&&) = delete;
-  ~fetch() {
+  explicit slot_token(std::shared_ptr<slot<M>> from) noexcept : from_{std::move(from)} {}
+  slot_token(slot_token&&) noexcept = default;
+  slot_token& operator=(slot_token&&) = delete;
+  ~slot_token() {
     if (from_) (void)from_->take();
   }
 
@@ -60,8 +60,8 @@ concept subscription_update = M::is_subscription_update;
 
 /// A dead letter names the message, not its token.
 template <typename M>
-inline constexpr message_type type_of<fetch<M>>{type_of<M>.in_log, type_of<M>.name,
-                                                dies_with_actor<M>() || subscription_update<M>, teller_may_handle<M>()};
+inline constexpr message_type type_of<slot_token<M>>{
+    type_of<M>.log_name, type_of<M>.name, dies_with_actor<M>() || subscription_update<M>, teller_may_handle<M>()};
 
 }  // namespace actor_kernel
 
@@ -75,10 +75,10 @@ class conflated_ref {
   conflated_ref() = default;
   explicit conflated_ref(actor_ref<M> to)
       : to_{std::move(to)},
-        fetch_{actor_kernel::refs::target(to_)
-                   ? reinterpret_cast<actor_kernel::acceptor<actor_kernel::fetch<M>>>(
-                         actor_kernel::refs::target(to_)->find_acceptor(actor_kernel::type_of<actor_kernel::fetch<M>>))
-                   : nullptr} {
+        fetch_{actor_kernel::refs::target(to_) ? reinterpret_cast<actor_kernel::acceptor<actor_kernel::slot_token<M>>>(
+                                                     actor_kernel::refs::target(to_)->find_acceptor(
+                                                         actor_kernel::type_of<actor_kernel::slot_token<M>>))
+                                               : nullptr} {
     if (fetch_ != nullptr) slot_ = std::make_shared<actor_kernel::slot<M>>();
   }
 
@@ -88,7 +88,7 @@ class conflated_ref {
   void tell(M message) const {
     if (fetch_ == nullptr) return to_.tell(std::move(message));
     if (slot_->put(std::make_unique<M>(std::move(message)))) {
-      (void)fetch_(*actor_kernel::refs::target(to_), actor_kernel::fetch<M>{slot_},
+      (void)fetch_(*actor_kernel::refs::target(to_), actor_kernel::slot_token<M>{slot_},
                    actor_kernel::on_refusal::dead_letter);
     }
   }
@@ -96,7 +96,7 @@ class conflated_ref {
  private:
   actor_ref<M> to_;
   std::shared_ptr<actor_kernel::slot<M>> slot_;
-  actor_kernel::acceptor<actor_kernel::fetch<M>> fetch_{nullptr};
+  actor_kernel::acceptor<actor_kernel::slot_token<M>> fetch_{nullptr};
 };
 
 }  // namespace muster

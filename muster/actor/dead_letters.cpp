@@ -43,7 +43,7 @@ void dead_letters::log(const dead_letter& letter, std::uint64_t left_out) const 
 void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason why) {
   if (why == dead_letter_reason::stopped && type.dies_with_actor) return;
   count_one(why);
-  const dead_letter letter{to, type.in_log, why};
+  const dead_letter letter{to, type.log_name, why};
 
   std::vector<actor_ref<dead_letter>> subscribers;
   outlets_.with([&](outlets& locked) {

@@ -4,12 +4,13 @@
 
 namespace muster::actor_kernel {
 
-bool same(const endpoint& a, const endpoint& b) {
+bool is_same_actor(const endpoint& a, const endpoint& b) {
   if (&a == &b) return true;
-  return a.incarnation() == b.incarnation() && a.hash() == b.hash() && order(a, b) == std::strong_ordering::equal;
+  return a.incarnation() == b.incarnation() && a.hash() == b.hash() &&
+         compare_actors(a, b) == std::strong_ordering::equal;
 }
 
-std::strong_ordering order(const endpoint& a, const endpoint& b) {
+std::strong_ordering compare_actors(const endpoint& a, const endpoint& b) {
   if (&a == &b) return std::strong_ordering::equal;
   // Most comparisons are within one actor system, where the nodes are equal and need no lookup.
   if (a.is_remote() || b.is_remote() || &a.kernel() != &b.kernel()) {
@@ -19,7 +20,7 @@ std::strong_ordering order(const endpoint& a, const endpoint& b) {
   return a.incarnation() <=> b.incarnation();
 }
 
-result<void> explain(tell_outcome outcome, const endpoint& to) {
+result<void> to_result(tell_outcome outcome, const endpoint& to) {
   switch (outcome) {
     case tell_outcome::accepted: return {};
     case tell_outcome::full:

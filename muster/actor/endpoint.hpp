@@ -45,7 +45,7 @@ template <typename M>
 using acceptor = tell_outcome (*)(endpoint&, M&&, on_refusal);
 using erased_acceptor = void (*)();
 
-/// The target of a ref: a local actor (`cell`), an ask that waits for its reply (`question`), or a remote actor. All
+/// The target of a ref: a local actor (`cell`), an ask that waits for its reply (`pending_ask`), or a remote actor. All
 /// functions are thread-safe.
 class endpoint {
  public:
@@ -84,7 +84,7 @@ class endpoint {
   virtual void handle_alarm(std::uint64_t) {}
 
   /// A ref to this endpoint is being sent to another node.
-  virtual void handle_sent_away() {}
+  virtual void handle_ref_sent() {}
   /// Another node has dropped a ref to this endpoint without sending a message to it.
   virtual void handle_unanswered() {}
   /// Fails a pending ask with this error. A responder calls it when the ask's reply type cannot express the error.
@@ -113,12 +113,12 @@ class endpoint {
 };
 
 /// True if both endpoints stand for the same actor.
-[[nodiscard]] bool same(const endpoint& a, const endpoint& b);
+[[nodiscard]] bool is_same_actor(const endpoint& a, const endpoint& b);
 
 /// Implements `find_acceptor` for an Endpoint that accepts M and, if M is a variant, each of its alternatives. Returns
 /// `Endpoint::accept<A>` for the accepted type A that `type` describes, or null.
 template <typename M, typename Endpoint>
-[[nodiscard]] erased_acceptor acceptor_among(const message_type& type) noexcept {
+[[nodiscard]] erased_acceptor select_acceptor(const message_type& type) noexcept {
   if (&type == &type_of<M>) return reinterpret_cast<erased_acceptor>(&Endpoint::template accept<M>);
   if constexpr (is_variant<M>) {
     return [&]<typename... As>(const std::variant<As...>*) {
@@ -132,11 +132,11 @@ template <typename M, typename Endpoint>
   return nullptr;
 }
 
-[[nodiscard]] std::strong_ordering order(const endpoint& a, const endpoint& b);
+[[nodiscard]] std::strong_ordering compare_actors(const endpoint& a, const endpoint& b);
 
 /// Converts a `tell_outcome` to a result. The error is `limit_exceeded` for `full` and `too_large`, `unsupported` for
 /// `unsendable`, and `unavailable` for the other failures.
-[[nodiscard]] result<void> explain(tell_outcome outcome, const endpoint& to);
+[[nodiscard]] result<void> to_result(tell_outcome outcome, const endpoint& to);
 
 }  // namespace actor_kernel
 }  // namespace muster

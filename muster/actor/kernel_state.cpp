@@ -40,15 +40,16 @@ result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
   std::vector<std::function<void()>> observers;
   auto added = directory_.with([&](directory& locked) -> result<void> {
     const bool accepts_top_level = locked.current_phase == phase::running || locked.current_phase == phase::leaving;
-    if (locked.current_phase == phase::stopped || (!accepts_top_level && added_cell->at() != cell::level::child)) {
+    if (locked.current_phase == phase::stopped ||
+        (!accepts_top_level && added_cell->tree_level() != cell::level::child)) {
       return fail(errc::unavailable, "the actor system '{}' is stopping and accepts no new actors", options_.name);
     }
     if (!locked.by_path.emplace(added_cell->path(), added_cell).second) {
       return fail(errc::already_exists, "an actor already exists at {}", added_cell->path());
     }
     const auto number = added_cell->incarnation().value();
-    if (added_cell->at() == cell::level::user) locked.user.emplace(number, added_cell.get());
-    if (added_cell->at() == cell::level::system) locked.system.emplace(number, added_cell.get());
+    if (added_cell->tree_level() == cell::level::user) locked.user.emplace(number, added_cell.get());
+    if (added_cell->tree_level() == cell::level::system) locked.system.emplace(number, added_cell.get());
     observers = observers_of(locked, added_cell->path());
     return {};
   });
@@ -56,7 +57,7 @@ result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
   return added;
 }
 
-void kernel_state::forget(const cell& stopped) {
+void kernel_state::remove(const cell& stopped) {
   const auto observers = directory_.with([&](directory& locked) {
     locked.by_path.erase(stopped.path());
     return observers_of(locked, stopped.path());
@@ -83,7 +84,7 @@ std::vector<std::function<void()>> kernel_state::observers_of(const directory& l
 }
 
 void kernel_state::handle_ended(const cell& stopped) {
-  if (stopped.at() == cell::level::child) return;
+  if (stopped.tree_level() == cell::level::child) return;
   run_step(directory_.with([&](directory& locked) {
     const auto number = stopped.incarnation().value();
     locked.user.erase(number);
@@ -92,34 +93,34 @@ void kernel_state::handle_ended(const cell& stopped) {
   }));
 }
 
-bool kernel_state::add_question(boost::intrusive_ptr<question> pending) {
+bool kernel_state::add_ask(boost::intrusive_ptr<pending_ask> pending) {
   return directory_.with([&](directory& locked) {
     if (locked.current_phase == phase::stopped) return false;
     const auto number = pending->incarnation().value();
-    locked.questions.emplace(number, std::move(pending));
+    locked.asks.emplace(number, std::move(pending));
     return true;
   });
 }
 
-void kernel_state::forget_question(const endpoint& pending) {
-  boost::intrusive_ptr<question> forgotten;
+void kernel_state::remove_ask(const endpoint& pending) {
+  boost::intrusive_ptr<pending_ask> forgotten;
   directory_.with([&](directory& locked) {
-    const auto found = locked.questions.find(pending.incarnation().value());
-    if (found == locked.questions.end()) return;
+    const auto found = locked.asks.find(pending.incarnation().value());
+    if (found == locked.asks.end()) return;
     forgotten = std::move(found->second);
-    locked.questions.erase(found);
+    locked.asks.erase(found);
   });
 }
 
 void kernel_state::handle_unreachable(const actor_node& unreachable_node) {
-  std::vector<boost::intrusive_ptr<question>> unanswered;
+  std::vector<boost::intrusive_ptr<pending_ask>> unanswered;
   directory_.with([&](const directory& locked) {
-    for (const auto& [number, pending] : locked.questions) {
-      if (pending->is_for(unreachable_node)) unanswered.push_back(pending);
+    for (const auto& [number, pending] : locked.asks) {
+      if (pending->targets_node(unreachable_node)) unanswered.push_back(pending);
     }
   });
   for (const auto& pending : unanswered) {
-    pending->end_with({errc::unavailable, fmt::format("the node '{}' cannot be reached now", unreachable_node.name)});
+    pending->fail_with({errc::unavailable, fmt::format("the node '{}' cannot be reached now", unreachable_node.name)});
   }
 }
 
@@ -139,8 +140,8 @@ endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarna
     if (const auto found = locked.by_path.find(path); found != locked.by_path.end()) {
       return incarnation == any_incarnation || found->second->incarnation() == incarnation ? found->second : nullptr;
     }
-    const auto asked = locked.questions.find(incarnation.value());
-    return asked != locked.questions.end() && asked->second->path() == path ? asked->second : nullptr;
+    const auto asked = locked.asks.find(incarnation.value());
+    return asked != locked.asks.end() && asked->second->path() == path ? asked->second : nullptr;
   });
   if (mounted) return mounted->find(path);
   return listed;
@@ -211,11 +212,11 @@ void kernel_state::stop_users() {
 result<void> kernel_state::shutdown(duration bound) {
   const instant begin = executor_.now();
   begin_shutdown();
-  if (executor_.wait(stopped_, due_after(begin, bound / 10 * 9))) return {};
+  if (executor_.wait(stopped_, deadline_after(begin, bound / 10 * 9))) return {};
   stop_draining();
-  if (executor_.wait(stopped_, due_after(begin, bound / 20 * 19))) return {};
+  if (executor_.wait(stopped_, deadline_after(begin, bound / 20 * 19))) return {};
   skip_busy_users();
-  if (executor_.wait(stopped_, due_after(begin, bound))) return {};
+  if (executor_.wait(stopped_, deadline_after(begin, bound))) return {};
   return give_up(bound);
 }
 
@@ -266,14 +267,14 @@ result<void> kernel_state::give_up(duration bound) {
   }
   finish();
   // Give the log a moment to flush. If it blocks, the system's destructor waits for it.
-  (void)executor_.wait(stopped_, due_after(executor_.now(), std::chrono::seconds{1}));
+  (void)executor_.wait(stopped_, deadline_after(executor_.now(), std::chrono::seconds{1}));
   return fail(std::move(timeout_error));
 }
 
 void kernel_state::finish() {
   timers_->close();
-  std::map<std::uint64_t, boost::intrusive_ptr<question>> unanswered;
-  directory_.with([&](directory& locked) { unanswered.swap(locked.questions); });
+  std::map<std::uint64_t, boost::intrusive_ptr<pending_ask>> unanswered;
+  directory_.with([&](directory& locked) { unanswered.swap(locked.asks); });
   for (const auto& [number, pending] : unanswered) {
     pending->handle_system_stopped();
   }

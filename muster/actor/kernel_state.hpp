@@ -45,9 +45,9 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] const std::string& name() const noexcept { return options_.name; }
   [[nodiscard]] std::size_t batch_max() const noexcept { return options_.batch_max; }
   [[nodiscard]] actor_executor& executor() noexcept { return executor_; }
-  [[nodiscard]] dead_letters& letters() noexcept { return letters_; }
+  [[nodiscard]] dead_letters& dead_letter_sink() noexcept { return letters_; }
   [[nodiscard]] timer_queue& timers() noexcept { return *timers_; }
-  /// Returns a unique number for an actor, a timer or a `question` (a pending `ask`).
+  /// Returns a unique number for an actor, a timer or a `pending_ask`.
   [[nodiscard]] std::uint64_t next_number() noexcept { return numbers_.fetch_add(1, std::memory_order_relaxed) + 1; }
   void write(const event& entry) { log_->write(entry); }
 
@@ -61,18 +61,18 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// or `unavailable` during shutdown.
   [[nodiscard]] result<void> add(const boost::intrusive_ptr<cell>& added_cell);
   /// Frees the cell's path and drops the directory's reference to it.
-  void forget(const cell& stopped);
+  void remove(const cell& stopped);
   /// Called after the cell's watchers were notified. Advances a shutdown in progress.
   void handle_ended(const cell& stopped);
-  /// Makes a question addressable, so that another node can answer it. Returns false after shutdown, because timers do
-  /// not run then and the question would never time out.
-  [[nodiscard]] bool add_question(boost::intrusive_ptr<question> pending);
-  void forget_question(const endpoint& pending);
-  /// Fails all questions to actors on that node.
+  /// Makes an ask addressable, so that another node can answer it. Returns false after shutdown, because timers do
+  /// not run then and the ask would never time out.
+  [[nodiscard]] bool add_ask(boost::intrusive_ptr<pending_ask> pending);
+  void remove_ask(const endpoint& pending);
+  /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
   /// Lets `handler` resolve all addresses that have `any_incarnation` and a path that begins with `prefix`.
   void add_mount(std::string prefix, std::weak_ptr<mount> handler);
-  /// The live actor or question with this path and incarnation (or `any_incarnation`), or null.
+  /// The live actor or ask with this path and incarnation (or `any_incarnation`), or null.
   [[nodiscard]] endpoint_ptr find(std::string_view path, actor_incarnation incarnation) const;
   /// The actor that is currently at that path, or null.
   [[nodiscard]] endpoint_ptr find(std::string_view path) const;
@@ -103,7 +103,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     std::unordered_map<std::string_view, boost::intrusive_ptr<cell>> by_path;
     std::map<std::uint64_t, cell*> user;  // by incarnation: the order of spawning
     std::map<std::uint64_t, cell*> system;
-    std::map<std::uint64_t, boost::intrusive_ptr<question>> questions;
+    std::map<std::uint64_t, boost::intrusive_ptr<pending_ask>> asks;
     std::map<observer_key, std::function<void()>> observers;
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
     phase current_phase{phase::running};

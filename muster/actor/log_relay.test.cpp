@@ -59,7 +59,7 @@ TEST(a_log, that_throws_still_gets_later_events) {
 
 TEST(a_log, that_is_slow_loses_events_and_is_told_how_many) {
   const auto executor = std::make_shared<manual_executor>();
-  kept_log log;
+  recording_log log;
   actor_system system{"shop", {.runs_on = executor, .log = &log}};
   for (int i = 0; i < 5000; ++i) system.write(event{severity::info, "one"});
   executor->run();
@@ -69,7 +69,7 @@ TEST(a_log, that_is_slow_loses_events_and_is_told_how_many) {
 
 TEST(a_log, has_all_events_when_the_system_has_ended) {
   const auto executor = std::make_shared<manual_executor>();
-  kept_log log;
+  recording_log log;
   {
     actor_system system{"shop", {.runs_on = executor, .log = &log}};
     for (int i = 0; i < 1000; ++i) system.write(event{severity::info, "one"});

@@ -39,19 +39,19 @@ class mailbox {
   mailbox& operator=(const mailbox&) = delete;
   ~mailbox();
 
-  enum class pushed : std::uint8_t {
+  enum class push_result : std::uint8_t {
     queued,
     wake,    ///< queued, and the reader was idle: the caller must schedule a turn
     closed,  ///< the caller keeps the envelope
   };
   /// Adds an envelope. Any thread may call it.
-  [[nodiscard]] pushed push(envelope& item) noexcept {
+  [[nodiscard]] push_result push(envelope& item) noexcept {
     envelope* top = top_.load(std::memory_order_relaxed);
     do {
-      if (top == closed_mark()) return pushed::closed;
+      if (top == closed_mark()) return push_result::closed;
       item.next = top == idle_mark() ? nullptr : top;
     } while (!top_.compare_exchange_weak(top, &item, std::memory_order_acq_rel, std::memory_order_acquire));
-    return top == idle_mark() ? pushed::wake : pushed::queued;
+    return top == idle_mark() ? push_result::wake : push_result::queued;
   }
 
   /// Takes all envelopes, oldest first. Returns null if the mailbox is empty or closed. Reader only.

@@ -35,7 +35,7 @@ std::vector<int> numbers_of(envelope* list) {
 TEST(mailbox, returns_envelopes_in_arrival_order) {
   mailbox box;
   for (int i = 0; i < 5; ++i) {
-    EXPECT_EQ(box.push(*new numbered{0, i}), mailbox::pushed::queued);
+    EXPECT_EQ(box.push(*new numbered{0, i}), mailbox::push_result::queued);
   }
   EXPECT_EQ(numbers_of(box.take()), (std::vector{0, 1, 2, 3, 4}));
   EXPECT_EQ(box.take(), nullptr);
@@ -44,8 +44,8 @@ TEST(mailbox, returns_envelopes_in_arrival_order) {
 TEST(mailbox, wakes_only_an_idle_reader) {
   mailbox box;
   ASSERT_TRUE(box.try_go_idle());
-  EXPECT_EQ(box.push(*new numbered{0, 1}), mailbox::pushed::wake);
-  EXPECT_EQ(box.push(*new numbered{0, 2}), mailbox::pushed::queued);
+  EXPECT_EQ(box.push(*new numbered{0, 1}), mailbox::push_result::wake);
+  EXPECT_EQ(box.push(*new numbered{0, 2}), mailbox::push_result::queued);
   EXPECT_FALSE(box.try_go_idle()) << "envelopes are queued";
   EXPECT_EQ(numbers_of(box.take()), (std::vector{1, 2}));
   EXPECT_TRUE(box.try_go_idle());
@@ -53,13 +53,13 @@ TEST(mailbox, wakes_only_an_idle_reader) {
 
 TEST(mailbox, close_returns_the_queued_envelopes_once_and_refuses_later_pushes) {
   mailbox box;
-  ASSERT_EQ(box.push(*new numbered{0, 1}), mailbox::pushed::queued);
+  ASSERT_EQ(box.push(*new numbered{0, 1}), mailbox::push_result::queued);
   const auto rest = box.close();
   EXPECT_FALSE(rest.reader_was_idle);
   EXPECT_EQ(numbers_of(rest.waiting), (std::vector{1}));
   EXPECT_EQ(box.close().waiting, nullptr);
   numbered late{0, 2};
-  EXPECT_EQ(box.push(late), mailbox::pushed::closed);
+  EXPECT_EQ(box.push(late), mailbox::push_result::closed);
   EXPECT_EQ(box.take(), nullptr);
   EXPECT_FALSE(box.try_go_idle());
   EXPECT_TRUE(box.closed());
@@ -73,7 +73,7 @@ TEST(mailbox, close_reports_an_idle_reader) {
 
 TEST(mailbox, deletes_unread_envelopes) {
   mailbox box;
-  ASSERT_EQ(box.push(*new numbered{0, 1}), mailbox::pushed::queued);
+  ASSERT_EQ(box.push(*new numbered{0, 1}), mailbox::push_result::queued);
   // The leak sanitizer reports the envelope if the mailbox does not delete it.
 }
 
@@ -89,7 +89,7 @@ TEST(mailbox, keeps_each_writers_order_and_loses_nothing_under_contention) {
     for (int writer = 0; writer < writers; ++writer) {
       threads.emplace_back([&, writer] {
         for (int i = 0; i < each; ++i) {
-          if (box.push(*new numbered{writer, i}) == mailbox::pushed::wake) wakes.fetch_add(1);
+          if (box.push(*new numbered{writer, i}) == mailbox::push_result::wake) wakes.fetch_add(1);
         }
       });
     }
@@ -123,7 +123,7 @@ RC_GTEST_PROP(mailbox, is_a_fifo_queue_for_any_sequence_of_operations, (const st
   for (const bool push : pushes) {
     if (push) {
       const auto outcome = box.push(*new numbered{0, pushed++});
-      RC_ASSERT(outcome == (asleep ? mailbox::pushed::wake : mailbox::pushed::queued));
+      RC_ASSERT(outcome == (asleep ? mailbox::push_result::wake : mailbox::push_result::queued));
       asleep = false;
     } else if (!asleep) {
       const auto batch = numbers_of(box.take());

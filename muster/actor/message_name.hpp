@@ -12,7 +12,7 @@ namespace muster {
 namespace actor_kernel {
 
 template <typename T>
-consteval std::string_view given_name() {
+consteval std::string_view declared_name() {
   if constexpr (requires { std::string_view{T::message_name}; }) {
     return T::message_name;
   } else {
@@ -35,7 +35,7 @@ consteval std::string_view given_name() {
 /// C++ name or the members, so adding a field in a rolling upgrade does not turn the type into a different one for the
 /// other nodes.
 template <typename T>
-inline constexpr std::string_view message_name = actor_kernel::given_name<T>();
+inline constexpr std::string_view message_name = actor_kernel::declared_name<T>();
 
 // A reply is often a single value, so basic types have names: the names that Slice uses, plus "uint" and "ulong".
 template <>
@@ -100,8 +100,8 @@ consteval bool teller_may_handle() {
 
 /// Describes a message type at run time. Each type has one instance, whose address identifies the type.
 struct message_type {
-  std::string_view in_log;  ///< the `message_name`, or else the C++ name
-  std::string_view name;    ///< the `message_name`; may be empty
+  std::string_view log_name;  ///< the `message_name`, or else the C++ name
+  std::string_view name;      ///< the `message_name`; may be empty
   bool dies_with_actor{false};
   bool teller_may_handle{false};
 };
@@ -118,15 +118,16 @@ inline constexpr bool is_variant<std::variant<Ts...>> = true;
 /// True if an actor with message type M accepts an A. A must be M, an alternative of M, or a variant of some of those
 /// alternatives.
 template <typename M, typename A>
-inline constexpr bool takes = std::is_same_v<M, A>;
+inline constexpr bool accepts_message = std::is_same_v<M, A>;
 template <typename... Ms, typename A>
-inline constexpr bool takes<std::variant<Ms...>, A> = (std::is_same_v<Ms, A> || ...);
+inline constexpr bool accepts_message<std::variant<Ms...>, A> = (std::is_same_v<Ms, A> || ...);
 template <typename... Ms, typename... As>
-inline constexpr bool takes<std::variant<Ms...>, std::variant<As...>> = (takes<std::variant<Ms...>, As> && ...);
+inline constexpr bool accepts_message<std::variant<Ms...>, std::variant<As...>> =
+    (accepts_message<std::variant<Ms...>, As> && ...);
 
 /// Converts an M, or one of its alternatives, to M.
 template <typename M, typename A>
-[[nodiscard]] M widened(A&& message) {
+[[nodiscard]] M widen(A&& message) {
   if constexpr (std::is_same_v<M, std::remove_cvref_t<A>>) {
     return std::forward<A>(message);
   } else {

@@ -22,7 +22,7 @@ tell_outcome outcome_of(errc why) noexcept {
 }  // namespace
 
 void remote_target::expect_answer() {
-  owes_answer_.store(path().starts_with(questions_path), std::memory_order_relaxed);
+  owes_answer_.store(path().starts_with(ask_path_prefix), std::memory_order_relaxed);
 }
 
 remote_target::~remote_target() {
@@ -46,13 +46,14 @@ tell_outcome remote_target::send(const outbound_message& message, const message_
     if (sent) return tell_outcome::accepted;
     outcome = outcome_of(sent.error().code);
   }
-  if (otherwise == on_refusal::dead_letter) kernel_->letters().publish(refs::any(this), type, reason_of(outcome));
+  if (otherwise == on_refusal::dead_letter)
+    kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome));
   return outcome;
 }
 
 tell_outcome remote_target::refuse(const message_type& type, on_refusal otherwise) {
   if (otherwise == on_refusal::dead_letter) {
-    kernel_->letters().publish(refs::any(this), type, dead_letter_reason::unsendable);
+    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::unsendable);
   }
   return tell_outcome::unsendable;
 }

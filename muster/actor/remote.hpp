@@ -37,7 +37,7 @@ class death_watch {
   void terminated() const { watcher_->handle_terminated(target_); }
 
   friend bool operator==(const death_watch& a, const death_watch& b) {
-    return a.watcher_ == b.watcher_ && actor_kernel::same(*a.target_, *b.target_);
+    return a.watcher_ == b.watcher_ && actor_kernel::is_same_actor(*a.target_, *b.target_);
   }
 
  private:
@@ -75,7 +75,7 @@ class remote_route {
 namespace actor_kernel {
 
 /// The path prefix of the `reply_to` refs that `ask` creates.
-inline constexpr std::string_view questions_path = "/system/ask/";
+inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 /// The name of the empty message that reports a dropped `reply_to`: see `remote_target::expect_answer`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
 
@@ -89,7 +89,7 @@ class remote_target : public endpoint {
   void add_watcher(const endpoint_ptr& watcher) override;
   void remove_watcher(const endpoint_ptr& watcher) override;
   void handle_stop(stop_when when) override;
-  void handle_sent_away() override { owes_answer_.store(false, std::memory_order_relaxed); }
+  void handle_ref_sent() override { owes_answer_.store(false, std::memory_order_relaxed); }
   ~remote_target() override;
 
   /// Called for a ref that arrived in a message. If it is the `reply_to` of an `ask` and this process drops it

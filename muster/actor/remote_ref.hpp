@@ -40,11 +40,11 @@ class remote_endpoint final : public remote_target {
 
   template <typename A>
   static tell_outcome accept(endpoint& to, A&& message, on_refusal otherwise) {
-    const M whole = widened<M>(std::forward<A>(message));
+    const M whole = widen<M>(std::forward<A>(message));
     return static_cast<remote_endpoint&>(to).send(outbound<M, Codec>{whole}, type_of<A>, otherwise);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
-    return acceptor_among<M, remote_endpoint>(type);
+    return select_acceptor<M, remote_endpoint>(type);
   }
 };
 

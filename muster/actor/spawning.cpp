@@ -19,8 +19,8 @@ result<void> check_names(std::string_view names, cell::level at) {
   return check_name("the name of an actor", names);
 }
 
-std::string_view prefix_of(const place& where) {
-  switch (where.at) {
+std::string_view prefix_of(const spawn_location& where) {
+  switch (where.tree_level) {
     case cell::level::user: return "/user";
     case cell::level::system: return "/system";
     case cell::level::child: return where.parent->path();
@@ -30,10 +30,10 @@ std::string_view prefix_of(const place& where) {
 
 }  // namespace
 
-result<cell::init_args> prepare(const place& where, const spawn_options& options, std::string_view actor_type,
-                                bool can_restart) {
+result<cell::init_args> prepare_spawn(const spawn_location& where, const spawn_options& options,
+                                      std::string_view actor_type, bool can_restart) {
   if (!options.name.empty()) {
-    if (const auto checked = check_names(options.name, where.at); !checked) return fail(checked.error());
+    if (const auto checked = check_names(options.name, where.tree_level); !checked) return fail(checked.error());
   }
   if (options.on_failure.on_failure == supervision::action::restart && !can_restart) {
     return fail(errc::invalid_argument,
@@ -52,7 +52,7 @@ result<cell::init_args> prepare(const place& where, const spawn_options& options
   return cell::init_args{
       .kernel = where.kernel,
       .parent = where.parent,
-      .at = where.at,
+      .tree_level = where.tree_level,
       // A name that the caller chooses cannot contain '$', so it never collides with a generated name.
       .path = options.name.empty() ? fmt::format("{}/${}", prefix_of(where), incarnation.value())
                                    : fmt::format("{}/{}", prefix_of(where), options.name),
@@ -62,8 +62,8 @@ result<cell::init_args> prepare(const place& where, const spawn_options& options
   };
 }
 
-result<void> enroll(const boost::intrusive_ptr<cell>& made, cell* parent) {
-  if (parent != nullptr && !parent->takes_children()) {
+result<void> add_and_start(const boost::intrusive_ptr<cell>& made, cell* parent) {
+  if (parent != nullptr && !parent->accepts_children()) {
     return fail(errc::unavailable, "{} is stopping and cannot spawn new children", parent->path());
   }
   auto& executor = made->shared_kernel()->executor();

@@ -21,30 +21,30 @@ class actor_context;
 namespace actor_kernel {
 
 /// The position of a new actor in its system.
-struct place {
+struct spawn_location {
   std::shared_ptr<kernel_state> kernel;
   boost::intrusive_ptr<cell> parent{};  ///< set for a child only
-  cell::level at{cell::level::user};
+  cell::level tree_level{cell::level::user};
 };
 
 /// Creates an actor's instances: the first, and one for each restart.
 template <typename M>
-class instance_source {
+class instance_factory {
  public:
-  instance_source() = default;
-  instance_source(const instance_source&) = delete;
-  instance_source& operator=(const instance_source&) = delete;
-  virtual ~instance_source() = default;
+  instance_factory() = default;
+  instance_factory(const instance_factory&) = delete;
+  instance_factory& operator=(const instance_factory&) = delete;
+  virtual ~instance_factory() = default;
   [[nodiscard]] virtual std::unique_ptr<actor<M>> make() = 0;
   /// False if the first instance consumes the constructor arguments.
-  [[nodiscard]] virtual bool repeats() const noexcept = 0;
+  [[nodiscard]] virtual bool can_restart() const noexcept = 0;
 };
 
 /// Creates and starts an actor. Fails with `invalid_argument` for an invalid name or option, `already_exists` if a
 /// sibling has the name, or `unavailable` if the system or the parent is stopping.
 template <typename M>
-[[nodiscard]] result<actor_ref<M>> spawn_at(const place& where, const spawn_options& options,
-                                            std::string_view actor_type, std::unique_ptr<instance_source<M>> source);
+[[nodiscard]] result<actor_ref<M>> spawn_at(const spawn_location& where, const spawn_options& options,
+                                            std::string_view actor_type, std::unique_ptr<instance_factory<M>> source);
 
 /// The `spawn` functions of `actor_system` (top-level actors) and `actor_context` (children).
 ///
@@ -78,7 +78,7 @@ class spawning {
   ~spawning() = default;
 
   template <typename T, typename... Args>
-  [[nodiscard]] static auto start(const place& where, const spawn_options& options, Args&&... args);
+  [[nodiscard]] static auto start(const spawn_location& where, const spawn_options& options, Args&&... args);
 
   template <typename M>
   static actor_ref<M> value_of(result<actor_ref<M>> made) {

@@ -86,7 +86,7 @@ class manual_executor final : public actor_executor {
 };
 
 /// Records all events.
-class kept_log final : public event_log {
+class recording_log final : public event_log {
  public:
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
   void write(const event& entry) override { events.push_back(entry); }
@@ -126,7 +126,7 @@ class test_system {
     return executor->run_until(done, executor->now() + bound);
   }
 
-  kept_log log;
+  recording_log log;
   const std::shared_ptr<manual_executor> executor;
   actor_system system;
 

@@ -16,7 +16,7 @@ struct timer_key {
 };
 
 /// `now + delay`, clamped to the range from `now` to `instant_never`.
-[[nodiscard]] inline instant due_after(instant now, duration delay) noexcept {
+[[nodiscard]] inline instant deadline_after(instant now, duration delay) noexcept {
   if (delay <= duration{0}) return now;
   return delay >= instant_never - now ? instant_never : now + delay;
 }

@@ -20,7 +20,7 @@ namespace muster::actor_kernel {
 
 /// The type to log. For a variant, this is the alternative that it holds.
 template <typename M>
-[[nodiscard]] const message_type& type_in(const M& message) noexcept {
+[[nodiscard]] const message_type& held_type(const M& message) noexcept {
   if constexpr (is_variant<M>) {
     if (message.valueless_by_exception()) return type_of<M>;
     return std::visit([]<typename A>(const A&) -> const message_type& { return type_of<A>; }, message);
@@ -39,7 +39,7 @@ class message_envelope final : public envelope {
   explicit message_envelope(M&& message) : message_{std::move(message)} {}
 
   void deliver(cell& to) override;
-  [[nodiscard]] const message_type* type() const noexcept override { return &type_in(message_); }
+  [[nodiscard]] const message_type* type() const noexcept override { return &held_type(message_); }
 
  private:
   M message_;
@@ -51,7 +51,7 @@ class repeated_envelope final : public envelope {
  public:
   explicit repeated_envelope(M message) : message_{std::move(message)} {}
   void deliver(cell& to) override;
-  [[nodiscard]] const message_type* type() const noexcept override { return &type_in(message_); }
+  [[nodiscard]] const message_type* type() const noexcept override { return &held_type(message_); }
 
  private:
   const M message_;
@@ -59,14 +59,14 @@ class repeated_envelope final : public envelope {
 
 /// Delivers the newest message of a `conflated_ref`.
 template <typename M, typename A>
-class fetch_envelope final : public envelope {
+class slot_envelope final : public envelope {
  public:
-  explicit fetch_envelope(fetch<A>&& token) noexcept : token_{std::move(token)} {}
+  explicit slot_envelope(slot_token<A>&& token) noexcept : token_{std::move(token)} {}
   void deliver(cell& to) override;
-  [[nodiscard]] const message_type* type() const noexcept override { return &type_of<fetch<A>>; }
+  [[nodiscard]] const message_type* type() const noexcept override { return &type_of<slot_token<A>>; }
 
  private:
-  fetch<A> token_;
+  slot_token<A> token_;
 };
 
 /// Calls a function on the actor's turn, unless the actor has stopped or restarted meanwhile.
@@ -88,7 +88,7 @@ class call_envelope final : public envelope {
 template <typename M>
 class typed_cell final : public cell {
  public:
-  typed_cell(init_args args, std::unique_ptr<instance_source<M>> source)
+  typed_cell(init_args args, std::unique_ptr<instance_factory<M>> source)
       : cell{std::move(args)}, source_{std::move(source)}, context_{*this} {}
 
   template <typename A>
@@ -97,19 +97,20 @@ class typed_cell final : public cell {
     if constexpr (std::is_same_v<A, M>) {
       return self.template post<message_envelope<M>>(type_of<A>, otherwise, std::forward<A>(message));
     } else {
-      return self.template post<message_envelope<M>>(type_of<A>, otherwise, widened<M>(std::forward<A>(message)));
+      return self.template post<message_envelope<M>>(type_of<A>, otherwise, widen<M>(std::forward<A>(message)));
     }
   }
   template <typename A>
-  static tell_outcome accept_fetch(endpoint& to, fetch<A>&& token, on_refusal otherwise) {
-    return static_cast<typed_cell&>(to).template post<fetch_envelope<M, A>>(type_of<fetch<A>>, otherwise,
-                                                                            std::move(token));
+  static tell_outcome accept_token(endpoint& to, slot_token<A>&& token, on_refusal otherwise) {
+    return static_cast<typed_cell&>(to).template post<slot_envelope<M, A>>(type_of<slot_token<A>>, otherwise,
+                                                                           std::move(token));
   }
 
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
-    if (const auto found = acceptor_among<M, typed_cell>(type)) return found;
-    if (&type == &type_of<fetch<M>>) return reinterpret_cast<erased_acceptor>(&typed_cell::template accept_fetch<M>);
-    if constexpr (is_variant<M>) return find_fetch(type, static_cast<const M*>(nullptr));
+    if (const auto found = select_acceptor<M, typed_cell>(type)) return found;
+    if (&type == &type_of<slot_token<M>>)
+      return reinterpret_cast<erased_acceptor>(&typed_cell::template accept_token<M>);
+    if constexpr (is_variant<M>) return find_token_acceptor(type, static_cast<const M*>(nullptr));
     return nullptr;
   }
 
@@ -120,10 +121,11 @@ class typed_cell final : public cell {
 
  private:
   template <typename... As>
-  [[nodiscard]] static erased_acceptor find_fetch(const message_type& type, const std::variant<As...>*) noexcept {
+  [[nodiscard]] static erased_acceptor find_token_acceptor(const message_type& type,
+                                                           const std::variant<As...>*) noexcept {
     erased_acceptor found = nullptr;
-    (void)((&type == &type_of<fetch<As>> &&
-            (found = reinterpret_cast<erased_acceptor>(&typed_cell::template accept_fetch<As>), true)) ||
+    (void)((&type == &type_of<slot_token<As>> &&
+            (found = reinterpret_cast<erased_acceptor>(&typed_cell::template accept_token<As>), true)) ||
            ...);
     return found;
   }
@@ -139,7 +141,7 @@ class typed_cell final : public cell {
   void drop_source() noexcept override { source_.reset(); }
   [[nodiscard]] bool has_instance() const noexcept override { return instance_ != nullptr; }
 
-  std::unique_ptr<instance_source<M>> source_;
+  std::unique_ptr<instance_factory<M>> source_;
   actor_context<M> context_;
   std::unique_ptr<actor<M>> instance_;
 };
@@ -155,32 +157,32 @@ void repeated_envelope<M>::deliver(cell& to) {
 }
 
 template <typename M, typename A>
-void fetch_envelope<M, A>::deliver(cell& to) {
-  if (const auto newest = token_.take()) static_cast<typed_cell<M>&>(to).receive(widened<M>(std::move(*newest)));
+void slot_envelope<M, A>::deliver(cell& to) {
+  if (const auto newest = token_.take()) static_cast<typed_cell<M>&>(to).receive(widen<M>(std::move(*newest)));
 }
 
 /// Checks the options, and chooses the path and incarnation of a new actor.
-[[nodiscard]] result<cell::init_args> prepare(const place& where, const spawn_options& options,
-                                              std::string_view actor_type, bool can_restart);
+[[nodiscard]] result<cell::init_args> prepare_spawn(const spawn_location& where, const spawn_options& options,
+                                                    std::string_view actor_type, bool can_restart);
 /// Adds the new actor to the actor system under its path, and starts it.
-[[nodiscard]] result<void> enroll(const boost::intrusive_ptr<cell>& made, cell* parent);
+[[nodiscard]] result<void> add_and_start(const boost::intrusive_ptr<cell>& made, cell* parent);
 
 template <typename M>
-result<actor_ref<M>> spawn_at(const place& where, const spawn_options& options, std::string_view actor_type,
-                              std::unique_ptr<instance_source<M>> source) {
-  auto prepared = prepare(where, options, actor_type, source->repeats());
+result<actor_ref<M>> spawn_at(const spawn_location& where, const spawn_options& options, std::string_view actor_type,
+                              std::unique_ptr<instance_factory<M>> source) {
+  auto prepared = prepare_spawn(where, options, actor_type, source->can_restart());
   if (!prepared) return fail(std::move(prepared).error());
   const boost::intrusive_ptr<typed_cell<M>> made{new typed_cell<M>{*std::move(prepared), std::move(source)}};
-  if (const auto enrolled = enroll(made, where.parent.get()); !enrolled) return fail(enrolled.error());
+  if (const auto enrolled = add_and_start(made, where.parent.get()); !enrolled) return fail(enrolled.error());
   return refs::typed<M>(made, &typed_cell<M>::template accept<M>);
 }
 
 /// Creates instances of the class A, each from the same constructor arguments.
 template <typename A, typename... Args>
-class instances_of final : public instance_source<typename A::message_type> {
+class typed_instance_factory final : public instance_factory<typename A::message_type> {
  public:
   template <typename... Given>
-  explicit instances_of(std::in_place_t, Given&&... args) : arguments_{std::forward<Given>(args)...} {}
+  explicit typed_instance_factory(std::in_place_t, Given&&... args) : arguments_{std::forward<Given>(args)...} {}
 
   [[nodiscard]] std::unique_ptr<actor<typename A::message_type>> make() override {
     if constexpr (copies) {
@@ -191,7 +193,7 @@ class instances_of final : public instance_source<typename A::message_type> {
                         arguments_);
     }
   }
-  [[nodiscard]] bool repeats() const noexcept override { return copies; }
+  [[nodiscard]] bool can_restart() const noexcept override { return copies; }
 
  private:
   static constexpr bool copies = (std::is_copy_constructible_v<Args> && ...);
@@ -219,18 +221,18 @@ class function_actor final : public actor<M> {
 
 template <typename Where>
 template <typename T, typename... Args>
-auto spawning<Where>::start(const place& where, const spawn_options& options, Args&&... args) {
+auto spawning<Where>::start(const spawn_location& where, const spawn_options& options, Args&&... args) {
   if constexpr (actor_class<T>) {
     return spawn_at<typename T::message_type>(
         where, options, compiler_name<T>(),
-        make_as<instance_source<typename T::message_type>, instances_of<T, std::decay_t<Args>...>>(
+        make_as<instance_factory<typename T::message_type>, typed_instance_factory<T, std::decay_t<Args>...>>(
             std::in_place, std::forward<Args>(args)...));
   } else {
     static_assert(sizeof...(Args) == 1,
                   "use spawn<ActorClass>(name, constructor arguments) or spawn<Message>(name, function)");
-    using source_type = instances_of<function_actor<T, std::decay_t<Args>...>, std::decay_t<Args>...>;
-    return spawn_at<T>(where, options, type_of<T>.in_log,
-                       make_as<instance_source<T>, source_type>(std::in_place, std::forward<Args>(args)...));
+    using source_type = typed_instance_factory<function_actor<T, std::decay_t<Args>...>, std::decay_t<Args>...>;
+    return spawn_at<T>(where, options, type_of<T>.log_name,
+                       make_as<instance_factory<T>, source_type>(std::in_place, std::forward<Args>(args)...));
   }
 }
 
@@ -240,8 +242,8 @@ namespace muster {
 
 template <typename M>
 void actor<M>::on_terminated(context& self, const terminated& notice) {
-  if constexpr (actor_kernel::takes<M, terminated>) {
-    receive(self, actor_kernel::widened<M>(terminated{notice}));
+  if constexpr (actor_kernel::accepts_message<M, terminated>) {
+    receive(self, actor_kernel::widen<M>(terminated{notice}));
   } else {
     self.template unhandled<terminated>();
   }
@@ -344,8 +346,8 @@ void actor_context<M>::unhandled() const {
 }
 
 template <typename M>
-actor_kernel::place actor_context<M>::here() const {
-  return {.kernel = cell_.shared_kernel(), .parent = &cell_, .at = actor_kernel::cell::level::child};
+actor_kernel::spawn_location actor_context<M>::here() const {
+  return {.kernel = cell_.shared_kernel(), .parent = &cell_, .tree_level = actor_kernel::cell::level::child};
 }
 
 }  // namespace muster

@@ -105,7 +105,7 @@ class test_cluster {
  public:
   struct process {
     std::string name;
-    muster::testing::kept_log log;
+    muster::testing::recording_log log;
     std::unique_ptr<actor_system> system;
     std::shared_ptr<node> handle;
     std::shared_ptr<mirror> sees{std::make_shared<mirror>()};

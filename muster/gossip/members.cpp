@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "muster/base/spare.hpp"
+#include "muster/base/capacity.hpp"
 
 namespace muster::gossip {
 

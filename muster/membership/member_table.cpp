@@ -5,8 +5,8 @@
 #include <bit>
 #include <utility>
 
+#include "muster/base/capacity.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/base/spare.hpp"
 
 namespace muster::membership {
 

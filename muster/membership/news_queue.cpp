@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/base/spare.hpp"
+#include "muster/base/capacity.hpp"
 #include "muster/membership/message_codec.hpp"
 
 namespace muster::membership {

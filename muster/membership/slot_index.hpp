@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "muster/base/capacity.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/base/spare.hpp"
 
 namespace muster::membership {
 

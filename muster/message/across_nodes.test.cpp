@@ -18,9 +18,9 @@ namespace muster::message::testing {
 namespace {
 
 using namespace std::chrono_literals;
-using muster::testing::kept_log;
 using muster::testing::manual_executor;
 using muster::testing::probe;
+using muster::testing::recording_log;
 
 struct credit {
   static constexpr std::string_view message_name = "across.credit";
@@ -68,7 +68,7 @@ struct with_instance {
 /// Counts requests for streams, and always returns null.
 class counting_streams final : public ice_streams {
  public:
-  [[nodiscard]] std::unique_ptr<Ice::InputStream> over(byte_view) const override {
+  [[nodiscard]] std::unique_ptr<Ice::InputStream> make_stream(byte_view) const override {
     ++asked;
     return nullptr;
   }
@@ -100,7 +100,7 @@ class two_nodes : public ::testing::Test {
     }
     [[nodiscard]] std::uint64_t dead(dead_letter_reason why) { return system.dead_letters().count(why); }
 
-    kept_log log;
+    recording_log log;
     actor_system system;
     std::shared_ptr<cluster::node> node;
   };

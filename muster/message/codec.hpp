@@ -28,13 +28,13 @@ namespace message {
 
 /// True if `codec` is specialised for T.
 template <typename T>
-concept given_codec = requires {
+concept has_codec = requires {
   sizeof(codec<T>);
 };
 
 /// The functions that a specialisation must have.
 template <typename T>
-concept sound_codec = requires(const T& value, writer& into, reader& from) {
+concept valid_codec = requires(const T& value, writer& into, reader& from) {
   codec<T>::write(value, into);
   { codec<T>::read(from) } -> std::convertible_to<T>;
 };

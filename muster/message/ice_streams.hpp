@@ -21,7 +21,7 @@ class ice_streams {
 
   /// Returns a stream over `content` in encoding 1.1, or null if no communicator is available. The bytes and this
   /// object must outlive the stream. Any thread may call it.
-  [[nodiscard]] virtual std::unique_ptr<Ice::InputStream> over(byte_view content) const = 0;
+  [[nodiscard]] virtual std::unique_ptr<Ice::InputStream> make_stream(byte_view content) const = 0;
 };
 
 }  // namespace muster::message

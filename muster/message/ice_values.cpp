@@ -138,7 +138,7 @@ template <typename Reading>
 void read_by_ice(reader& from, byte_view content, Reading&& read) {
   if (from.failed()) return;
   try {
-    const auto stream = from.streams() == nullptr ? nullptr : from.streams()->over(content);
+    const auto stream = from.streams() == nullptr ? nullptr : from.streams()->make_stream(content);
     if (stream == nullptr) return from.set_failed();
     read(*stream);
   } catch (...) {
@@ -149,7 +149,7 @@ void read_by_ice(reader& from, byte_view content, Reading&& read) {
 
 }  // namespace
 
-void write_by_ice(writer& into, const void* value, ice_writing write) {
+void write_with_ice(writer& into, const void* value, ice_write_function write) {
   try {
     Ice::OutputStream stream;
     stream.setFormat(Ice::FormatType::SlicedFormat);
@@ -162,7 +162,7 @@ void write_by_ice(writer& into, const void* value, ice_writing write) {
   }
 }
 
-void read_proxy(reader& from, void* value, ice_reading read) {
+void read_proxy(reader& from, void* value, ice_read_function read) {
   const byte_view whole = from.rest();
   if (!skip_proxy(from)) return;
   const byte_view content = whole.first(whole.size() - from.rest().size());
@@ -172,7 +172,7 @@ void read_proxy(reader& from, void* value, ice_reading read) {
   });
 }
 
-void read_graph(reader& from, void* value, ice_reading read) {
+void read_graph(reader& from, void* value, ice_read_function read) {
   const byte_view content = from.raw(from.rest().size());
   from.keep(content.size() * memory_bytes_per_input_byte);
   const auto counter = std::make_shared<instance_counter>(from);

@@ -48,21 +48,21 @@ inline constexpr bool is_instance = false;
 template <typename T>
 inline constexpr bool is_instance<std::shared_ptr<T>> = is_derived_from<Ice::Value, T>();
 
-using ice_writing = void (*)(Ice::OutputStream& into, const void* value);
-using ice_reading = void (*)(Ice::InputStream& from, void* value);
+using ice_write_function = void (*)(Ice::OutputStream& into, const void* value);
+using ice_read_function = void (*)(Ice::InputStream& from, void* value);
 
 /// Calls `write` with a stream in encoding 1.1 and the sliced format, and appends the bytes. Marks the writer as failed
 /// if `write` throws.
-void write_by_ice(writer& into, const void* value, ice_writing write);
+void write_with_ice(writer& into, const void* value, ice_write_function write);
 
 /// Checks a proxy's length and endpoints, then lets Ice read it. For a null proxy it leaves `value` unchanged and does
 /// not call Ice.
-void read_proxy(reader& from, void* value, ice_reading read);
+void read_proxy(reader& from, void* value, ice_read_function read);
 
 /// Reads a graph of instances from all remaining bytes of `from`, and ignores any bytes after the graph. If the graph
 /// has classes that this program does not know, `read` is called a second time, with a stream that skips their slices.
 /// Fails if the instances are too many, too deeply nested, or need far more memory than their encoded size.
 /// docs/protocols/messages.md has the limits.
-void read_graph(reader& from, void* value, ice_reading read);
+void read_graph(reader& from, void* value, ice_read_function read);
 
 }  // namespace muster::message

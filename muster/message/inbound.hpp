@@ -70,10 +70,10 @@ template <sendable A>
   return decode_and_deliver<A>(system, to, content, nullptr);
 }
 
-/// Any use of `is_known` adds the type to the table during static initialisation.
+/// Any use of `is_registered` adds the type to the table during static initialisation.
 template <sendable A>
-struct known {
-  static inline const bool is_known =
+struct inbound_registration {
+  static inline const bool is_registered =
       (add_inbound({message_name<A>, actor_kernel::compiler_name<A>(), &decode_and_deliver<A>}), true);
 };
 
@@ -82,7 +82,7 @@ void make_decodable() noexcept {
   const auto add_type = []<typename A>(std::type_identity<A>) {
     if constexpr (sendable<A>) {
       // Taking the address instantiates the variable, and with it its initialiser.
-      static_cast<void>(&known<A>::is_known);
+      static_cast<void>(&inbound_registration<A>::is_registered);
     }
   };
   if constexpr (actor_kernel::is_variant<M>) {

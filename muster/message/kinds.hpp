@@ -22,8 +22,8 @@
 namespace muster::message {
 
 enum class kind : std::uint8_t {
-  none,   ///< cannot be written
-  coded,  ///< has a specialisation of `muster::codec`
+  none,          ///< cannot be written
+  custom_codec,  ///< has a specialisation of `muster::codec`
   boolean,
   number,
   real,
@@ -48,9 +48,9 @@ enum class kind : std::uint8_t {
 };
 
 template <typename T, template <typename...> typename Template>
-inline constexpr bool is_made_of = false;
+inline constexpr bool is_specialization_of = false;
 template <template <typename...> typename Template, typename... Args>
-inline constexpr bool is_made_of<Template<Args...>, Template> = true;
+inline constexpr bool is_specialization_of<Template<Args...>, Template> = true;
 template <typename T>
 inline constexpr bool is_array = false;
 template <typename T, std::size_t Size>
@@ -96,8 +96,8 @@ template <typename T>
 [[nodiscard]] consteval kind kind_of() {
   if constexpr (std::is_const_v<T> || std::is_reference_v<T>) {
     return kind::none;
-  } else if constexpr (given_codec<T>) {
-    return kind::coded;
+  } else if constexpr (has_codec<T>) {
+    return kind::custom_codec;
   } else if constexpr (std::same_as<T, bool>) {
     return kind::boolean;
   } else if constexpr (std::integral<T>) {
@@ -108,21 +108,21 @@ template <typename T>
     return kind::enumerator;
   } else if constexpr (std::same_as<T, std::string>) {
     return kind::text;
-  } else if constexpr (is_made_of<T, std::chrono::duration>) {
+  } else if constexpr (is_specialization_of<T, std::chrono::duration>) {
     return kind::duration;
-  } else if constexpr (is_made_of<T, std::chrono::time_point>) {
+  } else if constexpr (is_specialization_of<T, std::chrono::time_point>) {
     return kind::time_point;
-  } else if constexpr (is_made_of<T, std::optional>) {
+  } else if constexpr (is_specialization_of<T, std::optional>) {
     return kind::optional;
-  } else if constexpr (is_made_of<T, std::variant>) {
+  } else if constexpr (is_specialization_of<T, std::variant>) {
     return kind::variant;
   } else if constexpr (is_array<T>) {
     return kind::array;
-  } else if constexpr (is_made_of<T, std::pair> || is_made_of<T, std::tuple>) {
+  } else if constexpr (is_specialization_of<T, std::pair> || is_specialization_of<T, std::tuple>) {
     return kind::tuple;
-  } else if constexpr (is_made_of<T, strong>) {
+  } else if constexpr (is_specialization_of<T, strong>) {
     return kind::strong;
-  } else if constexpr (is_made_of<T, actor_ref>) {
+  } else if constexpr (is_specialization_of<T, actor_ref>) {
     return kind::actor_ref;
   } else if constexpr (std::same_as<T, any_ref>) {
     return kind::any_ref;
@@ -171,18 +171,18 @@ template <typename T>
 }
 
 /// Where a value is: directly in a message, or inside a Slice struct. Inside a Slice struct it uses Ice's encoding.
-enum class place : std::uint8_t { message, slice };
+enum class encoding : std::uint8_t { message, slice };
 
 /// The smallest encoded size of a T. It can be zero, for example for an empty array.
-template <place In, typename T>
+template <encoding In, typename T>
 [[nodiscard]] consteval std::size_t bytes_min() {
   constexpr kind value_kind = kind_of<T>();
   if constexpr (value_kind == kind::number || value_kind == kind::real) {
     return sizeof(T);
   } else if constexpr (value_kind == kind::proxy) {
-    return In == place::slice ? 2 : 1;
+    return In == encoding::slice ? 2 : 1;
   } else if constexpr (value_kind == kind::enumerator) {
-    return In == place::slice ? 1 : sizeof(T);
+    return In == encoding::slice ? 1 : sizeof(T);
   } else if constexpr (value_kind == kind::duration || value_kind == kind::time_point) {
     return 8;
   } else if constexpr (value_kind == kind::array) {
@@ -202,14 +202,14 @@ template <place In, typename T>
 /// True if T can be serialised. `Holders` are the enclosing types. They end the recursion for a type that contains
 /// itself, such as a tree.
 template <typename T, typename... Holders>
-[[nodiscard]] consteval bool can_be_written() {
+[[nodiscard]] consteval bool is_serialisable() {
   if constexpr ((std::same_as<T, Holders> || ...)) {
     return true;
   } else {
     constexpr kind value_kind = kind_of<T>();
     if constexpr (value_kind == kind::none) {
       return false;
-    } else if constexpr (value_kind == kind::coded) {
+    } else if constexpr (value_kind == kind::custom_codec) {
       return true;
     } else if constexpr (!std::default_initializable<T> || !std::movable<T>) {
       return false;  // reading starts from a default-constructed value
@@ -219,26 +219,26 @@ template <typename T, typename... Holders>
       // A steady clock's origin has no meaning on another machine.
       return !T::clock::is_steady && std::is_arithmetic_v<typename T::rep>;
     } else if constexpr (value_kind == kind::optional || value_kind == kind::strong) {
-      return can_be_written<typename T::value_type, T, Holders...>();
+      return is_serialisable<typename T::value_type, T, Holders...>();
     } else if constexpr (value_kind == kind::array || value_kind == kind::sequence || value_kind == kind::set) {
-      return can_be_written<typename T::value_type, T, Holders...>() &&
-             (value_kind == kind::array || bytes_min<place::message, typename T::value_type>() != 0);
+      return is_serialisable<typename T::value_type, T, Holders...>() &&
+             (value_kind == kind::array || bytes_min<encoding::message, typename T::value_type>() != 0);
     } else if constexpr (value_kind == kind::map) {
-      return can_be_written<typename T::key_type, T, Holders...>() &&
-             can_be_written<typename T::mapped_type, T, Holders...>() &&
-             bytes_min<place::message, typename T::key_type>() != 0;
+      return is_serialisable<typename T::key_type, T, Holders...>() &&
+             is_serialisable<typename T::mapped_type, T, Holders...>() &&
+             bytes_min<encoding::message, typename T::key_type>() != 0;
     } else if constexpr (value_kind == kind::variant) {
       return []<typename... As>(std::type_identity<std::variant<As...>>) {
-        return (can_be_written<As, T, Holders...>() && ...);
+        return (is_serialisable<As, T, Holders...>() && ...);
       }(std::type_identity<T>{});
     } else if constexpr (value_kind == kind::tuple) {
       return []<std::size_t... I>(std::index_sequence<I...>) {
-        return (can_be_written<std::tuple_element_t<I, T>, T, Holders...>() && ...);
+        return (is_serialisable<std::tuple_element_t<I, T>, T, Holders...>() && ...);
       }
       (std::make_index_sequence<std::tuple_size_v<T>>{});
     } else if constexpr (value_kind == kind::aggregate) {
       return []<std::size_t... I>(std::index_sequence<I...>) {
-        return (can_be_written<member_type<I, T>, T, Holders...>() && ...);
+        return (is_serialisable<member_type<I, T>, T, Holders...>() && ...);
       }
       (std::make_index_sequence<member_count<T>>{});
     } else {
@@ -249,6 +249,6 @@ template <typename T, typename... Holders>
 // NOLINTEND(bugprone-branch-clone)
 
 template <typename T>
-concept serialisable = can_be_written<T>();
+concept serialisable = is_serialisable<T>();
 
 }  // namespace muster::message

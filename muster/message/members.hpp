@@ -13,18 +13,18 @@ namespace muster::message {
 
 /// Converts to any base class of T, and to nothing else.
 template <typename T>
-struct some_base_of {
+struct any_base_of {
   template <typename Base>
   requires(std::is_base_of_v<Base, T> && !std::same_as<Base, T>) operator Base() const;
 };
 
 /// Converts to any member type.
-struct some_lvalue {
+struct any_lvalue {
   std::size_t number;
   template <typename Member>
   operator Member&() const noexcept;
 };
-struct some_rvalue {
+struct any_rvalue {
   std::size_t number;
   template <typename Member>
   operator Member() const noexcept;
@@ -35,34 +35,34 @@ struct some_rvalue {
 template <typename T>
 concept plain_aggregate = std::is_class_v<T> && std::is_aggregate_v<T> && !std::is_polymorphic_v<T> &&
                           std::default_initializable<T> && std::movable<T> && !requires {
-  T{some_base_of<T>{}};
+  T{any_base_of<T>{}};
 };
 
-namespace members_kernel {
+namespace members_detail {
 
 inline constexpr std::size_t members_max = 100;  // the limit of Boost.PFR
 
 template <typename T, typename Some, std::size_t... Numbers>
-[[nodiscard]] consteval bool takes(std::index_sequence<Numbers...>) {
+[[nodiscard]] consteval bool is_initializable(std::index_sequence<Numbers...>) {
   return requires { T{Some{Numbers}...}; };
 }
 
 template <typename T, typename Some, std::size_t Count = 0>
 [[nodiscard]] consteval std::size_t count() {
-  if constexpr (Count < members_max && takes<T, Some>(std::make_index_sequence<Count + 1>{})) {
+  if constexpr (Count < members_max && is_initializable<T, Some>(std::make_index_sequence<Count + 1>{})) {
     return count<T, Some, Count + 1>();
   } else {
     return Count;
   }
 }
 
-}  // namespace members_kernel
+}  // namespace members_detail
 
 /// The number of members. Boost.PFR's own count is not used, because it fails with g++ 12 if a member has an
 /// initialiser such as `{"a", "b"}`.
 template <plain_aggregate T>
 inline constexpr std::size_t member_count =
-    members_kernel::count<T, std::conditional_t<std::copy_constructible<T>, some_lvalue, some_rvalue>>();
+    members_detail::count<T, std::conditional_t<std::copy_constructible<T>, any_lvalue, any_rvalue>>();
 
 /// Returns references to the members, in order.
 template <typename T>

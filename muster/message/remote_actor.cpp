@@ -23,7 +23,7 @@ class untyped_actor final : public actor_kernel::remote_target {
 
 void write_ref(writer& into, const any_ref& ref) {
   if (!ref) return into.string({});
-  actor_kernel::refs::target(ref)->handle_sent_away();
+  actor_kernel::refs::target(ref)->handle_ref_sent();
   const actor_address address = ref.address();
   into.string(address.path);
   into.u64(address.incarnation.value());

@@ -10,7 +10,7 @@
 /// Compile-time errors that explain why a type cannot be sent between nodes.
 namespace muster::message {
 
-namespace required_kernel {
+namespace required_detail {
 
 template <typename T>
 struct sample {
@@ -44,14 +44,14 @@ constexpr void check_members() {
   [&]<std::size_t... Number>(std::index_sequence<Number...>) {
     const auto check = []<std::size_t Index>(std::integral_constant<std::size_t, Index>) {
       using type = member_type<Index, T>;
-      if constexpr (!can_be_written<type, T>()) (void)sizeof(member_that_cannot_be_sent<T, member<T, Index>, type>);
+      if constexpr (!is_serialisable<type, T>()) (void)sizeof(member_that_cannot_be_sent<T, member<T, Index>, type>);
     };
     (check(std::integral_constant<std::size_t, Number>{}), ...);
   }
   (std::make_index_sequence<member_count<T>>{});
 }
 
-}  // namespace required_kernel
+}  // namespace required_detail
 
 /// Does not compile unless messages of type T can be sent to other nodes. The error says what is wrong with T.
 template <typename T>
@@ -65,9 +65,9 @@ constexpr void require_sendable() {
         named_message<T>,
         "a message to other nodes needs a name: static constexpr std::string_view message_name = \"shop.api\";");
     if constexpr (kind_of<T>() == kind::aggregate) {
-      required_kernel::check_members<T>();
+      required_detail::check_members<T>();
     } else {
-      static_assert(can_be_written<T>(),
+      static_assert(is_serialisable<T>(),
                     "this type cannot be sent to another node: make it an aggregate, or give it a muster::codec");
     }
   }

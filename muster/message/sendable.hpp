@@ -16,7 +16,7 @@ namespace muster {
 namespace message {
 
 template <typename T>
-inline constexpr bool is_sendable = named_message<T>&& can_be_written<T>();
+inline constexpr bool is_sendable = named_message<T>&& is_serialisable<T>();
 template <typename... Alternatives>
 inline constexpr bool is_sendable<std::variant<Alternatives...>> = (is_sendable<Alternatives> && ...);
 
@@ -37,7 +37,7 @@ struct content_codec {
   [[nodiscard]] static std::string_view name(const T&) { return message_name<T>; }
   static void write(const T& message, byte_writer& into) {
     write_content(into, &message,
-                  [](writer& out, const void* value) { put<place::message>(out, *static_cast<const T*>(value)); });
+                  [](writer& out, const void* value) { put<encoding::message>(out, *static_cast<const T*>(value)); });
   }
   /// Returns nullopt if the bytes are not a valid T.
   [[nodiscard]] static std::optional<T> read(const actor_system& system, byte_reader& from) {
@@ -47,7 +47,7 @@ struct content_codec {
   [[nodiscard]] static std::optional<T> read(reader& from) {
     std::optional<T> out;
     const bool is_valid = read_content(from, &out, [](reader& in, void* value) {
-      static_cast<std::optional<T>*>(value)->emplace(take<place::message, T>(in));
+      static_cast<std::optional<T>*>(value)->emplace(take<encoding::message, T>(in));
     });
     if (!is_valid) out.reset();
     return out;

@@ -30,15 +30,15 @@ template <typename M>
 template <typename M>
 void make_decodable() noexcept;
 
-template <place In, typename T>
+template <encoding In, typename T>
 void put(writer& into, const T& value);
-template <place In, typename T>
+template <encoding In, typename T>
 void get(reader& from, T& value);
 
-template <place In, typename T>
+template <encoding In, typename T>
 [[nodiscard]] T take(reader& from) {
-  if constexpr (kind_of<T>() == kind::coded) {
-    static_assert(sound_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
+  if constexpr (kind_of<T>() == kind::custom_codec) {
+    static_assert(valid_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
     const reader::block scope{from};
     return codec<T>::read(from);
   } else {
@@ -76,21 +76,21 @@ template <typename Number>
   }
 }
 
-template <place In, typename E>
+template <encoding In, typename E>
 void put_enumerator(writer& into, E value) {
   const auto number = static_cast<std::underlying_type_t<E>>(value);
-  if constexpr (In == place::slice) {
+  if constexpr (In == encoding::slice) {
     into.size(static_cast<std::size_t>(number));
   } else {
     put_number(into, number);
   }
 }
 
-template <place In, typename E>
+template <encoding In, typename E>
 [[nodiscard]] E take_enumerator(reader& from) {
   using number = std::underlying_type_t<E>;
   number value{};
-  if constexpr (In == place::slice) {
+  if constexpr (In == encoding::slice) {
     const std::size_t read = from.size();
     value = static_cast<number>(read);
     if (static_cast<std::size_t>(value) != read) from.set_failed();
@@ -138,7 +138,7 @@ concept packed_numbers = std::endian::native == std::endian::little&& requires(T
 }
 &&(kind_of<typename T::value_type>() == kind::number || kind_of<typename T::value_type>() == kind::real);
 
-template <place In, typename T>
+template <encoding In, typename T>
 void get_sequence(reader& from, T& value) {
   using item = typename T::value_type;
   value.clear();
@@ -155,7 +155,7 @@ void get_sequence(reader& from, T& value) {
   }
 }
 
-template <place In, typename T>
+template <encoding In, typename T>
 void get_map(reader& from, T& value) {
   using key = typename T::key_type;
   value.clear();
@@ -170,7 +170,7 @@ void get_map(reader& from, T& value) {
   }
 }
 
-template <place In, typename T>
+template <encoding In, typename T>
 void get_set(reader& from, T& value) {
   using item = typename T::value_type;
   value.clear();
@@ -183,7 +183,7 @@ void get_set(reader& from, T& value) {
   }
 }
 
-template <place In, typename... Alternatives>
+template <encoding In, typename... Alternatives>
 void get_variant(reader& from, std::variant<Alternatives...>& value) {
   const std::size_t index = from.size();
   const bool is_known = [&]<std::size_t... I>(std::index_sequence<I...>) {
@@ -194,12 +194,12 @@ void get_variant(reader& from, std::variant<Alternatives...>& value) {
 }
 
 /// Writes a Slice struct. It gets a length prefix, unless it is inside another Slice struct.
-template <place In, typename T>
+template <encoding In, typename T>
 void put_slice(writer& into, const T& value) {
   const auto members = [&] {
-    std::apply([&](const auto&... parts) { (put<place::slice>(into, parts), ...); }, value.ice_tuple());
+    std::apply([&](const auto&... parts) { (put<encoding::slice>(into, parts), ...); }, value.ice_tuple());
   };
-  if constexpr (In == place::slice) {
+  if constexpr (In == encoding::slice) {
     members();
   } else {
     const writer::block scope{into};
@@ -207,14 +207,14 @@ void put_slice(writer& into, const T& value) {
   }
 }
 
-template <place In, typename T>
+template <encoding In, typename T>
 void get_slice(reader& from, T& value) {
   // `ice_tuple` returns const references, but `value` is not const, so the cast is safe.
   const auto read_member = [&]<typename Member>(const Member& member) {
-    if (In == place::slice || !from.at_end()) get<place::slice>(from, const_cast<Member&>(member));
+    if (In == encoding::slice || !from.at_end()) get<encoding::slice>(from, const_cast<Member&>(member));
   };
   const auto members = [&] { std::apply([&](const auto&... parts) { (read_member(parts), ...); }, value.ice_tuple()); };
-  if constexpr (In == place::slice) {
+  if constexpr (In == encoding::slice) {
     members();
   } else {
     const reader::block scope{from};
@@ -228,26 +228,26 @@ void get_slice(reader& from, T& value) {
 // compiled only when a program instantiates them with one of its Slice types.
 
 template <typename T>
-void put_by_ice(writer& into, const T& value) {
-  write_by_ice(into, &value, [](auto& stream, const void* erased) { stream.write(*static_cast<const T*>(erased)); });
+void put_with_ice(writer& into, const T& value) {
+  write_with_ice(into, &value, [](auto& stream, const void* erased) { stream.write(*static_cast<const T*>(erased)); });
 }
 
 /// Writes a proxy. It gets a length prefix, unless it is inside a Slice struct.
-template <place In, typename T>
+template <encoding In, typename T>
 void put_proxy(writer& into, const T& value) {
-  if constexpr (In == place::slice) {
-    put_by_ice(into, value);
+  if constexpr (In == encoding::slice) {
+    put_with_ice(into, value);
   } else {
     const writer::block scope{into};
-    put_by_ice(into, value);
+    put_with_ice(into, value);
   }
 }
 
-template <place In, typename T>
+template <encoding In, typename T>
 void get_proxy(reader& from, T& value) {
-  const ice_reading read = [](auto& stream, void* into) { stream.read(*static_cast<T*>(into)); };
+  const ice_read_function read = [](auto& stream, void* into) { stream.read(*static_cast<T*>(into)); };
   value = nullptr;
-  if constexpr (In == place::slice) {
+  if constexpr (In == encoding::slice) {
     read_proxy(from, &value, read);
   } else {
     const reader::block scope{from};
@@ -280,14 +280,14 @@ void get_graph(reader& from, T& value) {
 
 // --- dispatch by kind ---
 
-template <place In, typename T>
+template <encoding In, typename T>
 void put(writer& into, const T& value) {
   constexpr kind value_kind = kind_of<T>();
   static_assert(value_kind != kind::none,
                 "this type cannot be written: give it a muster::codec, or make it an aggregate of serialisable types "
                 "(docs/guide-messages.md lists them; no pointers, views, steady times or C arrays)");
-  if constexpr (value_kind == kind::coded) {
-    static_assert(sound_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
+  if constexpr (value_kind == kind::custom_codec) {
+    static_assert(valid_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
     const writer::block scope{into};
     codec<T>::write(value, into);
   } else if constexpr (value_kind == kind::boolean) {
@@ -348,18 +348,18 @@ void put(writer& into, const T& value) {
     put_proxy<In>(into, value);
   } else if constexpr (value_kind == kind::graph) {
     const writer::block scope{into};
-    put_by_ice(into, value);
+    put_with_ice(into, value);
   } else if constexpr (value_kind == kind::aggregate) {
     const writer::block scope{into};
     for_each_member(value, [&](const auto& member) { put<In>(into, member); });
   }
 }
 
-template <place In, typename T>
+template <encoding In, typename T>
 void get(reader& from, T& value) {
   constexpr kind value_kind = kind_of<T>();
   static_assert(value_kind != kind::none, "this type cannot be read: see docs/guide-messages.md");
-  if constexpr (value_kind == kind::coded) {
+  if constexpr (value_kind == kind::custom_codec) {
     value = take<In, T>(from);
   } else if constexpr (value_kind == kind::boolean) {
     value = from.boolean();
@@ -418,11 +418,11 @@ void get(reader& from, T& value) {
 /// Writes one value. A `codec<T>` calls this for the members of its T.
 template <serialisable T>
 void write(writer& into, const T& value) {
-  put<place::message>(into, value);
+  put<encoding::message>(into, value);
 }
 template <serialisable T>
 [[nodiscard]] T read(reader& from) {
-  return take<place::message, T>(from);
+  return take<encoding::message, T>(from);
 }
 
 }  // namespace muster::message

@@ -72,7 +72,8 @@ tell_outcome dispatcher::send(key_endpoint& to, letter_ptr& item) {
     if (!has_room(locked, to.key(), encoded.size())) return tell_outcome::full;
     ++locked.waiting_count;
     locked.waiting_bytes += encoded.size();
-    const instant deadline = actor_kernel::due_after(setup_.kernel->executor().now(), setup_.options.waiting_timeout);
+    const instant deadline =
+        actor_kernel::deadline_after(setup_.kernel->executor().now(), setup_.options.waiting_timeout);
     locked.waiting[std::string{to.key()}].push_back(
         {&to, std::move(item), std::move(encoded), deadline, locked.local[to.slot()]});
     return tell_outcome::accepted;

@@ -38,8 +38,8 @@ actor_kernel::tell_outcome key_endpoint::send(letter_ptr& item, actor_kernel::on
 }
 
 void key_endpoint::publish_dead_letter(const letter& item, actor_kernel::tell_outcome outcome) {
-  dispatcher_->setup().kernel->letters().publish(actor_kernel::refs::any(this), *item.type(),
-                                                 actor_kernel::reason_of(outcome));
+  dispatcher_->setup().kernel->dead_letter_sink().publish(actor_kernel::refs::any(this), *item.type(),
+                                                          actor_kernel::reason_of(outcome));
 }
 
 }  // namespace muster::placement

@@ -17,7 +17,7 @@ class dispatcher;
 /// actor runs for that key, on any node, so it never stops.
 class key_endpoint final : public actor_kernel::endpoint {
  public:
-  /// A pointer to an instantiation of `actor_kernel::acceptor_among`.
+  /// A pointer to an instantiation of `actor_kernel::select_acceptor`.
   using acceptor_finder = actor_kernel::erased_acceptor (*)(const actor_kernel::message_type&) noexcept;
 
   key_endpoint(std::shared_ptr<dispatcher> owner, std::string_view key);

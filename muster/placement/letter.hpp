@@ -51,7 +51,7 @@ void open_letter(letter& item, actor_kernel::cell& receiver) {
     }(std::type_identity<T>{});
   } else if (item.type() == &actor_kernel::type_of<T>) {
     auto& typed = static_cast<typed_letter<T>&>(item);
-    static_cast<actor_kernel::typed_cell<M>&>(receiver).receive(actor_kernel::widened<M>(typed.take()));
+    static_cast<actor_kernel::typed_cell<M>&>(receiver).receive(actor_kernel::widen<M>(typed.take()));
   }
 }
 

@@ -37,14 +37,14 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
 
 actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_view key) {
   if (by_slot_[slot].contains(key)) return nullptr;
-  auto args = actor_kernel::prepare({.kernel = setup_.kernel}, setup_.options.actors, {}, true);
+  auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel}, setup_.options.actors, {}, true);
   if (!args) return nullptr;
   // `prepare` has generated a name that makes the path unique. The region's name and the key are appended to make the
   // log readable.
   args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);
-  args->runs_under = lease_;
+  args->run_lease = lease_;
   const auto made = factory_.make_cell(*std::move(args), key, region_);
-  if (!actor_kernel::enroll(made, nullptr)) return nullptr;
+  if (!actor_kernel::add_and_start(made, nullptr)) return nullptr;
   const std::string_view path = made->path();
   by_slot_[slot].emplace(path.substr(path.size() - key.size()), entry{made});
   all_stopping_.reset(slot);

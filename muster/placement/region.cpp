@@ -23,7 +23,7 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& joine
       actor_kernel::check_name(is_singleton ? "the key of a singleton" : "the name of an entity type", name));
   throw_if_failed(validate(options));
   options.actors.name = name;  // for the error message
-  throw_if_failed(actor_kernel::prepare(system.here(), options.actors, {}, true));
+  throw_if_failed(actor_kernel::prepare_spawn(system.here(), options.actors, {}, true));
   options.actors.name.clear();
   if (joined == nullptr || joined->members()->phase == cluster::phase::ended) {
     throw refused{

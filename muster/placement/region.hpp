@@ -35,7 +35,7 @@ class region {
   [[nodiscard]] static key_endpoint::acceptor_finder acceptors_for() noexcept {
     message::require_sendable<T>();
     message::make_decodable<T>();
-    return &actor_kernel::acceptor_among<T, key_endpoint>;
+    return &actor_kernel::select_acceptor<T, key_endpoint>;
   }
 
   void host(host_request request) const;

@@ -1,7 +1,7 @@
 #include "muster/receptionist/any_listing.hpp"
 
-#include "muster/actor/departed.hpp"
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/stopped_endpoint.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/receptionist/row_resolver.hpp"
 
@@ -19,7 +19,7 @@ any_ref ref_of(const receptionist::row& listed) {
   if (endpoint_ptr found = resolver.system()->find(listed.path.view(), actor_incarnation{listed.incarnation})) {
     return refs::any(std::move(found));
   }
-  return refs::any(endpoint_ptr{new departed<no_message>{resolver.system(), resolver.address_of(listed)}});
+  return refs::any(endpoint_ptr{new stopped_endpoint<no_message>{resolver.system(), resolver.address_of(listed)}});
 }
 
 }  // namespace

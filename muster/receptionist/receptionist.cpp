@@ -81,7 +81,7 @@ any_listing handle::lookup(const any_key& key) const { return {key, rows_of(key)
 const settings& handle::settings() const noexcept { return shared_->settings; }
 
 void handle::publish_unrouted(const actor_kernel::message_type& type) const {
-  shared_->resolver->system()->letters().publish(ref_, type, dead_letter_reason::unreachable);
+  shared_->resolver->system()->dead_letter_sink().publish(ref_, type, dead_letter_reason::unreachable);
 }
 
 const std::shared_ptr<actor_kernel::kernel_state>& handle::kernel() const noexcept {

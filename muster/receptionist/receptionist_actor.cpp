@@ -58,7 +58,7 @@ void receptionist_actor::on_stop(context& self) {
 void receptionist_actor::receive(context& self, message incoming) {
   std::visit(
       [&]<typename Message>(Message& content) {
-        guard(self, actor_kernel::type_of<Message>.in_log, [&] { handle(self, content); });
+        guard(self, actor_kernel::type_of<Message>.log_name, [&] { handle(self, content); });
       },
       incoming);
   guard(self, "the end of a turn", [&] { schedule(self); });
@@ -242,7 +242,7 @@ void receptionist_actor::warn_of_unnamed(context& self, const register_& command
   self.write(event{severity::warning, "service_stays_on_this_node"}
                  .with("key", command.key)
                  .with("cause", "its message type has no name; see message_name.hpp")
-                 .with("type", command.type->in_log));
+                 .with("type", command.type->log_name));
 }
 
 void receptionist_actor::refuse(context& self, const register_& command, refusal why, std::string sentence) {
@@ -260,8 +260,8 @@ void receptionist_actor::refuse(context& self, const register_& command, refusal
                  .with("key", command.key)
                  .with("reason", to_string(why))
                  .with("sentence", sentence));
-  shared_->resolver->system()->letters().publish(command.reply_to, actor_kernel::type_of<register_refused>,
-                                                 dead_letter_reason::unhandled);
+  shared_->resolver->system()->dead_letter_sink().publish(command.reply_to, actor_kernel::type_of<register_refused>,
+                                                          dead_letter_reason::unhandled);
 }
 
 void receptionist_actor::withdraw(const any_key& key, const any_ref& ref) {
@@ -341,8 +341,8 @@ void receptionist_actor::reject(context& self, const subscribe& command, listing
                  .with("subscriber", command.subscriber.address())
                  .with("reason", to_string(reason))
                  .with("limit", limit));
-  shared_->resolver->system()->letters().publish(command.subscriber, command.kind->rejected_type(),
-                                                 dead_letter_reason::unhandled);
+  shared_->resolver->system()->dead_letter_sink().publish(command.subscriber, command.kind->rejected_type(),
+                                                          dead_letter_reason::unhandled);
 }
 
 void receptionist_actor::handle(context& self, unsubscribe& command) {

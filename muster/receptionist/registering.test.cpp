@@ -10,7 +10,7 @@
 
 #include <fmt/ranges.h>
 
-#include "muster/actor/departed.hpp"
+#include "muster/actor/stopped_endpoint.hpp"
 #include "muster/receptionist/test_receptionist.hpp"
 #include "tests/support/sanitized.hpp"
 
@@ -72,10 +72,10 @@ using acknowledgement = std::variant<registered, deregistered>;
 
 /// A `reply_to` that calls `look` inside each `tell`. An actor as `reply_to` could not detect an early
 /// acknowledgement, because it would run only after the receptionist has finished its turn.
-class looking_endpoint final : public actor_kernel::departed_target {
+class looking_endpoint final : public actor_kernel::stopped_target {
  public:
   looking_endpoint(const actor_system& owner, std::function<void()> look)
-      : departed_target{owner.kernel(), {owner.node(), "/user/looking", actor_incarnation{1'000'000}}},
+      : stopped_target{owner.kernel(), {owner.node(), "/user/looking", actor_incarnation{1'000'000}}},
         look_{std::move(look)} {}
 
   template <typename A>
@@ -85,7 +85,7 @@ class looking_endpoint final : public actor_kernel::departed_target {
   }
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
       const actor_kernel::message_type& type) const noexcept override {
-    return actor_kernel::acceptor_among<acknowledgement, looking_endpoint>(type);
+    return actor_kernel::select_acceptor<acknowledgement, looking_endpoint>(type);
   }
 
  private:

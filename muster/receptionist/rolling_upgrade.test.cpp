@@ -31,8 +31,8 @@ struct order {
 /// specialization keeps the earlier type out of that table. The test gives the node of the earlier build a separate
 /// table.
 template <>
-struct muster::message::known<muster::receptionist::testing::earlier::order> {
-  static inline const bool is_known = true;
+struct muster::message::inbound_registration<muster::receptionist::testing::earlier::order> {
+  static inline const bool is_registered = true;
 };
 
 namespace muster::receptionist::testing {

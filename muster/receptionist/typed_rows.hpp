@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
-#include "muster/actor/departed.hpp"
+#include "muster/actor/stopped_endpoint.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/receptionist/roster.hpp"
 #include "muster/receptionist/row_resolver.hpp"
@@ -58,7 +58,7 @@ class typed_rows final : public roster_view {
     void note(const row& listed) {
       if (last_ != nullptr && last_->type == listed.type) return;
       last_ = &listed;
-      listed.origin->resolver->note_mismatch(rows_.key(), actor_kernel::type_of<T>.in_log, listed);
+      listed.origin->resolver->note_mismatch(rows_.key(), actor_kernel::type_of<T>.log_name, listed);
     }
 
    private:
@@ -82,8 +82,8 @@ class typed_rows final : public roster_view {
       const auto accept_message = acceptor_of<T>(*found);
       return accept_message ? refs::typed<T>(found, accept_message) : actor_ref<T>{};
     }
-    return refs::typed<T>(endpoint_ptr{new departed<T>{system, listed.origin->resolver->address_of(listed)}},
-                          &departed<T>::template accept<T>);
+    return refs::typed<T>(endpoint_ptr{new stopped_endpoint<T>{system, listed.origin->resolver->address_of(listed)}},
+                          &stopped_endpoint<T>::template accept<T>);
   }
 
   std::vector<actor_ref<T>> all_;

@@ -35,8 +35,8 @@ std::shared_ptr<local_topics> local_topics::of(const receptionist::handle& servi
 
 local_topics::local_topics(receptionist::handle services) : services_{std::move(services)} {}
 
-actor_kernel::place local_topics::here() const {
-  return {.kernel = services_.kernel(), .at = actor_kernel::cell::level::system};
+actor_kernel::spawn_location local_topics::here() const {
+  return {.kernel = services_.kernel(), .tree_level = actor_kernel::cell::level::system};
 }
 
 result<void> local_topics::subscribe(const topic_id& id, const any_ref& subscriber, const relay_factory& make_relay) {

@@ -136,8 +136,8 @@ path_follower::~path_follower() { actor_kernel::refs::target(actor_)->handle_sto
 
 void path_follower::publish_unrouted(const actor_kernel::message_type& type) const {
   const actor_kernel::endpoint_ptr missing_routee{
-      new actor_kernel::departed<std::monostate>{kernel_, {kernel_->node(), path_, any_incarnation}}};
-  kernel_->letters().publish(actor_kernel::refs::any(missing_routee), type, dead_letter_reason::unreachable);
+      new actor_kernel::stopped_endpoint<std::monostate>{kernel_, {kernel_->node(), path_, any_incarnation}}};
+  kernel_->dead_letter_sink().publish(actor_kernel::refs::any(missing_routee), type, dead_letter_reason::unreachable);
 }
 
 error path_follower::no_actor_error() const {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "muster/runtime/programs.test.hpp"
-#include "tests/support/gate_program.hpp"
+#include "tests/support/gate_server.hpp"
 
 namespace muster::cluster::testing {
 namespace {
@@ -69,7 +69,7 @@ class visits : public ::testing::Test {
     return got;
   }
 
-  tests::gate_program gates_;
+  tests::gate_server gates_;
   program a_{"a", {.properties = {{"Ice.AcceptClassCycles", "1"}}}};
   program b_{"b", {.seeds = {a_.node->address()}}};
 };

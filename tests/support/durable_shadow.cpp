@@ -108,7 +108,7 @@ void shadow_file::sync() {
   pending_.clear();
 }
 
-std::vector<std::uint8_t> shadow_file::after_cut(std::uint64_t seed) const {
+std::vector<std::uint8_t> shadow_file::after_power_cut(std::uint64_t seed) const {
   std::vector<std::uint8_t> out = durable_;
   if (seed == 0) return out;
   random_bits random{seed};
@@ -205,7 +205,7 @@ std::uint64_t shadow_directory::blocks() const noexcept {
   return sum;
 }
 
-void shadow_directory::write_after_cut(const std::string& to, std::uint64_t seed) const {
+void shadow_directory::write_after_power_cut(const std::string& to, std::uint64_t seed) const {
   names left = durable_;
   if (seed != 0) {
     const std::uint64_t arrived = random_bits{seed}.next() % (pending_.size() + 1);
@@ -222,7 +222,7 @@ void shadow_directory::write_after_cut(const std::string& to, std::uint64_t seed
   for (const auto& [name, file] : left) {
     std::string path = to;
     path.append("/").append(name);
-    write_file(path, file->after_cut(seed == 0 ? 0 : seed + ++number));
+    write_file(path, file->after_power_cut(seed == 0 ? 0 : seed + ++number));
   }
 }
 

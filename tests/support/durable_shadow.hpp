@@ -26,7 +26,7 @@ class shadow_file {
 
   /// The content after a power cut. With seed 0 this is exactly the synced content. With any other seed, a random part
   /// of the later writes has reached the disk as well, in whole sectors.
-  [[nodiscard]] std::vector<std::uint8_t> after_cut(std::uint64_t seed) const;
+  [[nodiscard]] std::vector<std::uint8_t> after_power_cut(std::uint64_t seed) const;
 
   /// `blocks` counts the blocks that were written or allocated. `new_blocks` counts the extra blocks that a write
   /// needs.
@@ -67,7 +67,7 @@ class shadow_directory {
   [[nodiscard]] std::uint64_t blocks() const noexcept;
 
   /// Creates the directory `to`, and writes into it all files as they would be after a power cut.
-  void write_after_cut(const std::string& to, std::uint64_t seed) const;
+  void write_after_power_cut(const std::string& to, std::uint64_t seed) const;
 
  private:
   using names = std::map<std::string, std::shared_ptr<shadow_file>>;

@@ -91,7 +91,7 @@ class disk {
   void end() {
     const std::lock_guard lock{mutex};
     if (!is_active()) return;
-    names_.write_after_cut(shadow_, seed_);
+    names_.write_after_power_cut(shadow_, seed_);
     if (!count_.empty()) {
       const std::string text = std::to_string(events_);
       const long fd = ::syscall(SYS_openat, AT_FDCWD, count_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -125,7 +125,7 @@ class disk {
   /// Counts an event, and cuts the power if the time has come. Returns true if the event must fail with EIO.
   [[nodiscard]] bool event() {
     if (is_time_to_cut()) {
-      names_.write_after_cut(shadow_, seed_);
+      names_.write_after_power_cut(shadow_, seed_);
       ::syscall(SYS_kill, ::syscall(SYS_getpid), SIGKILL);
     }
     if (++events_ == fail_at_) {

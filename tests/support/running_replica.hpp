@@ -180,13 +180,13 @@ class running_replica {
 
   /// Returns the text of a proxy to an object at the replica's client endpoints, for use with any communicator. The
   /// next two functions do the same for the server endpoints and the internal endpoints.
-  [[nodiscard]] std::string at_client(const std::string& identity) const {
+  [[nodiscard]] std::string client_proxy(const std::string& identity) const {
     return text(identity, host_->endpoints().objects.client);
   }
-  [[nodiscard]] std::string at_server(const std::string& identity) const {
+  [[nodiscard]] std::string server_proxy(const std::string& identity) const {
     return text(identity, host_->endpoints().objects.server);
   }
-  [[nodiscard]] std::string at_internal(const std::string& identity) const {
+  [[nodiscard]] std::string internal_proxy(const std::string& identity) const {
     return text(identity, host_->endpoints().objects.internal);
   }
 

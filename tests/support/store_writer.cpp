@@ -149,6 +149,6 @@ int main(int count, char** arguments) {
     std::fputs("usage: store_writer DIRECTORY [MAP_LIMIT_MIB]\n", stderr);
     return 2;
   }
-  muster::os::let_writes_fail();
+  muster::os::ignore_write_signals();
   return run(arguments[1], count > 2 ? std::stoull(arguments[2]) : 256);
 }

@@ -193,7 +193,7 @@ TEST(admin_of_a_large_catalog, sends_lists_larger_than_its_own_message_size_limi
   EXPECT_EQ(admin->getObjectInfosByType("::T").size(), 400U);
   EXPECT_EQ(admin->getAllAdapterIds().size(), 201U);
   EXPECT_EQ(admin->getAdapterInfo("group").size(), 200U);
-  const auto query = Ice::uncheckedCast<IceGrid::QueryPrx>(joe.proxy(at.replica.at_client("T/Query")));
+  const auto query = Ice::uncheckedCast<IceGrid::QueryPrx>(joe.proxy(at.replica.client_proxy("T/Query")));
   EXPECT_EQ(query->findAllObjectsByType("::T").size(), 400U);
   EXPECT_EQ(admin->getAllObjectInfos("object-with-a-name-1*").size(), 111U);
 }
@@ -263,7 +263,7 @@ TEST(admin_of_a_slave, refuses_changes_and_describes_itself) {
                                                 {"Ice.Default.Locator", "T/Locator:tcp -h 127.0.0.1 -p 1"}}),
                              content};
   const administrator joe{slave, "T/Registry-S1"};
-  EXPECT_THROW(joe.proxy(slave.replica.at_client("T/Registry"))->ice_ping(), Ice::ObjectNotExistException);
+  EXPECT_THROW(joe.proxy(slave.replica.client_proxy("T/Registry"))->ice_ping(), Ice::ObjectNotExistException);
   EXPECT_THAT(reason_of<IceGrid::PermissionDeniedException>([&] { (void)joe.registry()->createSession("joe", ""); }),
               HasSubstr("client session creation is only allowed with the master registry"));
   const auto session = joe.session();

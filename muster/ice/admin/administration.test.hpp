@@ -54,7 +54,7 @@ class administered_replica {
 class administrator {
  public:
   explicit administrator(administered_replica& at, const std::string& registry = "T/Registry") {
-    registry_ = Ice::checkedCast<IceGrid::RegistryPrx>(proxy(at.replica.at_client(registry)));
+    registry_ = Ice::checkedCast<IceGrid::RegistryPrx>(proxy(at.replica.client_proxy(registry)));
   }
 
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> proxy(const std::string& text) const {

@@ -109,7 +109,7 @@ message_streams::message_streams(const config::property_map& properties, std::sh
 
 message_streams::~message_streams() = default;
 
-std::unique_ptr<Ice::InputStream> message_streams::over(byte_view content) const {
+std::unique_ptr<Ice::InputStream> message_streams::make_stream(byte_view content) const {
   const auto& by = parts_->communicator();
   if (by == nullptr) return nullptr;
   return std::make_unique<Ice::InputStream>(

@@ -20,7 +20,7 @@ class message_streams final : public message::ice_streams {
   /// Waits for the communicator's threads, so it must not run on one of them.
   ~message_streams() override;
 
-  [[nodiscard]] std::unique_ptr<Ice::InputStream> over(byte_view content) const override;
+  [[nodiscard]] std::unique_ptr<Ice::InputStream> make_stream(byte_view content) const override;
 
  private:
   class parts;

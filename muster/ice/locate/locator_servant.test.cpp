@@ -66,7 +66,7 @@ struct replica_with_node {
 class deployed_adapter : public ::testing::Test {
  protected:
   std::shared_ptr<Ice::LocatorPrx> locator_of(const replica_with_node& grid) {
-    return Ice::uncheckedCast<Ice::LocatorPrx>(client_->stringToProxy(grid.replica.at_client("T/Locator")));
+    return Ice::uncheckedCast<Ice::LocatorPrx>(client_->stringToProxy(grid.replica.client_proxy("T/Locator")));
   }
 
   replica_with_node grid_;

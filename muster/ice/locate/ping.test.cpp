@@ -10,7 +10,7 @@ TEST(ping, names_the_replica_that_answers_and_the_endpoint_that_does_not) {
   tests::running_replica replica;
   replica.wait_until_ready();
   const auto answers =
-      ping_locator(replica.at_client("T/Locator") + ":tcp -h 127.0.0.1 -p 1", std::chrono::seconds{5}, os::now);
+      ping_locator(replica.client_proxy("T/Locator") + ":tcp -h 127.0.0.1 -p 1", std::chrono::seconds{5}, os::now);
   ASSERT_TRUE(answers) << answers.error().message;
   ASSERT_EQ(answers->size(), 2U);
   EXPECT_TRUE(answers->front().is_up) << answers->front().failure;

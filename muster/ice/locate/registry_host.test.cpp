@@ -48,10 +48,10 @@ class registry_host : public ::testing::Test {
   catalog::encoded_proxy encoded(const std::string& text) { return to_encoded(proxy(text)); }
 
   std::shared_ptr<IceGrid::LocatorPrx> locator() {
-    return Ice::checkedCast<IceGrid::LocatorPrx>(proxy(replica_.at_client("T/Locator")));
+    return Ice::checkedCast<IceGrid::LocatorPrx>(proxy(replica_.client_proxy("T/Locator")));
   }
   std::shared_ptr<IceGrid::QueryPrx> query() {
-    return Ice::checkedCast<IceGrid::QueryPrx>(proxy(replica_.at_client("T/Query")));
+    return Ice::checkedCast<IceGrid::QueryPrx>(proxy(replica_.client_proxy("T/Query")));
   }
   std::shared_ptr<Ice::LocatorRegistryPrx> registry() { return locator()->getRegistry(); }
 
@@ -133,7 +133,7 @@ TEST_F(registry_host, merges_the_endpoints_of_a_dynamic_group) {
 }
 
 TEST_F(registry_host, lets_a_stock_server_register_and_a_stock_client_resolve_it) {
-  const Ice::CommunicatorHolder server{with_locator(replica_.at_client("T/Locator"))};
+  const Ice::CommunicatorHolder server{with_locator(replica_.client_proxy("T/Locator"))};
   server->getProperties()->setProperty("Hello.AdapterId", "HelloAdapter");
   server->getProperties()->setProperty("Hello.Endpoints", "tcp -h 127.0.0.1");
   const auto adapter = server->createObjectAdapter("Hello");
@@ -146,7 +146,7 @@ TEST_F(registry_host, lets_a_stock_server_register_and_a_stock_client_resolve_it
   adapter->add(std::make_shared<echo>(), {"hello", ""});
   adapter->activate();
 
-  const Ice::CommunicatorHolder client{with_locator(replica_.at_client("T/Locator"))};
+  const Ice::CommunicatorHolder client{with_locator(replica_.client_proxy("T/Locator"))};
   EXPECT_NO_THROW(client->stringToProxy("hello@HelloAdapter")->ice_ping());
   add_object("hello@HelloAdapter", "::Hello");
   EXPECT_NO_THROW(client->stringToProxy("hello")->ice_ping());
@@ -170,16 +170,17 @@ TEST_F(registry_host, answers_ice_ping_and_the_other_built_in_operations_on_its_
     std::string id;
   };
   for (const auto& object_case :
-       {expected{replica_.at_client("T/Locator"),
+       {expected{replica_.client_proxy("T/Locator"),
                  {"::Ice::Locator", "::Ice::Object", "::IceGrid::Locator"},
                  "::IceGrid::Locator"},
-        expected{replica_.at_client("T/Locator-Master"),
+        expected{replica_.client_proxy("T/Locator-Master"),
                  {"::Ice::Locator", "::Ice::Object", "::IceGrid::Locator"},
                  "::IceGrid::Locator"},
-        expected{replica_.at_client("T/Query"), {"::Ice::Object", "::IceGrid::Query"}, "::IceGrid::Query"},
-        expected{
-            replica_.at_client("Ice/LocatorFinder"), {"::Ice::LocatorFinder", "::Ice::Object"}, "::Ice::LocatorFinder"},
-        expected{replica_.at_server("T/LocatorRegistry"),
+        expected{replica_.client_proxy("T/Query"), {"::Ice::Object", "::IceGrid::Query"}, "::IceGrid::Query"},
+        expected{replica_.client_proxy("Ice/LocatorFinder"),
+                 {"::Ice::LocatorFinder", "::Ice::Object"},
+                 "::Ice::LocatorFinder"},
+        expected{replica_.server_proxy("T/LocatorRegistry"),
                  {"::Ice::LocatorRegistry", "::Ice::Object"},
                  "::Ice::LocatorRegistry"}}) {
     const auto object = proxy(object_case.proxy);
@@ -200,10 +201,10 @@ TEST_F(registry_host, survives_malformed_parameters) {
   const std::vector<Ice::Byte> endless{9, 0, 0, 0, 1, 1, 255, 255, 255};
   std::vector<Ice::Byte> out;
   for (const auto& [object, operation] :
-       {std::pair{replica_.at_client("T/Locator"), "findObjectById"},
-        std::pair{replica_.at_client("T/Locator"), "findAdapterById"},
-        std::pair{replica_.at_client("T/Query"), "findAllReplicas"},
-        std::pair{replica_.at_server("T/LocatorRegistry"), "setAdapterDirectProxy"}}) {
+       {std::pair{replica_.client_proxy("T/Locator"), "findObjectById"},
+        std::pair{replica_.client_proxy("T/Locator"), "findAdapterById"},
+        std::pair{replica_.client_proxy("T/Query"), "findAllReplicas"},
+        std::pair{replica_.server_proxy("T/LocatorRegistry"), "setAdapterDirectProxy"}}) {
     EXPECT_THROW((void)proxy(object)->ice_invoke(operation, Ice::OperationMode::Idempotent, endless, out),
                  Ice::UnknownLocalException)
         << operation;
@@ -212,17 +213,17 @@ TEST_F(registry_host, survives_malformed_parameters) {
 }
 
 TEST_F(registry_host, returns_proxies_for_its_own_objects) {
-  EXPECT_EQ(text(locator()->getRegistry()), text(proxy(replica_.at_server("T/LocatorRegistry"))));
-  EXPECT_EQ(text(locator()->getLocalRegistry()), text(proxy(replica_.at_client("T/Registry"))));
-  EXPECT_EQ(text(locator()->getLocalQuery()), text(proxy(replica_.at_client("T/Query"))));
-  const auto finder = Ice::checkedCast<Ice::LocatorFinderPrx>(proxy(replica_.at_client("Ice/LocatorFinder")));
-  EXPECT_EQ(text(finder->getLocator()), text(proxy(replica_.at_client("T/Locator"))));
-  EXPECT_EQ(text(locator()->findObjectById({"Query", "T"})), text(proxy(replica_.at_client("T/Query"))));
+  EXPECT_EQ(text(locator()->getRegistry()), text(proxy(replica_.server_proxy("T/LocatorRegistry"))));
+  EXPECT_EQ(text(locator()->getLocalRegistry()), text(proxy(replica_.client_proxy("T/Registry"))));
+  EXPECT_EQ(text(locator()->getLocalQuery()), text(proxy(replica_.client_proxy("T/Query"))));
+  const auto finder = Ice::checkedCast<Ice::LocatorFinderPrx>(proxy(replica_.client_proxy("Ice/LocatorFinder")));
+  EXPECT_EQ(text(finder->getLocator()), text(proxy(replica_.client_proxy("T/Locator"))));
+  EXPECT_EQ(text(locator()->findObjectById({"Query", "T"})), text(proxy(replica_.client_proxy("T/Query"))));
 }
 
 TEST_F(registry_host, returns_its_internal_endpoints_through_the_locator_but_not_through_the_query) {
   EXPECT_EQ(text(locator()->findObjectById({"MusterReplica", "T"})),
-            text(proxy(replica_.at_internal("T/MusterReplica"))));
+            text(proxy(replica_.internal_proxy("T/MusterReplica"))));
   EXPECT_THROW((void)locator()->findObjectById({"MusterReplica", "Other"}), Ice::ObjectNotFoundException);
   EXPECT_EQ(query()->findObjectById({"MusterReplica", "T"}), nullptr);
 }
@@ -274,7 +275,7 @@ TEST_F(registry_host, refuses_the_process_of_a_server_that_no_application_descri
 
 TEST_F(registry_host, refuses_nodes_and_replicas_of_icegrid_with_an_explanation) {
   std::vector<Ice::Byte> out;
-  const auto internal = proxy(replica_.at_internal("T/InternalRegistry-Master"));
+  const auto internal = proxy(replica_.internal_proxy("T/InternalRegistry-Master"));
   EXPECT_FALSE(internal->ice_invoke("registerNode", Ice::OperationMode::Normal, std::vector<Ice::Byte>{}, out));
   const std::string reply{out.begin(), out.end()};
   EXPECT_NE(reply.find("::IceGrid::PermissionDeniedException"), std::string::npos);
@@ -284,7 +285,7 @@ TEST_F(registry_host, refuses_nodes_and_replicas_of_icegrid_with_an_explanation)
 }
 
 TEST_F(registry_host, refuses_connections_once_it_is_closed) {
-  const auto at = replica_.at_client("T/Locator");
+  const auto at = replica_.client_proxy("T/Locator");
   proxy(at)->ice_ping();
   replica_.host().close();
   EXPECT_THROW(proxy(at)->ice_connectionId("new")->ice_ping(), Ice::LocalException);
@@ -295,7 +296,7 @@ TEST(registry_host_without_dynamic_registration, refuses_an_unknown_adapter_and_
   replica.wait_until_ready();
   const Ice::CommunicatorHolder client{Ice::InitializationData{}};
   const auto registry =
-      Ice::checkedCast<Ice::LocatorRegistryPrx>(client->stringToProxy(replica.at_server("T/LocatorRegistry")));
+      Ice::checkedCast<Ice::LocatorRegistryPrx>(client->stringToProxy(replica.server_proxy("T/LocatorRegistry")));
   EXPECT_THROW(registry->setAdapterDirectProxy("A", client->stringToProxy("d:tcp -h 127.0.0.1 -p 1")),
                Ice::AdapterNotFoundException);
   EXPECT_TRUE(replica.log.wait_for("registration_refused", "IceGrid.Registry.DynamicRegistration"));
@@ -305,7 +306,7 @@ TEST(registry_host_that_traces_the_locator, logs_registrations_and_unknown_names
   running_replica replica{{{"IceGrid.Registry.Trace.Locator", "2"}}};
   replica.wait_until_ready();
   const Ice::CommunicatorHolder client{Ice::InitializationData{}};
-  const auto locator = Ice::checkedCast<Ice::LocatorPrx>(client->stringToProxy(replica.at_client("T/Locator")));
+  const auto locator = Ice::checkedCast<Ice::LocatorPrx>(client->stringToProxy(replica.client_proxy("T/Locator")));
   locator->getRegistry()->setReplicatedAdapterDirectProxy("A", "G", client->stringToProxy("d:tcp -h 127.0.0.1 -p 1"));
   EXPECT_TRUE(replica.log.wait_for("adapter_registered", "adapter=A", "replica_group=G"));
   EXPECT_THROW((void)locator->findObjectById({"nobody", "cat"}), Ice::ObjectNotFoundException);
@@ -336,10 +337,10 @@ TEST(registry_host_of_a_slave, serves_its_copy_without_a_master_and_explains_why
   }
   running_replica slave{as_slave(), {}, content};
   slave.wait_until_ready();
-  const auto locator = Ice::checkedCast<IceGrid::LocatorPrx>(client->stringToProxy(slave.at_client("T/Locator-S1")));
+  const auto locator = Ice::checkedCast<IceGrid::LocatorPrx>(client->stringToProxy(slave.client_proxy("T/Locator-S1")));
   EXPECT_NE(locator->findObjectById({"kept", ""}), nullptr);
   try {
-    Ice::uncheckedCast<Ice::LocatorRegistryPrx>(client->stringToProxy(slave.at_server("T/LocatorRegistry")))
+    Ice::uncheckedCast<Ice::LocatorRegistryPrx>(client->stringToProxy(slave.server_proxy("T/LocatorRegistry")))
         ->setAdapterDirectProxy("A", client->stringToProxy("d:tcp -h 127.0.0.1 -p 1"));
     FAIL() << "a slave without a master registered an adapter";
   } catch (const Ice::UnknownException& refused) {

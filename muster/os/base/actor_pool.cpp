@@ -8,7 +8,7 @@
 
 #include "muster/os/base/clock.hpp"
 #include "muster/os/base/own_threads.hpp"
-#include "muster/os/base/pool_keeper.hpp"
+#include "muster/os/base/pool_monitor.hpp"
 #include "muster/os/base/thread_start.hpp"
 #include "muster/os/base/turn_chain.hpp"
 #include "muster/os/base/turn_threads.hpp"
@@ -40,10 +40,10 @@ struct actor_pool::parts {
                 .blocking = settings.blocking_threads,
                 .spin = settings.spin},
                &pool,
-               [this] { keeper.call(); }},
+               [this] { monitor.request_check(); }},
         own{settings.name + "-own", &pool} {}
 
-  pool_keeper keeper;
+  pool_monitor monitor;
   std::mutex wait_mutex;
   std::condition_variable notified;
   turn_threads shared;
@@ -64,21 +64,21 @@ result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
                 std::chrono::floor<std::chrono::microseconds>(settings.spin).count());
   }
   const std::size_t processors = std::max<std::size_t>(1, std::thread::hardware_concurrency());
-  const signals_blocked while_threads_are_made;
+  const scoped_signal_block while_threads_are_made;
   return std::shared_ptr<actor_pool>{new actor_pool{settings, settings.threads != 0 ? settings.threads : processors}};
 }
 
 actor_pool::actor_pool(const options& settings, std::size_t threads)
     : shared_threads_{threads}, tellers_help_{settings.tellers_help}, parts_{std::make_unique<parts>(*this, settings)} {
-  parts_->keeper.start(parts_->shared, settings.name + "-time");
+  parts_->monitor.start(parts_->shared, settings.name + "-time");
 }
 
 actor_pool::~actor_pool() {
-  // Stop the keeper thread last. It fires the alarms and adds threads to the pool, and running turns may need either in
-  // order to finish.
+  // Stop the monitor thread last. It fires the alarms and adds threads to the pool, and running turns may need either
+  // in order to finish.
   parts_->own.join();
   parts_->shared.drain();
-  parts_->keeper.stop();
+  parts_->monitor.stop();
 }
 
 result<void> actor_pool::admit(runnable& turn) { return parts_->own.admit(turn); }
@@ -90,14 +90,14 @@ void actor_pool::submit(runnable& turn) {
 }
 
 void actor_pool::execute(runnable& turn) {
-  if (!turn_chain::keep(this, turn)) submit(turn);
+  if (!turn_chain::try_set_successor(this, turn)) submit(turn);
 }
 
 void actor_pool::execute_here(runnable& turn) {
   // Never run inline during a turn, so that turns do not nest on the stack.
   if (!tellers_help_ || turn_chain::is_running() || !has_paused()) return execute(turn);
   int length = 0;
-  runnable* const left = turn_chain::run(this, turn, turn_chain::on::teller, length);
+  runnable* const left = turn_chain::run(this, turn, turn_chain::thread_kind::teller, length);
   if (left != nullptr) submit(*left);
   // Touch no member from here on: the pool may have been destroyed after that turn.
   last_send_time = os::now();
@@ -106,13 +106,13 @@ void actor_pool::execute_here(runnable& turn) {
 bool actor_pool::is_at_teller() const noexcept { return turn_chain::is_at_teller(this); }
 
 void actor_pool::hand_over() {
-  if (runnable* const kept = turn_chain::take_kept(this)) submit(*kept);
+  if (runnable* const kept = turn_chain::take_successor(this)) submit(*kept);
 }
 
 instant actor_pool::now() const { return os::now(); }
 
 void actor_pool::wake_at(instant when, std::shared_ptr<runnable> turn) {
-  parts_->keeper.wake_at(when, std::move(turn));
+  parts_->monitor.wake_at(when, std::move(turn));
 }
 
 bool actor_pool::wait(const std::atomic<bool>& flag, instant deadline) {

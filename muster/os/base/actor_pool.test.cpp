@@ -43,8 +43,8 @@ TEST(actor_pool, answers_an_ask_from_outside) {
       [](actor_ref<int> to) {
         return request{21, std::move(to)};
       },
-      generous);
-  ASSERT_EQ(answer.wait_for(generous), std::future_status::ready);
+      test_timeout);
+  ASSERT_EQ(answer.wait_for(test_timeout), std::future_status::ready);
   EXPECT_EQ(answer.get().value(), 42);
 }
 
@@ -53,15 +53,15 @@ TEST(actor_pool, reuses_the_thread_of_a_brief_turn_for_the_first_turn_that_it_sc
   std::thread::id brief_on;
   std::promise<std::thread::id> first_on;
   std::promise<void> second_done;
-  some_turn first{false, [&] { first_on.set_value(std::this_thread::get_id()); }};
-  some_turn second{false, [&] { second_done.set_value(); }};
-  some_turn brief{true, [&] {
-                    brief_on = std::this_thread::get_id();
-                    pool->execute(first);
-                    pool->execute(second);
-                    // The second turn starts on another thread while this one is still running.
-                    EXPECT_EQ(second_done.get_future().wait_for(generous), std::future_status::ready);
-                  }};
+  function_turn first{false, [&] { first_on.set_value(std::this_thread::get_id()); }};
+  function_turn second{false, [&] { second_done.set_value(); }};
+  function_turn brief{true, [&] {
+                        brief_on = std::this_thread::get_id();
+                        pool->execute(first);
+                        pool->execute(second);
+                        // The second turn starts on another thread while this one is still running.
+                        EXPECT_EQ(second_done.get_future().wait_for(test_timeout), std::future_status::ready);
+                      }};
   pool->execute(brief);
   EXPECT_EQ(first_on.get_future().get(), brief_on);
 }
@@ -69,13 +69,13 @@ TEST(actor_pool, reuses_the_thread_of_a_brief_turn_for_the_first_turn_that_it_sc
 TEST(actor_pool, runs_a_scheduled_turn_on_another_thread_when_the_brief_turn_calls_hand_over) {
   const auto pool = pool_of(2);
   std::promise<void> told_done;
-  some_turn told{false, [&] { told_done.set_value(); }};
+  function_turn told{false, [&] { told_done.set_value(); }};
   std::promise<bool> was_done_meanwhile;
-  some_turn brief{
+  function_turn brief{
       true, [&] {
         pool->execute(told);
         pool->hand_over();
-        was_done_meanwhile.set_value(told_done.get_future().wait_for(generous) == std::future_status::ready);
+        was_done_meanwhile.set_value(told_done.get_future().wait_for(test_timeout) == std::future_status::ready);
       }};
   pool->execute(brief);
   EXPECT_TRUE(was_done_meanwhile.get_future().get());
@@ -91,7 +91,7 @@ TEST(actor_pool, does_not_delay_a_receiver_while_a_brief_actor_has_more_messages
       told.tell(1);
       self.self().tell(2);
     } else {
-      was_done_meanwhile.set_value(told_done.get_future().wait_for(generous) == std::future_status::ready);
+      was_done_meanwhile.set_value(told_done.get_future().wait_for(test_timeout) == std::future_status::ready);
     }
   });
   brief.tell(1);
@@ -102,14 +102,14 @@ TEST(actor_pool, runs_other_turns_while_brief_turns_schedule_each_other_endlessl
   const auto pool = pool_of(1);
   std::atomic<bool> has_come{false};
   std::promise<void> ended;
-  some_turn* back = nullptr;
-  some_turn there{true, [&] { has_come.load() ? ended.set_value() : pool->execute(*back); }};
-  some_turn here{true, [&] { pool->execute(there); }};
+  function_turn* back = nullptr;
+  function_turn there{true, [&] { has_come.load() ? ended.set_value() : pool->execute(*back); }};
+  function_turn here{true, [&] { pool->execute(there); }};
   back = &here;
-  some_turn other{false, [&] { has_come = true; }};
+  function_turn other{false, [&] { has_come = true; }};
   pool->execute(here);
   pool->execute(other);
-  EXPECT_EQ(ended.get_future().wait_for(generous), std::future_status::ready);
+  EXPECT_EQ(ended.get_future().wait_for(test_timeout), std::future_status::ready);
 }
 
 // --- turns on the sender's thread ---
@@ -143,14 +143,14 @@ bool is_handled_by_sender(const actor_ref<Message>& target) {
     told_on = std::this_thread::get_id();
     target.tell(Message{&handled_on});
   }}.join();
-  EXPECT_EQ(seen.wait_for(generous), std::future_status::ready);
+  EXPECT_EQ(seen.wait_for(test_timeout), std::future_status::ready);
   return seen.get() == told_on;
 }
 
 /// Repeats `is_handled_by_sender` until it succeeds, because the actor may not be idle yet.
 template <typename Message>
 bool is_eventually_handled_by_sender(const actor_ref<Message>& target) {
-  const auto deadline = std::chrono::steady_clock::now() + generous;
+  const auto deadline = std::chrono::steady_clock::now() + test_timeout;
   while (!is_handled_by_sender(target)) {
     if (std::chrono::steady_clock::now() > deadline) return false;
   }
@@ -162,7 +162,7 @@ auto reports_thread = [](const auto& received) { received.handled_on->set_value(
 TEST(actor_pool, lets_a_brief_system_actor_handle_a_message_inside_tell) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   EXPECT_TRUE(is_eventually_handled_by_sender(system.spawn_system<light>(brief, reports_thread)));
-  EXPECT_TRUE(system.shutdown(generous));
+  EXPECT_TRUE(system.shutdown(test_timeout));
 }
 
 TEST(actor_pool, uses_the_senders_thread_only_if_message_type_actor_and_pool_all_allow_it) {
@@ -214,7 +214,7 @@ TEST(actor_pool, keeps_message_order_when_an_actor_moves_from_the_senders_thread
   std::array<std::thread::id, 3> seen;
   for (std::size_t i = 0; i < seen.size(); ++i) {
     auto thread_id = handled_on[i].get_future();
-    ASSERT_EQ(thread_id.wait_for(generous), std::future_status::ready);
+    ASSERT_EQ(thread_id.wait_for(test_timeout), std::future_status::ready);
     seen[i] = thread_id.get();
   }
   EXPECT_EQ(order, (std::vector{0, 1, 2}));
@@ -251,7 +251,7 @@ TEST(actor_pool, keeps_order_and_one_turn_at_a_time_when_turns_run_on_senders_th
       });
     }
   }
-  ASSERT_EQ(in_order.wait_for(generous), std::future_status::ready);
+  ASSERT_EQ(in_order.wait_for(test_timeout), std::future_status::ready);
   EXPECT_TRUE(in_order.get());
 }
 
@@ -290,7 +290,7 @@ TEST(actor_pool, runs_one_turn_of_an_actor_at_a_time_and_keeps_each_senders_orde
       });
     }
   }
-  ASSERT_EQ(in_order.wait_for(generous), std::future_status::ready);
+  ASSERT_EQ(in_order.wait_for(test_timeout), std::future_status::ready);
   EXPECT_TRUE(in_order.get());
 }
 
@@ -311,8 +311,8 @@ TEST(actor_pool, sends_one_terminated_to_each_watcher_that_races_with_the_stop) 
         .tell(1);
     if (i == watchers / 2) system.stop(victim);
   }
-  ASSERT_EQ(all.get_future().wait_for(generous), std::future_status::ready);
-  EXPECT_TRUE(system.shutdown(generous));
+  ASSERT_EQ(all.get_future().wait_for(test_timeout), std::future_status::ready);
+  EXPECT_TRUE(system.shutdown(test_timeout));
   EXPECT_EQ(heard.load(), watchers);
 }
 
@@ -332,7 +332,7 @@ TEST(actor_pool, fires_timers_in_real_time) {
                     }
                   })
       .tell(0);
-  ASSERT_EQ(seen.wait_for(generous), std::future_status::ready);
+  ASSERT_EQ(seen.wait_for(test_timeout), std::future_status::ready);
   EXPECT_GE(seen.get(), 15ms);
 }
 
@@ -345,7 +345,7 @@ TEST(actor_pool, times_out_an_ask_in_real_time) {
         return request{1, std::move(to)};
       },
       10ms);
-  ASSERT_EQ(answer.wait_for(generous), std::future_status::ready);
+  ASSERT_EQ(answer.wait_for(test_timeout), std::future_status::ready);
   EXPECT_EQ(answer.get().error().code, errc::timed_out);
 }
 
@@ -379,7 +379,7 @@ TEST(actor_pool, accounts_for_every_message_sent_to_a_stopping_actor) {
     }};
     system.stop(ref, round % 2 == 0 ? stop_when::drained : stop_when::now);
   }
-  ASSERT_TRUE(system.shutdown(generous));
+  ASSERT_TRUE(system.shutdown(test_timeout));
   EXPECT_EQ(handled.load() + system.dead_letters().count(), 5U * told) << "each was handled or became a dead letter";
 }
 
@@ -395,12 +395,12 @@ TEST(actor_pool, gives_each_ask_one_outcome_when_the_target_stops_meanwhile) {
           [i](actor_ref<int> to) {
             return request{i, std::move(to)};
           },
-          generous));
+          test_timeout));
       if (i == questions / 2) system.stop(doubler, stop_when::now);
     }
     for (int i = 0; i < questions; ++i) {
       auto& answer = answers[static_cast<std::size_t>(i)];
-      ASSERT_EQ(answer.wait_for(generous), std::future_status::ready);
+      ASSERT_EQ(answer.wait_for(test_timeout), std::future_status::ready);
       const auto outcome = answer.get();
       if (outcome) {
         EXPECT_EQ(*outcome, 2 * i);
@@ -436,8 +436,8 @@ TEST(actor_pool, never_delivers_a_cancelled_timer_even_if_it_has_expired) {
                     })
         .tell(go);
   }
-  ASSERT_EQ(all.get_future().wait_for(generous), std::future_status::ready);
-  EXPECT_TRUE(system.shutdown(generous));
+  ASSERT_EQ(all.get_future().wait_for(test_timeout), std::future_status::ready);
+  EXPECT_TRUE(system.shutdown(test_timeout));
   EXPECT_EQ(came.load(), 0);
 }
 
@@ -454,7 +454,7 @@ TEST(actor_pool, conflates_messages_under_contention_and_always_delivers_the_las
   for (int i = 1; i <= last; ++i) {
     news.tell(i);
   }
-  ASSERT_EQ(done.get_future().wait_for(generous), std::future_status::ready);
+  ASSERT_EQ(done.get_future().wait_for(test_timeout), std::future_status::ready);
   EXPECT_LE(handled.load(), last);
 }
 
@@ -473,7 +473,7 @@ TEST(actor_pool, times_out_a_shutdown_and_names_the_blocked_actor) {
     });
     stuck.tell(0);
     stuck.tell(1);
-    ASSERT_EQ(blocked.get_future().wait_for(generous), std::future_status::ready);
+    ASSERT_EQ(blocked.get_future().wait_for(test_timeout), std::future_status::ready);
     const auto outcome = system.shutdown(50ms);
     ASSERT_FALSE(outcome);
     EXPECT_EQ(outcome.error().code, errc::timed_out);
@@ -495,7 +495,7 @@ TEST(actor_pool, may_run_several_systems_that_come_and_go) {
     const auto end = two.spawn<int>("end", [&done](int) { done.set_value(); });
     const auto start = one.spawn<int>("start", [end](int message) { end.tell(message); });
     start.tell(1);
-    ASSERT_EQ(done.get_future().wait_for(generous), std::future_status::ready);
+    ASSERT_EQ(done.get_future().wait_for(test_timeout), std::future_status::ready);
   }
 }
 

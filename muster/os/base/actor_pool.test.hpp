@@ -14,7 +14,7 @@
 namespace muster::os {
 
 /// A timeout that no wait in these tests reaches, even on a busy machine.
-inline constexpr auto generous = std::chrono::seconds{30};
+inline constexpr auto test_timeout = std::chrono::seconds{30};
 
 inline std::shared_ptr<actor_pool> pool_of(const actor_pool::options& options) {
   return actor_pool::make(options).value();
@@ -23,8 +23,8 @@ inline std::shared_ptr<actor_pool> pool_of(std::size_t threads) {
   return pool_of(actor_pool::options{.threads = threads});
 }
 
-struct some_turn final : runnable {
-  some_turn(bool brief, std::function<void()> does)
+struct function_turn final : runnable {
+  function_turn(bool brief, std::function<void()> does)
       : runnable{brief ? turn_kind::brief : turn_kind::plain}, does_{std::move(does)} {}
   void run() noexcept override { does_(); }
 

@@ -53,7 +53,7 @@ TEST(actor_threads, own_thread_runs_all_turns_and_exits_with_the_actor) {
                                           std::ref(seen), std::ref(ended));
   for (int i = 0; i < 1000; ++i) target.tell(i);
   system.stop(target);
-  ASSERT_EQ(ended.get_future().wait_for(generous), std::future_status::ready);
+  ASSERT_EQ(ended.get_future().wait_for(test_timeout), std::future_status::ready);
   EXPECT_EQ(seen.size(), 1U);
 }
 
@@ -65,7 +65,7 @@ TEST(actor_threads, own_thread_can_block_without_delaying_other_actors) {
     system.spawn<int>({.threads = actor_threads::own}, [&](int) { all_here.arrive_and_wait(); }).tell(1);
   }
   all_here.wait();
-  EXPECT_TRUE(system.shutdown(generous));
+  EXPECT_TRUE(system.shutdown(test_timeout));
 }
 
 TEST(actor_threads, own_thread_exits_when_the_spawn_fails_on_a_duplicate_name) {
@@ -99,7 +99,7 @@ TEST(actor_threads, blocking_turns_run_in_parallel_up_to_the_pools_limit) {
   const auto other = system.spawn<int>(
       "other", [&](auto& self, int left) { left == 0 ? counted.set_value() : self.self().tell(left - 1); });
   other.tell(10'000);
-  EXPECT_EQ(counted.get_future().wait_for(generous), std::future_status::ready);
+  EXPECT_EQ(counted.get_future().wait_for(test_timeout), std::future_status::ready);
   EXPECT_EQ(inside, most);
   go_on = true;
   go_on.notify_all();
@@ -168,7 +168,7 @@ TEST(actor_threads, of_all_kinds_lose_no_message_from_concurrent_senders) {
     }
   }
   EXPECT_TRUE(eventually([&] { return handled == told; })) << handled << " of " << told;
-  EXPECT_TRUE(system.shutdown(generous));
+  EXPECT_TRUE(system.shutdown(test_timeout));
   EXPECT_EQ(handled, told);
 }
 

@@ -71,15 +71,15 @@ TEST(blocking_actors, never_delay_system_actors_or_timers) {
   // Wait until the pool has started all the threads that it may, and all are blocked. Then no other user actor can run.
   ASSERT_TRUE(eventually([&] { return others.blocked() == threads_of_users; }));
 
-  EXPECT_EQ(ask_and_wait(system, of_the_system, generous), 7);
+  EXPECT_EQ(ask_and_wait(system, of_the_system, test_timeout), 7);
   const auto unanswered = ask_and_wait(system, of_a_user, 10ms);
   ASSERT_FALSE(unanswered);
   EXPECT_EQ(unanswered.error().code, errc::timed_out);
   EXPECT_EQ(others.blocked(), threads_of_users);
 
   others.go_on();
-  EXPECT_EQ(ask_and_wait(system, of_a_user, generous), 7);
-  EXPECT_TRUE(system.shutdown(generous));
+  EXPECT_EQ(ask_and_wait(system, of_a_user, test_timeout), 7);
+  EXPECT_TRUE(system.shutdown(test_timeout));
 }
 
 TEST(blocking_actors, do_not_starve_other_actors) {
@@ -87,7 +87,7 @@ TEST(blocking_actors, do_not_starve_other_actors) {
     actor_system system{"pool", {.runs_on = pool_of(2)}};
     const blocked_actors some{system, blocked};
     const auto other = system.spawn<request>("other", echo);
-    for (int i = 0; i < 100; ++i) ASSERT_EQ(ask_and_wait(system, other, generous), 7);
+    for (int i = 0; i < 100; ++i) ASSERT_EQ(ask_and_wait(system, other, test_timeout), 7);
     EXPECT_TRUE(eventually([&] { return some.blocked() == blocked; }));
   }
 }
@@ -103,7 +103,7 @@ TEST(blocking_actors, get_answers_even_when_all_threads_are_waiting) {
           .spawn<int>("",
                       [&](int) {
                         all_here.arrive_and_wait();
-                        answer.set_value(ask_and_wait(system, other, generous));
+                        answer.set_value(ask_and_wait(system, other, test_timeout));
                       })
           .tell(1);
     }
@@ -140,10 +140,10 @@ TEST(blocking_actors, may_ask_each_other_in_a_chain_with_more_actors_than_thread
   actor_ref<request> next = system.spawn<request>("end", echo);
   for (int i = 0; i < links; ++i) {
     next = system.spawn<request>("", [&system, next](const request& asked) {
-      asked.reply_to.tell(ask_and_wait(system, next, generous).value_or(0) + 1);
+      asked.reply_to.tell(ask_and_wait(system, next, test_timeout).value_or(0) + 1);
     });
   }
-  EXPECT_EQ(ask_and_wait(system, next, generous), 7 + links);
+  EXPECT_EQ(ask_and_wait(system, next, test_timeout), 7 + links);
 }
 
 TEST(blocking_actors, may_busy_wait_for_another_actor) {
@@ -158,7 +158,7 @@ TEST(blocking_actors, may_busy_wait_for_another_actor) {
                     done.set_value();
                   })
       .tell(1);
-  EXPECT_EQ(done.get_future().wait_for(generous), std::future_status::ready);
+  EXPECT_EQ(done.get_future().wait_for(test_timeout), std::future_status::ready);
 }
 
 TEST(blocking_actors, do_not_prevent_the_destruction_of_their_system_and_its_pool) {
@@ -172,7 +172,7 @@ TEST(blocking_actors, do_not_prevent_the_destruction_of_their_system_and_its_poo
           .spawn<int>("",
                       [&system, &handled, other](int) {
                         // The other actor may have stopped by now.
-                        const auto answer = ask_and_wait(system, other, generous);
+                        const auto answer = ask_and_wait(system, other, test_timeout);
                         EXPECT_TRUE(answer == 7 || answer.error().code == errc::unavailable);
                         ++handled;
                       })

@@ -14,14 +14,14 @@
 namespace muster::os {
 
 /// Reads lines from a file descriptor on its own thread and passes them to a callback, without the line feed. It pauses
-/// while the consumer holds `lines_max` lines (see `line::held`).
+/// while the consumer holds `lines_max` lines (see `line::permit`).
 class line_reader {
  public:
   struct line {
     std::size_t number{0};  ///< counts from 1
     std::string text;       ///< empty when it was too long
     bool is_too_long{false};
-    std::shared_ptr<const void> held{};  ///< release it when the line has been processed
+    std::shared_ptr<const void> permit{};  ///< release it when the line has been processed
   };
   struct options {
     int fd{0};  ///< the caller keeps ownership

@@ -102,7 +102,7 @@ TEST(line_writer, can_be_destroyed_while_the_reader_stalls) {
 }
 
 TEST(line_writer, reports_a_closed_reader_once) {
-  let_writes_fail();
+  ignore_write_signals();
   pipe_ends ends;
   collector broken;
   const auto out =
@@ -177,7 +177,7 @@ TEST(line_reader, can_be_destroyed_while_the_writer_and_the_consumer_stall) {
                                       .lines_max = 1,
                                       .on_line =
                                           [&](const auto& line) {
-                                            held = line.held;
+                                            held = line.permit;
                                             lines.tell(line.text);
                                           },
                                       .on_end = [] {}})

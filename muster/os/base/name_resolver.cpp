@@ -61,7 +61,7 @@ result<std::vector<std::string>> addresses_of(const std::string& host) {
 struct name_resolver::state {
   struct question {
     std::string host;
-    found then;
+    callback then;
   };
 
   std::mutex mutex;
@@ -102,7 +102,7 @@ name_resolver::~name_resolver() {
   }
 }
 
-bool name_resolver::look_up(std::string host, found then) {
+bool name_resolver::look_up(std::string host, callback then) {
   {
     const std::lock_guard lock{state_->mutex};
     if (state_->waiting.size() >= waiting_max) return false;

@@ -24,7 +24,7 @@ namespace muster::os {
 class name_resolver {
  public:
   /// Receives the result of `addresses_of`.
-  using found = std::function<void(result<std::vector<std::string>>)>;
+  using callback = std::function<void(result<std::vector<std::string>>)>;
 
   name_resolver();
   name_resolver(const name_resolver&) = delete;
@@ -34,7 +34,7 @@ class name_resolver {
 
   /// Queues a lookup; `then` runs on the resolver's thread. Returns false if 1,000 lookups are already queued.
   /// Thread-safe.
-  bool look_up(std::string host, found then);
+  bool look_up(std::string host, callback then);
 
  private:
   struct state;

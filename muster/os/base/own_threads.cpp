@@ -48,7 +48,7 @@ void own_threads::work(thread_state& state) noexcept {
     // `turn_chain::run` can return a successor to schedule, but only if `turn.is_brief()` is true. A runnable with its
     // own thread is never brief, so the result is always null.
     int length = 0;
-    static_cast<void>(turn_chain::run(pool_, turn, turn_chain::on::user_slot, length));
+    static_cast<void>(turn_chain::run(pool_, turn, turn_chain::thread_kind::user_slot, length));
     lock.lock();
   }
 }

@@ -50,7 +50,7 @@ void block_signals(std::initializer_list<int> signals) noexcept {
   pthread_sigmask(SIG_BLOCK, &set, nullptr);
 }
 
-void let_writes_fail() noexcept {
+void ignore_write_signals() noexcept {
   ::signal(SIGPIPE, SIG_IGN);
   ::signal(SIGXFSZ, SIG_IGN);
 }

@@ -15,7 +15,7 @@ void block_signals(std::initializer_list<int> signals) noexcept;
 
 /// Lets writes to closed sockets and pipes fail with EPIPE, and writes beyond a file size limit with EFBIG, instead of
 /// ending the process.
-void let_writes_fail() noexcept;
+void ignore_write_signals() noexcept;
 
 /// A thread that waits for signals and calls a function for each one received. The function is not a signal handler, so
 /// the restrictions on handlers do not apply. The signals must be blocked everywhere (see `block_signals`).

@@ -40,7 +40,7 @@ TEST(signal_listener, passes_each_signal_to_its_callback_and_stops_when_destroye
 
 TEST(a_write, to_a_closed_pipe_returns_epipe_after_let_writes_fail) {
   const auto done = run_in_child("writing to a closed pipe", []() -> result<void> {
-    let_writes_fail();
+    ignore_write_signals();
     std::array<int, 2> ends{};
     if (::pipe(ends.data()) != 0) return fail(errc::io_error, "no pipe");
     ::close(ends[0]);

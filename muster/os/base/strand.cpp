@@ -16,7 +16,7 @@ constexpr std::size_t batch_kept_max = 4096;
 strand::strand(options settings) : options_{std::move(settings)} {
   MUSTER_INVARIANT(options_.queue_max > 0 && options_.turn_tasks_max > 0, "a strand takes at least one function");
   {
-    const signals_blocked while_thread_starts;
+    const scoped_signal_block while_thread_starts;
     thread_ = std::thread{[this] { run(); }};
   }
   set_name(thread_, options_.name);
@@ -35,7 +35,7 @@ bool strand::push(task& function, bool bounded, bool& full) {
       return false;
     }
     queue_.push_back(std::move(function));
-    counters_.depth_max_seen = std::max(counters_.depth_max_seen, queue_.size());
+    counters_.peak_depth = std::max(counters_.peak_depth, queue_.size());
     // Only the first post to a sleeping strand needs to wake it.
     wake = std::exchange(sleeping_, false);
   }
@@ -153,12 +153,12 @@ void strand::run() noexcept {
     const std::lock_guard lock{mutex_};
     counters_.longest_turn = std::max(counters_.longest_turn, took);
   }
-  // Clear the id, because a later thread may get the same one and would then pass `on_this_thread`.
+  // Clear the id, because a later thread may get the same one and would then pass `is_current_thread`.
   thread_id_ = std::thread::id{};
 }
 
 void strand::stop() {
-  MUSTER_INVARIANT(!on_this_thread(), "a strand cannot wait for its own end");
+  MUSTER_INVARIANT(!is_current_thread(), "a strand cannot wait for its own end");
   const std::lock_guard stop_lock{stop_mutex_};
   if (!thread_.joinable()) return;
   {

@@ -46,8 +46,8 @@ class strand final : public executor {
   };
 
   struct usage {
-    std::size_t depth = 0;           ///< the number of queued functions
-    std::size_t depth_max_seen = 0;  ///< the highest `depth` so far
+    std::size_t depth = 0;       ///< the number of queued functions
+    std::size_t peak_depth = 0;  ///< the highest `depth` so far
     std::size_t queue_max = 0;
     std::size_t timers = 0;
     std::uint64_t turns = 0;
@@ -86,7 +86,7 @@ class strand final : public executor {
   /// repeatedly, but not on the strand.
   void stop();
 
-  [[nodiscard]] bool on_this_thread() const noexcept { return std::this_thread::get_id() == thread_id_.load(); }
+  [[nodiscard]] bool is_current_thread() const noexcept { return std::this_thread::get_id() == thread_id_.load(); }
   [[nodiscard]] instant now() const noexcept override { return os::now(); }
   /// Thread-safe.
   [[nodiscard]] usage measure() const;

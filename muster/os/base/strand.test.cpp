@@ -145,7 +145,7 @@ TEST(strand, refuses_input_when_its_queue_is_full_and_runs_the_accepted_function
   EXPECT_EQ(refused.error().message, "3 requests are already waiting for 'full', which is the limit");
   EXPECT_TRUE(on.post([&ran] { ++ran; })) << "post ignores queue_max";
   EXPECT_EQ(on.measure().depth, 4U);
-  EXPECT_EQ(on.measure().depth_max_seen, 4U);
+  EXPECT_EQ(on.measure().peak_depth, 4U);
   EXPECT_EQ(on.measure().refused, 1U);
   first.release();
   wait_until_done(on);
@@ -272,8 +272,8 @@ TEST(strand, runs_queued_functions_before_it_stops_and_refuses_new_ones) {
 TEST(strand, knows_its_own_thread) {
   strand on{{.name = "self"}};
   std::promise<bool> inside;
-  EXPECT_FALSE(on.on_this_thread());
-  on.post([&] { inside.set_value(on.on_this_thread()); });
+  EXPECT_FALSE(on.is_current_thread());
+  on.post([&] { inside.set_value(on.is_current_thread()); });
   EXPECT_TRUE(inside.get_future().get());
 }
 

@@ -18,7 +18,7 @@ bool thread_group::start(std::function<void()> body) {
     const std::lock_guard lock{mutex_};
     ++alive_;
   }
-  const signals_blocked while_thread_starts;
+  const scoped_signal_block while_thread_starts;
   pthread_t made{};
   if (pthread_create(&made, nullptr, &thread_group::enter, with.get()) == 0) {
     static_cast<void>(with.release());

@@ -11,16 +11,16 @@ namespace muster::os {
 
 /// Blocks all signals in the current thread while this object exists. Threads started meanwhile inherit the mask, so
 /// signals reach only the `signal_listener`.
-class signals_blocked {
+class scoped_signal_block {
  public:
-  signals_blocked() {
+  scoped_signal_block() {
     sigset_t all;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before_);
   }
-  signals_blocked(const signals_blocked&) = delete;
-  signals_blocked& operator=(const signals_blocked&) = delete;
-  ~signals_blocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+  scoped_signal_block(const scoped_signal_block&) = delete;
+  scoped_signal_block& operator=(const scoped_signal_block&) = delete;
+  ~scoped_signal_block() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
 
  private:
   sigset_t before_{};

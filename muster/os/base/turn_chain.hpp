@@ -14,7 +14,7 @@ class turn_chain {
  public:
   /// Where the chain runs. This decides which kinds of turns may follow. A *user slot* is the permission of a pool
   /// thread to run user code (see `turn_schedule`).
-  enum class on : std::uint8_t {
+  enum class thread_kind : std::uint8_t {
     system_slot,  ///< a pool thread without a user slot: system turns only
     user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
     teller,       ///< a sender's thread, inside `tell`: system turns only
@@ -24,15 +24,15 @@ class turn_chain {
 
   /// Runs `first` and its successors, and increments `length` for each turn. Returns a successor that the caller must
   /// schedule, or null.
-  [[nodiscard]] static runnable* run(const void* pool, runnable& first, on where, int& length) noexcept;
+  [[nodiscard]] static runnable* run(const void* pool, runnable& first, thread_kind where, int& length) noexcept;
 
   /// True if this thread is running a turn of any pool.
   [[nodiscard]] static bool is_running() noexcept;
   [[nodiscard]] static bool is_at_teller(const void* pool) noexcept;
   /// Makes `turn` the successor of the current turn. Returns false if the caller must queue it instead.
-  [[nodiscard]] static bool keep(const void* pool, runnable& turn) noexcept;
+  [[nodiscard]] static bool try_set_successor(const void* pool, runnable& turn) noexcept;
   /// Removes and returns the current turn's successor, or null.
-  [[nodiscard]] static runnable* take_kept(const void* pool) noexcept;
+  [[nodiscard]] static runnable* take_successor(const void* pool) noexcept;
 };
 
 }  // namespace muster::os

@@ -20,8 +20,8 @@ using slot = turn_schedule::slot;
 /// A turn of a user actor needs one of a fixed number of *slots* (see `turn_schedule`). If it blocks for longer than
 /// this while other turns wait, it *lends* its slot: a waiting turn starts on another thread.
 constexpr duration check_interval{std::chrono::milliseconds{10}};
-/// Blocked turns tend to come in bursts, so the keeper, the thread that calls `tend`, checks more often after it finds
-/// one.
+/// Blocked turns tend to come in bursts, so the monitor, the thread that calls `check_threads`, checks more often after
+/// it finds one.
 constexpr duration quick_check_interval{std::chrono::milliseconds{1}};
 constexpr int quick_checks = 20;
 /// A long turn that computes instead of blocking lends its slot only if no user turn has begun during this many checks,
@@ -43,11 +43,11 @@ bool is_asleep(pid_t thread) {
 
 }  // namespace
 
-turn_threads::turn_threads(options settings, const void* pool, std::function<void()> call_keeper)
+turn_threads::turn_threads(options settings, const void* pool, std::function<void()> wake_monitor)
     : pool_{pool},
       spin_{settings.spin},
-      spare_max_{settings.spare_max},
-      call_keeper_{std::move(call_keeper)},
+      idle_timeout_{settings.idle_timeout},
+      wake_monitor_{std::move(wake_monitor)},
       schedule_{settings.shared, settings.blocking},
       threads_{std::move(settings.name)} {
   std::unique_lock lock{mutex_};
@@ -59,7 +59,7 @@ turn_threads::~turn_threads() {
   {
     const std::lock_guard lock{mutex_};
     stopping_ = true;
-    while (idle_ != nullptr) thread_sleep::wake(call_idle());
+    while (idle_ != nullptr) thread_parker::wake(call_idle());
   }
   threads_.join();
 }
@@ -70,32 +70,32 @@ void turn_threads::drain() {
 }
 
 void turn_threads::execute(runnable& turn) {
-  const thread_sleep* called = nullptr;
+  const thread_parker* called = nullptr;
   {
     const std::lock_guard lock{mutex_};
     schedule_.push(turn);
     called = keep_up();
   }
   // Touch no member from here on: the turn may have run, and the pool may be destroyed.
-  if (called != nullptr) thread_sleep::wake(called);
+  if (called != nullptr) thread_parker::wake(called);
 }
 
-const thread_sleep* turn_threads::call_idle() {
+const thread_parker* turn_threads::call_idle() {
   worker& idle = *std::exchange(idle_, idle_->next_idle);
-  idle.asleep.let_go_on();
+  idle.asleep.release();
   ++waking_;
   return &idle.asleep;
 }
 
-const thread_sleep* turn_threads::keep_up() {
+const thread_parker* turn_threads::keep_up() {
   // Waking one thread is enough, because that thread calls this function again when it takes its turn.
-  const thread_sleep* const called = idle_ != nullptr && waking_ < schedule_.startable() ? call_idle() : nullptr;
-  const keeper needed = schedule_.lacks_threads() ? keeper::wake_requested
-                        : schedule_.lacks_slots() ? keeper::check_scheduled
-                                                  : keeper::idle;
-  if (needed > keeper_) {
-    keeper_ = keeper::wake_requested;
-    call_keeper_();
+  const thread_parker* const called = idle_ != nullptr && waking_ < schedule_.startable() ? call_idle() : nullptr;
+  const monitor_state needed = schedule_.lacks_threads() ? monitor_state::wake_requested
+                               : schedule_.lacks_slots() ? monitor_state::check_scheduled
+                                                         : monitor_state::idle;
+  if (needed > monitor_state_) {
+    monitor_state_ = monitor_state::wake_requested;
+    wake_monitor_();
   }
   return called;
 }
@@ -116,10 +116,11 @@ void turn_threads::work() noexcept {
     if (turn != left) length = 0;
     ++self.turn;
     if (self.at == slot::shared) ++users_turns_;
-    const thread_sleep* const called = keep_up();
-    const auto where = self.at == slot::system ? turn_chain::on::system_slot : turn_chain::on::user_slot;
+    const thread_parker* const called = keep_up();
+    const auto where =
+        self.at == slot::system ? turn_chain::thread_kind::system_slot : turn_chain::thread_kind::user_slot;
     lock.unlock();
-    if (called != nullptr) thread_sleep::wake(called);
+    if (called != nullptr) thread_parker::wake(called);
     left = turn_chain::run(pool_, *turn, where, length);
     lock.lock();
     schedule_.end(std::exchange(self.at, slot::none));
@@ -143,9 +144,9 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   const bool is_spare = schedule_.has_spare_threads();
   lock.unlock();
   self.asleep.spin(spin_);
-  self.asleep.sleep(is_spare ? std::optional{spare_max_} : std::nullopt);
+  self.asleep.sleep(is_spare ? std::optional{idle_timeout_} : std::nullopt);
   lock.lock();
-  if (self.asleep.may_go_on()) {
+  if (self.asleep.is_released()) {
     --waking_;
     return true;
   }
@@ -155,7 +156,7 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   return !schedule_.has_spare_threads();
 }
 
-// --- the keeper ---
+// --- the monitor ---
 
 bool turn_threads::make_thread(std::unique_lock<std::mutex>& lock) {
   // Count the thread before unlocking, so that one shortage starts only one thread.
@@ -167,7 +168,7 @@ bool turn_threads::make_thread(std::unique_lock<std::mutex>& lock) {
   return made;
 }
 
-instant turn_threads::tend() {
+instant turn_threads::check_threads() {
   std::unique_lock lock{mutex_};
   const instant now = os::now();
   if (!schedule_.lacks_slots()) {
@@ -179,11 +180,11 @@ instant turn_threads::tend() {
   }
   if (schedule_.lacks_threads()) {
     const bool made = make_thread(lock);
-    keeper_ = keeper::wake_requested;
+    monitor_state_ = monitor_state::wake_requested;
     return made ? now : now + check_interval;
   }
-  keeper_ = schedule_.lacks_slots() ? keeper::check_scheduled : keeper::idle;
-  return keeper_ == keeper::idle ? instant_never : check_at_;
+  monitor_state_ = schedule_.lacks_slots() ? monitor_state::check_scheduled : monitor_state::idle;
+  return monitor_state_ == monitor_state::idle ? instant_never : check_at_;
 }
 
 bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
@@ -223,7 +224,7 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     candidate->at = slot::lent;
     schedule_.lend();
     has_lent = true;
-    if (const auto* const called = keep_up()) thread_sleep::wake(called);
+    if (const auto* const called = keep_up()) thread_parker::wake(called);
   }
   return has_lent;
 }

@@ -14,7 +14,7 @@
 #include "muster/actor/executor.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/os/base/thread_group.hpp"
-#include "muster/os/base/thread_sleep.hpp"
+#include "muster/os/base/thread_parker.hpp"
 #include "muster/os/base/turn_schedule.hpp"
 
 namespace muster::os {
@@ -22,7 +22,8 @@ namespace muster::os {
 /// The threads that actors share, and the lock that guards their `turn_schedule`. A *turn* is one call of
 /// `runnable::run`, in which an actor handles some messages. Thread-safe.
 ///
-/// A separate keeper thread calls `tend` to start threads and find long turns, so this work never delays `execute`.
+/// A separate monitor thread calls `check_threads` to start threads and find long turns, so this work never delays
+/// `execute`.
 class turn_threads {
  public:
   struct options {
@@ -31,21 +32,21 @@ class turn_threads {
     std::size_t blocking{1};  ///< the most turns of the kind `turn_kind::blocking` that run at once
     duration spin{0};         ///< see `actor_pool::options::spin`
     /// A thread beyond those needed for `shared`, `blocking` and system turns exits after being idle for this long.
-    duration spare_max{std::chrono::seconds{5}};
+    duration idle_timeout{std::chrono::seconds{5}};
   };
-  /// `pool` is the owner's address; `turn_chain` uses it to tell pools apart. `call_keeper` must make the keeper call
-  /// `tend`. It runs under the lock, so it must not call this object itself.
-  turn_threads(options settings, const void* pool, std::function<void()> call_keeper);
+  /// `pool` is the owner's address; `turn_chain` uses it to tell pools apart. `wake_monitor` must make the monitor call
+  /// `check_threads`. It runs under the lock, so it must not call this object itself.
+  turn_threads(options settings, const void* pool, std::function<void()> wake_monitor);
   turn_threads(const turn_threads&) = delete;
   turn_threads& operator=(const turn_threads&) = delete;
-  /// Call `drain` and stop the keeper first.
+  /// Call `drain` and stop the monitor first.
   ~turn_threads();
 
   void execute(runnable& turn);
   /// Waits until no turn runs or waits.
   void drain();
-  /// Called by the keeper. Returns the time of the next call; `call_keeper` may ask for an earlier one.
-  [[nodiscard]] instant tend();
+  /// Called by the monitor. Returns the time of the next call; `wake_monitor` may ask for an earlier one.
+  [[nodiscard]] instant check_threads();
 
  private:
   /// The state of one thread. It lives on that thread's stack.
@@ -53,20 +54,20 @@ class turn_threads {
     pid_t thread{0};
     turn_schedule::slot at{turn_schedule::slot::none};
     std::uint64_t turn{0};             // counts this thread's turns
-    std::uint64_t turn_seen{0};        // `turn` at the keeper's last check
+    std::uint64_t turn_seen{0};        // `turn` at the monitor's last check
     bool lent_while_computing{false};  // `lend_slots` took the current turn's slot while it was not blocked
     worker* next_idle{nullptr};
-    thread_sleep asleep{};
+    thread_parker asleep{};
   };
-  enum class keeper : std::uint8_t { idle, check_scheduled, wake_requested };
+  enum class monitor_state : std::uint8_t { idle, check_scheduled, wake_requested };
 
   void work() noexcept;
   /// Sleeps until there is work. Returns false if the thread should exit.
   [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
   /// Takes a thread from the stack of idle threads. The caller wakes that thread after unlocking.
-  [[nodiscard]] const thread_sleep* call_idle();
-  /// Call this after each change of the schedule. Calls the keeper if needed, and returns a thread to wake, or null.
-  [[nodiscard]] const thread_sleep* keep_up();
+  [[nodiscard]] const thread_parker* call_idle();
+  /// Call this after each change of the schedule. Calls the monitor if needed, and returns a thread to wake, or null.
+  [[nodiscard]] const thread_parker* keep_up();
   /// Returns false if the operating system refuses another thread.
   [[nodiscard]] bool make_thread(std::unique_lock<std::mutex>& lock);
   /// A user turn needs one of a fixed number of *slots* to run (see `turn_schedule`). This function *lends* the slots
@@ -75,8 +76,8 @@ class turn_threads {
 
   const void* const pool_;
   const duration spin_;
-  const duration spare_max_;
-  const std::function<void()> call_keeper_;
+  const duration idle_timeout_;
+  const std::function<void()> wake_monitor_;
 
   std::mutex mutex_;
   // Guarded by `mutex_`.
@@ -84,11 +85,11 @@ class turn_threads {
   std::vector<worker*> workers_;
   worker* idle_{nullptr};  // a stack: the top thread has warm caches, and spare threads stay asleep
   std::size_t waking_{0};  // threads that were woken and have not taken the lock yet
-  keeper keeper_{keeper::idle};
+  monitor_state monitor_state_{monitor_state::idle};
   instant check_at_{};
   int quick_checks_left_{0};
   std::uint64_t users_turns_{0};
-  std::uint64_t users_turns_seen_{0};  // `users_turns_` at the keeper's last check
+  std::uint64_t users_turns_seen_{0};  // `users_turns_` at the monitor's last check
   std::size_t checks_without_turn_{0};
   std::size_t computing_lenders_{0};
   bool stopping_{false};

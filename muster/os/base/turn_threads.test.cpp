@@ -29,9 +29,9 @@ thread_local counted counted_thread;
 
 TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   constexpr int blocked_turns = 5;
-  turn_threads threads{{.name = "test", .shared = 1, .spare_max = std::chrono::milliseconds{1}}, nullptr, [] {}};
+  turn_threads threads{{.name = "test", .shared = 1, .idle_timeout = std::chrono::milliseconds{1}}, nullptr, [] {}};
   std::atomic<bool> go_on{false};
-  std::deque<some_turn> turns;
+  std::deque<function_turn> turns;
   for (int i = 0; i < blocked_turns; ++i) {
     threads.execute(turns.emplace_back(false, [&] {
       counted_thread.count_me();
@@ -39,7 +39,7 @@ TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
     }));
   }
   const auto counts_after_care = [&](int count) {
-    static_cast<void>(threads.tend());
+    static_cast<void>(threads.check_threads());
     return threads_alive == count;
   };
   EXPECT_TRUE(eventually([&] { return counts_after_care(blocked_turns); }));
@@ -54,7 +54,7 @@ TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
 /// Runs one turn and returns the id of its thread.
 pid_t thread_of_a_turn(turn_threads& threads) {
   pid_t thread = 0;
-  some_turn turn{false, [&] { thread = gettid(); }};
+  function_turn turn{false, [&] { thread = gettid(); }};
   threads.execute(turn);
   threads.drain();
   return thread;
@@ -91,7 +91,7 @@ TEST(turn_threads, spin_if_the_pool_has_that_option) {
     // Start over if the thread has slept. On a busy machine the 1 s of spinning may end before the count reaches 50.
     if (running_in_a_row == 0) {
       const auto make_request = [](const actor_ref<int>& reply_to) { return request{.reply_to = reply_to}; };
-      thread = system.ask<int>(worker, make_request, generous).get().value();
+      thread = system.ask<int>(worker, make_request, test_timeout).get().value();
     }
     running_in_a_row = state_of(thread) == "R" ? running_in_a_row + 1 : 0;
     return running_in_a_row == 50;

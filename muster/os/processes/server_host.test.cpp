@@ -72,7 +72,7 @@ TEST_F(hosted_process, has_its_executable_looked_up_in_the_path_of_its_own_envir
 TEST_F(hosted_process, inherits_no_files_signal_handling_or_process_group) {
   const file_descriptor low{::open("/dev/null", O_RDONLY)};
   const file_descriptor high{::fcntl(low.get(), F_DUPFD, 200)};
-  let_writes_fail();
+  ignore_write_signals();
   EXPECT_EQ(run(shell("ls /proc/$$/fd; true")), "0\n1\n2\n");
   // A shell would clear the signal mask itself, so `cat` runs without a shell.
   EXPECT_THAT(run({.id = "s", .executable = "cat", .options = {"--", "/proc/self/status"}, .communicators = {{}}}),

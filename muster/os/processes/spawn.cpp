@@ -170,7 +170,7 @@ result<spawned_process> spawn(const spawn_request& request) {
   file_descriptor childs_end{ends[1]};
 
   const child_setup child{request, childs_end.get()};
-  const signals_blocked no_handler_runs_in_the_child;
+  const scoped_signal_block no_handler_runs_in_the_child;
   const core_dumps_restored after_exec;
   spawned_process out{.pid = child.start()};
   if (out.pid < 0) return no_process();

@@ -15,9 +15,9 @@ namespace muster::os {
 class turn_threads;
 
 /// The housekeeping thread of an `actor_pool`. It runs no actors. It passes each alarm set with `wake_at`, when due, to
-/// the pool's other threads. It also calls `turn_threads::tend`, which detects blocked threads and starts
+/// the pool's other threads. It also calls `turn_threads::check_threads`, which detects blocked threads and starts
 /// new ones. Thread-safe.
-class pool_keeper {
+class pool_monitor {
  public:
   /// Starts the thread. `threads` must live until `stop` returns.
   void start(turn_threads& threads, const std::string& name);
@@ -26,8 +26,8 @@ class pool_keeper {
 
   /// See `actor_executor::wake_at`.
   void wake_at(instant when, std::shared_ptr<runnable> turn);
-  /// Makes the thread call `turn_threads::tend` soon.
-  void call();
+  /// Makes the thread call `turn_threads::check_threads` soon.
+  void request_check();
 
  private:
   void keep(turn_threads& threads) noexcept;

@@ -9,16 +9,16 @@
 namespace muster::tests {
 
 /// An Ice server with one object, which counts its calls.
-class gate_program {
+class gate_server {
  public:
-  gate_program() : communicator_{Ice::initialize()} {
+  gate_server() : communicator_{Ice::initialize()} {
     const auto adapter = communicator_->createObjectAdapterWithEndpoints("gates", "tcp -h 127.0.0.1");
     proxy_ = Ice::uncheckedCast<MusterTest::GatePrx>(adapter->addWithUUID(servant_));
     adapter->activate();
   }
-  gate_program(const gate_program&) = delete;
-  gate_program& operator=(const gate_program&) = delete;
-  ~gate_program() { communicator_->destroy(); }
+  gate_server(const gate_server&) = delete;
+  gate_server& operator=(const gate_server&) = delete;
+  ~gate_server() { communicator_->destroy(); }
 
   [[nodiscard]] const std::shared_ptr<MusterTest::GatePrx>& proxy() const noexcept { return proxy_; }
   [[nodiscard]] int opened() const noexcept { return servant_->opened; }

@@ -1,4 +1,4 @@
-#include "muster/base/spare.hpp"
+#include "muster/base/capacity.hpp"
 
 #include <gtest/gtest.h>
 

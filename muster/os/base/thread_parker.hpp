@@ -19,39 +19,39 @@ namespace muster::os {
 /// Parks a thread on a futex(2). Unlike with a condition variable, `wake` uses only the object's address, so it is safe
 /// even if the thread has already exited. The waker can therefore release its lock first, and the woken thread does not
 /// block on that lock.
-class thread_sleep {
+class thread_parker {
  public:
-  /// Call `prepare` and `let_go_on` under the lock that guards the condition for which the thread waits.
-  void prepare() noexcept { may_go_on_.store(0, std::memory_order_relaxed); }
-  void let_go_on() noexcept { may_go_on_.store(1, std::memory_order_release); }
-  [[nodiscard]] bool may_go_on() const noexcept { return may_go_on_.load(std::memory_order_acquire) != 0; }
+  /// Call `prepare` and `release` under the lock that guards the condition for which the thread waits.
+  void prepare() noexcept { is_released_.store(0, std::memory_order_relaxed); }
+  void release() noexcept { is_released_.store(1, std::memory_order_release); }
+  [[nodiscard]] bool is_released() const noexcept { return is_released_.load(std::memory_order_acquire) != 0; }
 
-  /// Wakes the sleeping thread. Call `let_go_on` first.
-  static void wake(const thread_sleep* sleeper) noexcept {
-    syscall(SYS_futex, &sleeper->may_go_on_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
+  /// Wakes the sleeping thread. Call `release` first.
+  static void wake(const thread_parker* sleeper) noexcept {
+    syscall(SYS_futex, &sleeper->is_released_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
   }
-  /// Waits for `let_go_on` without sleeping, for at most `bound`. Call it without the lock.
+  /// Waits for `release` without sleeping, for at most `bound`. Call it without the lock.
   void spin(duration bound) const noexcept {
     if (bound == duration{0}) return;
     // Yield, because the thread that brings the work may be waiting for this processor.
-    for (const instant end = now() + bound; !may_go_on() && now() < end;) sched_yield();
+    for (const instant end = now() + bound; !is_released() && now() < end;) sched_yield();
   }
-  /// Sleeps until `let_go_on` or the timeout. Call it without the lock.
+  /// Sleeps until `release` or the timeout. Call it without the lock.
   void sleep(std::optional<duration> bound) noexcept {
     timespec rest{};
     if (bound) {
       const auto whole = std::chrono::duration_cast<std::chrono::seconds>(*bound);
       rest = {.tv_sec = whole.count(), .tv_nsec = (*bound - whole).count()};
     }
-    while (!may_go_on()) {
-      const long woken = syscall(SYS_futex, &may_go_on_, FUTEX_WAIT_PRIVATE, 0, bound ? &rest : nullptr, nullptr, 0);
+    while (!is_released()) {
+      const long woken = syscall(SYS_futex, &is_released_, FUTEX_WAIT_PRIVATE, 0, bound ? &rest : nullptr, nullptr, 0);
       if (woken != 0 && errno == ETIMEDOUT) return;
     }
   }
 
  private:
   static_assert(sizeof(std::atomic<std::uint32_t>) == sizeof(std::uint32_t), "the kernel reads 32 bits");
-  std::atomic<std::uint32_t> may_go_on_{1};
+  std::atomic<std::uint32_t> is_released_{1};
 };
 
 }  // namespace muster::os

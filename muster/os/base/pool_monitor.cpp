@@ -1,4 +1,4 @@
-#include "muster/os/base/pool_keeper.hpp"
+#include "muster/os/base/pool_monitor.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,12 +25,12 @@ class due_alarm final : public runnable {
 
 }  // namespace
 
-void pool_keeper::start(turn_threads& threads, const std::string& name) {
+void pool_monitor::start(turn_threads& threads, const std::string& name) {
   thread_ = std::thread{[this, &threads] { keep(threads); }};
   set_name(thread_, name);
 }
 
-void pool_keeper::stop() {
+void pool_monitor::stop() {
   {
     const std::lock_guard lock{mutex_};
     stopping_ = true;
@@ -39,7 +39,7 @@ void pool_keeper::stop() {
   thread_.join();
 }
 
-void pool_keeper::wake_at(instant when, std::shared_ptr<runnable> turn) {
+void pool_monitor::wake_at(instant when, std::shared_ptr<runnable> turn) {
   // The replaced alarm may hold the last reference to its runnable, so destroy it outside the lock.
   std::multimap<instant, std::shared_ptr<runnable>>::node_type before;
   bool sooner = false;
@@ -57,13 +57,13 @@ void pool_keeper::wake_at(instant when, std::shared_ptr<runnable> turn) {
   if (sooner) called_.notify_one();
 }
 
-void pool_keeper::call() {
+void pool_monitor::request_check() {
   const std::lock_guard lock{mutex_};
   needs_tending_ = true;
   called_.notify_one();
 }
 
-void pool_keeper::keep(turn_threads& threads) noexcept {
+void pool_monitor::keep(turn_threads& threads) noexcept {
   instant tend_at = instant_never;
   std::unique_lock lock{mutex_};
   while (!stopping_) {
@@ -77,7 +77,7 @@ void pool_keeper::keep(turn_threads& threads) noexcept {
     } else if (needs_tending_ || tend_at <= now) {
       needs_tending_ = false;
       lock.unlock();
-      tend_at = threads.tend();
+      tend_at = threads.check_threads();
       lock.lock();
     } else if (const instant due = alarms_.empty() ? tend_at : std::min(tend_at, alarms_.begin()->first);
                due != instant_never) {

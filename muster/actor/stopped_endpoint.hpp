@@ -8,9 +8,9 @@ namespace muster::actor_kernel {
 
 /// A placeholder for a local actor that has stopped. It is needed, for example, when another node sends back a ref to
 /// that actor.
-class departed_target : public endpoint {
+class stopped_target : public endpoint {
  public:
-  departed_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
+  stopped_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
       : endpoint{target_address.path, target_address.incarnation, local_hash(target_address.incarnation)},
         kernel_{std::move(kernel)},
         node_{target_address.node} {}
@@ -31,16 +31,16 @@ class departed_target : public endpoint {
 
 /// Refuses messages of type M as `stopped`.
 template <typename M>
-class departed final : public departed_target {
+class stopped_endpoint final : public stopped_target {
  public:
-  using departed_target::departed_target;
+  using stopped_target::stopped_target;
 
   template <typename A>
   static tell_outcome accept(endpoint& to, A&&, on_refusal otherwise) {
-    return static_cast<departed&>(to).refuse(type_of<A>, otherwise);
+    return static_cast<stopped_endpoint&>(to).refuse(type_of<A>, otherwise);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
-    return acceptor_among<M, departed>(type);
+    return select_acceptor<M, stopped_endpoint>(type);
   }
 };
 
