@@ -39,7 +39,7 @@ struct shared_results {
     std::atomic<std::uint64_t> seed;  ///< the seed being run
     std::atomic<std::uint64_t> done;
     std::atomic<std::uint64_t> events;
-    std::atomic<std::uint64_t> achieved;
+    std::atomic<std::uint64_t> work_done;
     std::atomic<std::uint64_t> virtual_ms;
     std::atomic<std::uint64_t> slowest_us;
     std::atomic<std::uint64_t> slowest;
@@ -84,7 +84,7 @@ void work(shared_results& shared, shared_results::worker& worker, const batch_op
       worker.slowest.store(seed);
     }
     worker.events.fetch_add(out.events);
-    worker.achieved.fetch_add(out.achieved);
+    worker.work_done.fetch_add(out.work_done);
     worker.virtual_ms.fetch_add(
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(out.virtual_time).count()));
     worker.done.fetch_add(1);
@@ -110,7 +110,7 @@ batch_outcome collect(const shared_results& shared) {
   for (const auto& worker : shared.workers) {
     out.seeds_run += worker.done.load();
     out.events += worker.events.load();
-    out.achieved += worker.achieved.load();
+    out.work_done += worker.work_done.load();
     out.virtual_seconds += static_cast<double>(worker.virtual_ms.load()) / 1000;
     const double slowest = static_cast<double>(worker.slowest_us.load()) / 1'000'000;
     if (slowest > out.cpu_seconds_max) {

@@ -27,7 +27,7 @@ struct batch_failure {
 struct batch_outcome {
   std::uint64_t seeds_run{0};
   std::uint64_t events{0};
-  std::uint64_t achieved{0};
+  std::uint64_t work_done{0};
   double virtual_seconds{0};
   double cpu_seconds_max{0};  ///< of the slowest seed
   std::uint64_t slowest{0};

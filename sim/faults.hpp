@@ -22,7 +22,7 @@ namespace muster::sim {
 
 /// Calls a random action with `injector`. `choices` are (weight, action) pairs whose weights add up to `total`.
 template <typename Choices, typename Injector>
-void do_one_of(const Choices& choices, std::uint64_t total, prng& random, Injector& injector) {
+void run_random_action(const Choices& choices, std::uint64_t total, prng& random, Injector& injector) {
   auto drawn = random.below(total);
   for (const auto& [weight, action] : choices) {
     if (drawn < weight) {

@@ -19,7 +19,7 @@ struct link_quality {
   duration delay_min{std::chrono::microseconds{100}};
   duration delay_max{std::chrono::milliseconds{2}};
   std::uint32_t lost_per_thousand{0};
-  std::uint32_t doubled_per_thousand{0};
+  std::uint32_t duplicated_per_thousand{0};
 };
 
 /// The links between machines: cuts in either direction, and random delay, loss and duplication. Each simulation builds
@@ -38,8 +38,8 @@ class links {
     const auto span = static_cast<std::uint64_t>((quality_.delay_max - quality_.delay_min).count());
     return quality_.delay_min + duration{static_cast<duration::rep>(random_.below(span + 1))};
   }
-  [[nodiscard]] bool loses() { return random_.chance(quality_.lost_per_thousand, 1000); }
-  [[nodiscard]] bool doubles() { return random_.chance(quality_.doubled_per_thousand, 1000); }
+  [[nodiscard]] bool should_drop() { return random_.chance(quality_.lost_per_thousand, 1000); }
+  [[nodiscard]] bool should_duplicate() { return random_.chance(quality_.duplicated_per_thousand, 1000); }
 
  private:
   std::size_t nodes_;

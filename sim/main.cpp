@@ -48,7 +48,7 @@ std::string replay_command(std::uint64_t seed, const world& simulated, const arg
 bool run_one(const world& simulated, std::size_t defect, const arguments& given) {
   const auto out = simulated.run(given.seed, {defect, given.is_long, given.quiet ? nullptr : stdout});
   fmt::print("{} seed {}: {} events, {} {}, {} s of virtual time, trace {:016x}\n", simulated.name, out.seed,
-             out.events, out.achieved, simulated.achieves,
+             out.events, out.work_done, simulated.work_unit,
              std::chrono::duration_cast<std::chrono::seconds>(out.virtual_time).count(), out.trace_hash);
   if (out.violation.empty()) return true;
   fmt::print(stderr, "FAILED {} seed {} {}\n", simulated.name, out.seed, out.violation);
@@ -65,7 +65,7 @@ bool run_many(const world& simulated, std::size_t defect, const arguments& given
                                              return simulated.run(seed, {defect, given.is_long, nullptr});
                                            }});
   fmt::print("{}: {} seeds, {} events, {} {}, {:.0f} s of virtual time, slowest seed {} with {:.2f} s\n",
-             simulated.name, out.seeds_run, out.events, out.achieved, simulated.achieves, out.virtual_seconds,
+             simulated.name, out.seeds_run, out.events, out.work_done, simulated.work_unit, out.virtual_seconds,
              out.slowest, out.cpu_seconds_max);
   for (const auto& failure : out.failures) {
     fmt::print(stderr, "FAILED {} seed {} {}\n  replay it: {}\n", simulated.name, failure.seed, failure.violation,
@@ -109,13 +109,13 @@ bool run_scales(const arguments& given) {
   bool all_converged = true;
   for (const std::size_t nodes : given.scales) {
     all.push_back(muster::sim::peers::run_scale({.nodes = nodes, .seed = given.first}));
-    fmt::print("{}\nSo far: {}.\n\n", table_of(all.back()), processor_time_and_memory());
+    fmt::print("{}\nSo far: {}.\n\n", markdown_table(all.back()), processor_time_and_memory());
     std::fflush(stdout);
     for (const auto& phase : all.back().phases) all_converged = all_converged && phase.has_converged;
   }
   if (given.plot.empty()) return all_converged;
   std::ofstream out{given.plot};
-  out << picture_of(all);
+  out << plot_spread(all);
   if (!out.flush()) {
     fmt::print(stderr, "--plot: the file {} cannot be written\n", given.plot);
     return false;

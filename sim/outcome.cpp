@@ -4,7 +4,7 @@
 
 namespace muster::sim {
 
-void close(run_outcome& out, const std::string& violation, const scheduler& clock, trace& log) {
+void finish_outcome(run_outcome& out, const std::string& violation, const scheduler& clock, trace& log) {
   const auto since_start = clock.now().time_since_epoch();
   if (!violation.empty()) {
     out.violation = fmt::format("at {} ms: {}",

@@ -50,7 +50,7 @@ std::string escaped(std::string_view text) {
 
 }  // namespace
 
-std::string svg_of(const plot_frame& frame, const std::vector<plot_line>& lines) {
+std::string to_svg(const plot_frame& frame, const std::vector<plot_line>& lines) {
   double x_max = 0;
   for (const plot_line& line : lines) {
     for (const auto& [x, y] : line.points) x_max = std::max(x_max, x);

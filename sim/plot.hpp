@@ -21,6 +21,6 @@ struct plot_frame {
 
 /// Draws a plot as SVG, with both axes starting at 0. It is readable on both light and dark backgrounds. The output is
 /// deterministic.
-[[nodiscard]] std::string svg_of(const plot_frame& frame, const std::vector<plot_line>& lines);
+[[nodiscard]] std::string to_svg(const plot_frame& frame, const std::vector<plot_line>& lines);
 
 }  // namespace muster::sim

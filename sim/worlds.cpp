@@ -18,15 +18,15 @@ std::vector<std::string_view> names_of(std::size_t count) {
   return out;
 }
 
-run_outcome run_replicas(std::uint64_t seed, const run_style& style) {
+run_outcome run_replicas(std::uint64_t seed, const seed_options& style) {
   return replicas::run_seed(seed, {static_cast<replicas::sabotage>(style.defect), style.is_long, style.trace});
 }
 
-run_outcome run_peers(std::uint64_t seed, const run_style& style) {
+run_outcome run_peers(std::uint64_t seed, const seed_options& style) {
   return peers::run_seed(seed, {static_cast<peers::sabotage>(style.defect), style.is_long, style.trace});
 }
 
-run_outcome run_nodes(std::uint64_t seed, const run_style& style) {
+run_outcome run_nodes(std::uint64_t seed, const seed_options& style) {
   return nodes::run_seed(seed, {static_cast<nodes::sabotage>(style.defect), style.is_long, style.trace});
 }
 

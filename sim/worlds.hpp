@@ -11,7 +11,7 @@
 namespace muster::sim {
 
 /// The options for running one seed in any world.
-struct run_style {
+struct seed_options {
   std::size_t defect{0};      ///< the deliberate defect to inject, as an index into `world::sabotages`
   bool is_long{false};        ///< the fault phase lasts six times as long
   std::FILE* trace{nullptr};  ///< where the trace goes; nowhere if null
@@ -20,9 +20,9 @@ struct run_style {
 /// A kind of simulated system.
 struct world {
   std::string_view name;
-  std::string_view achieves;                ///< the unit of `run_outcome::achieved`, in the plural
+  std::string_view work_unit;               ///< the unit of `run_outcome::work_done`, in the plural
   std::vector<std::string_view> sabotages;  ///< the names of its deliberate defects; the first is "none"
-  run_outcome (*run)(std::uint64_t seed, const run_style& style){nullptr};
+  run_outcome (*run)(std::uint64_t seed, const seed_options& style){nullptr};
 };
 
 /// All worlds. docs/simulation.md describes each of them.

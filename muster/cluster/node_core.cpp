@@ -135,7 +135,7 @@ void node_core::handle_gossip(const frame_view& frame, instant now) {
   }
   gossip_->handle_message(from->origin, *decoded, now);
   if (const auto* greeting = std::get_if<gossip::greeting>(&*decoded);
-      drain_ && greeting != nullptr && !greeting->asks) {
+      drain_ && greeting != nullptr && !greeting->wants_reply) {
     drain_->handle_confirmed(from->node, now);
   }
 }

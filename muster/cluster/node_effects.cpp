@@ -84,7 +84,7 @@ void node_core::take_membership(instant now) {
       if (const actor_node node = to_node(*member); is_member(node)) silence(node);
     }
     for (const auto& refusal : effects.refusals) {
-      log_offence("refused_to_let_join", refusal.address, refusal.sentence);
+      log_offence("refused_to_let_join", refusal.address, refusal.message);
     }
     if (effects.joined && phase_ == phase::joining) {
       set_phase(phase::joined);
@@ -101,7 +101,7 @@ void node_core::take_membership(instant now) {
       end(*std::move(effects.replaced), now);
     } else if (effects.rejoin) {
       rejoin(effects.rejoin->above.value(), std::move(effects.rejoin->seeds), effects.rejoin->invited_by,
-             effects.rejoin->sentence, now);
+             effects.rejoin->reason, now);
     }
   }
 }
@@ -123,8 +123,8 @@ bool node_core::take_gossip(instant now) {
                             item.kind != gossip::event_kind::within_bounds_again;
     out_.log.push_back(event{is_trouble ? severity::warning : severity::info, gossip::to_string(item.kind)}
                            .with("node", self_.name)
-                           .with("about", item.about)
-                           .with("what", item.sentence));
+                           .with("about", item.origin)
+                           .with("what", item.message));
   }
   if (!effects.forgotten_self || phase_ == phase::ended || phase_ == phase::leaving) return false;
   const gossip::forgotten_self& refused = *effects.forgotten_self;
@@ -134,10 +134,10 @@ bool node_core::take_gossip(instant now) {
   peers_.each([&](const known_node& peer) {
     if (seeds.size() < seeds_max && peers_.is_reachable(peer.node.name)) seeds.push_back(peer.address());
   });
-  const known_node* const known = peers_.find(refused.told_by.node.view());
+  const known_node* const known = peers_.find(refused.reporter.node.view());
   const std::string invited_by = known == nullptr ? std::string{} : known->address();
   rejoin(refused_above_, std::move(seeds), invited_by,
-         fmt::format("'{}' rejects this incarnation (reason: {})", refused.told_by.node,
+         fmt::format("'{}' rejects this incarnation (reason: {})", refused.reporter.node,
                      gossip::to_string(refused.reason)),
          now);
   return true;

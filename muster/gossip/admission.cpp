@@ -42,7 +42,7 @@ void replicator::state::supersede(const origin_id& older, const origin_id& newer
   const origin_record* const known = table_.find(older.node);
   report(event_kind::origin_superseded, older,
          fmt::format("{} replaced {}, whose {} registrations were dropped", newer, older,
-                     known == nullptr ? 0 : known->held.count),
+                     known == nullptr ? 0 : known->stored.count),
          now);
   drop_origin(older.node);
 }
@@ -74,7 +74,7 @@ void replicator::state::drop_origin(const node_id& node) {
 
 version replicator::state::version_of(const origin_id& origin) const {
   const origin_record* const known = table_.find(origin.node);
-  return known != nullptr && known->id == origin ? known->current.at : version{0};
+  return known != nullptr && known->id == origin ? known->current.version : version{0};
 }
 
 void replicator::state::report(event_kind kind, const origin_id& about, std::string sentence, instant now) {

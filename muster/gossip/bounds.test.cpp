@@ -64,7 +64,7 @@ TEST_F(bounds, a_local_change_over_a_bound_is_refused_with_the_name_of_the_bound
   EXPECT_EQ(a.add("k", some_entry("/x", 4, "t")).error().code, errc::limit_exceeded);
   EXPECT_TRUE(a.add("k", some_entry("/x", 3, "t"))) << "it exists already, so no bound applies";
   EXPECT_EQ(a.registration_count(), 3U);
-  EXPECT_EQ(a.status_of(node_id{"A"})->at, version{3});
+  EXPECT_EQ(a.status_of(node_id{"A"})->version, version{3});
 }
 
 TEST_F(bounds, keys_and_registrations_are_bounded_over_all_origins) {
@@ -95,10 +95,10 @@ TEST_F(bounds, excess_registrations_of_a_peer_are_reported_left_out_and_not_requ
   EXPECT_EQ(net_.gossip("B").registration_count(), 11U);
   EXPECT_TRUE(net_.shows("B", "of-another"));
   EXPECT_FALSE(net_.gossip("B").status_of(node_id{"A"})->complete);
-  EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->at, version{15});
+  EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->version, version{15});
   EXPECT_EQ(net_.gossip("B").counters().registrations_left_out, 5U);
   ASSERT_EQ(net_.event_count("B", event_kind::over_bound), 1U);
-  EXPECT_EQ(net_.at("B").events.back().about, net_.at("A").id);
+  EXPECT_EQ(net_.at("B").events.back().origin, net_.at("A").id);
   expect_idle();
   // A node never passes on an incomplete copy.
   start("D");

@@ -10,7 +10,7 @@ bool change_set::number_equal::operator()(const probe& left, std::uint32_t right
          other.entry == left.change.entry;
 }
 
-void change_set::note(change change, std::uint64_t hash) {
+void change_set::record(change change, std::uint64_t hash) {
   // An addition and a removal of the same registration cancel each other. So an addition needs a lookup only if the set
   // holds a removal.
   const bool may_cancel = !noted_.empty() && (change.vanished || vanished_ > 0);
@@ -23,7 +23,7 @@ void change_set::note(change change, std::uint64_t hash) {
   }
   if (may_cancel) {
     if (const auto found = index_.find(probe{change, hash}); found != index_.end()) {
-      noted& other = noted_[*found];
+      pending_change& other = noted_[*found];
       vanished_ -= other.change.vanished ? 1 : 0;
       index_.erase(found);
       other.cancelled = true;
@@ -39,12 +39,12 @@ std::vector<change> change_set::take() {
   std::vector<change> out;
   if (noted_.empty()) return out;
   out.reserve(noted_.size());
-  for (noted& entry : noted_) {
+  for (pending_change& entry : noted_) {
     if (!entry.cancelled) out.push_back(std::move(entry.change));
   }
   // Replace the containers instead of clearing them, so that a large set of changes does not keep its memory.
   index_ = decltype(index_){0, number_hash{&noted_}, number_equal{&noted_}};
-  noted_ = std::vector<noted>{};
+  noted_ = std::vector<pending_change>{};
   vanished_ = 0;
   is_indexed_ = false;
   return out;

@@ -19,14 +19,14 @@ class change_set {
   change_set& operator=(const change_set&) = delete;
 
   /// `hash` is the result of `hash_of` for the changed registration.
-  void note(change change, std::uint64_t hash);
+  void record(change change, std::uint64_t hash);
 
   [[nodiscard]] bool empty() const noexcept { return noted_.empty(); }
   /// Returns the changes in the order in which they happened.
   [[nodiscard]] std::vector<change> take();
 
  private:
-  struct noted {
+  struct pending_change {
     gossip::change change;
     std::uint64_t hash;
     bool cancelled{false};
@@ -38,19 +38,19 @@ class change_set {
   };
   struct number_hash {
     using is_transparent = void;
-    const std::vector<noted>* all;
+    const std::vector<pending_change>* all;
     std::size_t operator()(std::uint32_t number) const noexcept { return (*all)[number].hash; }
     std::size_t operator()(const probe& lookup_key) const noexcept { return lookup_key.hash; }
   };
   struct number_equal {
     using is_transparent = void;
-    const std::vector<noted>* all;
+    const std::vector<pending_change>* all;
     bool operator()(std::uint32_t left, std::uint32_t right) const noexcept { return left == right; }
     bool operator()(const probe& left, std::uint32_t right) const noexcept;
     bool operator()(std::uint32_t left, const probe& right) const noexcept { return (*this)(right, left); }
   };
 
-  std::vector<noted> noted_;
+  std::vector<pending_change> noted_;
   std::size_t vanished_{0};
   /// The index is built only when a change may cancel another. Between two calls of `take`, there are usually only
   /// additions.

@@ -194,14 +194,14 @@ class random_faults {
     }
     node.gossip->for_each_origin([&](const origin_status& status) {
       auto& last = seen_versions_[node_name][status.origin];
-      if (status.at < last) fails(fmt::format("a version of {} that decreased", status.origin));
-      last = status.at;
-      if (!status.complete) fails(fmt::format("{} at {}, incomplete,", status.origin, status.at));
+      if (status.version < last) fails(fmt::format("a version of {} that decreased", status.origin));
+      last = status.version;
+      if (!status.complete) fails(fmt::format("{} at {}, incomplete,", status.origin, status.version));
     });
   }
 
-  [[nodiscard]] std::multiset<seen> truth() {
-    std::multiset<seen> out;
+  [[nodiscard]] std::multiset<visible_registration> truth() {
+    std::multiset<visible_registration> out;
     for (const std::string& name : names_) {
       for (const auto& [key, life] : truth_[name]) {
         out.emplace(key, fmt::format("{}", net_.at(name).id), life);

@@ -44,14 +44,14 @@ origin_id get_origin(byte_reader& in) {
 }
 
 void put(byte_writer& out, const mark& mark) {
-  out.size(mark.at.value());
+  out.size(mark.version.value());
   out.size(mark.count);
   out.u64(mark.checksum);
 }
 
 mark get_mark(byte_reader& in) {
   mark out;
-  out.at = version{in.size()};
+  out.version = version{in.size()};
   out.count = in.size();
   out.checksum = in.u64();
   return out;
@@ -106,13 +106,13 @@ class registration_reader {
 
 void put(byte_writer& out, const origin_update& part) {
   put(out, part.origin);
-  out.u8(part.is_whole ? 1 : 0);
-  // Each operation raises the version by one. So unless `is_whole` is set, only `base` is written: the reader gets
-  // `after.at` by adding the number of operations.
-  out.size(part.is_whole ? part.after.at.value() : part.base.value());
+  out.u8(part.is_snapshot ? 1 : 0);
+  // Each operation raises the version by one. So unless `is_snapshot` is set, only `base` is written: the reader gets
+  // `after.version` by adding the number of operations.
+  out.size(part.is_snapshot ? part.after.version.value() : part.base.value());
   out.size(part.after.count);
   out.u64(part.after.checksum);
-  out.size(part.more);
+  out.size(part.remaining);
   out.size(part.operations.size());
   registration_writer writer{out};
   for (const operation& operation : part.operations) {
@@ -123,21 +123,21 @@ void put(byte_writer& out, const origin_update& part) {
 origin_update get_origin_update(byte_reader& in) {
   origin_update out;
   out.origin = get_origin(in);
-  out.is_whole = get_bool(in);
+  out.is_snapshot = get_bool(in);
   const std::uint64_t number = in.size();
   out.after.count = in.size();
   out.after.checksum = in.u64();
-  out.more = in.size();
+  out.remaining = in.size();
   const std::size_t count = in.count(operation_bytes_min);
-  if (!out.is_whole) {
+  if (!out.is_snapshot) {
     out.base = version{number};
     if (number > std::numeric_limits<std::uint64_t>::max() - count) in.set_failed();
   }
-  out.after.at = version{out.is_whole ? number : number + count};
+  out.after.version = version{out.is_snapshot ? number : number + count};
   registration_reader reader{in};
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     out.operations.push_back(reader.get());
-    if (out.is_whole && out.operations.back().removes) in.set_failed();
+    if (out.is_snapshot && out.operations.back().removes) in.set_failed();
   }
   return out;
 }
@@ -184,7 +184,7 @@ void put(byte_writer& out, const digest& digest) {
     put(out, line.origin);
     // `is_forgotten` is written as version 0. This is unambiguous, because a digest has no line for a node whose
     // version really is 0.
-    out.size(line.is_forgotten ? 0 : line.at.value());
+    out.size(line.is_forgotten ? 0 : line.version.value());
   }
 }
 
@@ -195,25 +195,25 @@ void get(byte_reader& in, digest& out) {
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     digest_line line;
     line.origin = get_origin(in);
-    line.at = version{in.size()};
-    line.is_forgotten = line.at == version{0};
+    line.version = version{in.size()};
+    line.is_forgotten = line.version == version{0};
     out.lines.push_back(std::move(line));
   }
 }
 
 void put(byte_writer& out, const greeting& message) {
   put(out, message.own);
-  out.u8(message.asks ? 1 : 0);
+  out.u8(message.wants_reply ? 1 : 0);
 }
 
 void get(byte_reader& in, greeting& out) {
   out.own = get_mark(in);
-  out.asks = get_bool(in);
+  out.wants_reply = get_bool(in);
 }
 
 void put(byte_writer& out, const want& message) {
   out.size(message.lines.size());
-  for (const wanted& line : message.lines) {
+  for (const want_line& line : message.lines) {
     put(out, line.origin);
     out.size(line.have.value());
   }
@@ -222,7 +222,7 @@ void put(byte_writer& out, const want& message) {
 void get(byte_reader& in, want& out) {
   const std::size_t count = in.count(origin_bytes_min + 1);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
-    wanted line;
+    want_line line;
     line.origin = get_origin(in);
     line.have = version{in.size()};
     out.lines.push_back(std::move(line));
@@ -231,7 +231,7 @@ void get(byte_reader& in, want& out) {
 
 void put(byte_writer& out, const chunk& chunk) {
   put(out, chunk.origin);
-  put(out, chunk.at);
+  put(out, chunk.mark);
   out.size(chunk.index);
   out.size(chunk.count);
   out.size(chunk.content.size());
@@ -243,7 +243,7 @@ void put(byte_writer& out, const chunk& chunk) {
 
 void get(byte_reader& in, chunk& out) {
   out.origin = get_origin(in);
-  out.at = get_mark(in);
+  out.mark = get_mark(in);
   const std::uint64_t index = in.size();
   const std::uint64_t total = in.size();
   if (index >= total || total > wire_chunks_max) {
@@ -263,7 +263,7 @@ void get(byte_reader& in, chunk& out) {
 
 void put(byte_writer& out, const want_chunks& message) {
   put(out, message.origin);
-  out.size(message.at.value());
+  out.size(message.version.value());
   out.size(message.indexes.size());
   for (const std::uint32_t index : message.indexes) {
     out.size(index);
@@ -272,7 +272,7 @@ void put(byte_writer& out, const want_chunks& message) {
 
 void get(byte_reader& in, want_chunks& out) {
   out.origin = get_origin(in);
-  out.at = version{in.size()};
+  out.version = version{in.size()};
   const std::size_t count = in.count();
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     const std::uint64_t index = in.size();

@@ -14,10 +14,10 @@
 /// there. Its *version* counts its operations; each operation adds or removes one registration.
 namespace muster::gossip {
 
-/// A summary of an origin at version `at`: it has `count` registrations, whose hashes add up to `checksum`. A copy that
+/// A summary of an origin at one version: it has `count` registrations, whose hashes add up to `checksum`. A copy that
 /// does not match the mark is wrong or incomplete.
 struct mark {
-  version at;
+  gossip::version version;
   std::uint64_t count{0};
   std::uint64_t checksum{0};
 
@@ -31,14 +31,14 @@ struct operation {
   friend bool operator==(const operation&, const operation&) = default;
 };
 
-/// News of one origin: operations `base`+1 to `after.at`, or all its registrations at `after.at`.
+/// News of one origin: operations `base`+1 to `after.version`, or all its registrations at `after.version`.
 struct origin_update {
   origin_id origin;
-  bool is_whole{false};  ///< the operations are additions that replace the origin's content; `base` is 0
+  bool is_snapshot{false};  ///< the operations are additions that replace the origin's content; `base` is 0
   version base;
   std::vector<operation> operations;
   mark after;
-  std::uint64_t more{0};  ///< how many later operations the sender has; the receiver requests them
+  std::uint64_t remaining{0};  ///< how many later operations the sender has; the receiver requests them
 
   friend bool operator==(const origin_update&, const origin_update&) = default;
 };
@@ -66,8 +66,8 @@ struct buckets {
 
 struct digest_line {
   origin_id origin;
-  version at;
-  bool is_forgotten{false};  ///< the sender refuses this and earlier incarnations of the node; `at` is 0
+  gossip::version version;
+  bool is_forgotten{false};  ///< the sender refuses this and earlier incarnations of the node; `version` is 0
 
   friend bool operator==(const digest_line&, const digest_line&) = default;
 };
@@ -84,27 +84,27 @@ struct digest {
 /// Gives a new peer the sender's own mark.
 struct greeting {
   mark own;
-  bool asks{false};  ///< requests a greeting in return
+  bool wants_reply{false};  ///< requests a greeting in return
   friend bool operator==(const greeting&, const greeting&) = default;
 };
 
-struct wanted {
+struct want_line {
   origin_id origin;
   version have;  ///< the version that the sender has; 0 requests all registrations
 
-  friend bool operator==(const wanted&, const wanted&) = default;
+  friend bool operator==(const want_line&, const want_line&) = default;
 };
 
 /// Requests the operations after the given versions.
 struct want {
-  std::vector<wanted> lines;
+  std::vector<want_line> lines;
   friend bool operator==(const want&, const want&) = default;
 };
 
 /// One piece of a snapshot of an origin.
 struct chunk {
   origin_id origin;
-  mark at;
+  gossip::mark mark;
   std::uint32_t index{0};
   std::uint32_t count{0};  ///< the total number of chunks
   std::vector<registration> content;
@@ -114,7 +114,7 @@ struct chunk {
 /// Asks for some chunks of a transfer that has begun.
 struct want_chunks {
   origin_id origin;
-  version at;
+  gossip::version version;
   std::vector<std::uint32_t> indexes;
   friend bool operator==(const want_chunks&, const want_chunks&) = default;
 };

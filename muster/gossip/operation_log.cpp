@@ -7,7 +7,7 @@ namespace muster::gossip {
 
 std::size_t operation_log::bytes_of(const operation& operation) noexcept {
   // The worst case, in which the operation shares none of its strings with other operations or registrations.
-  return sizeof(logged) + operation.registration.key.size() + operation.registration.entry.path.size() +
+  return sizeof(record) + operation.registration.key.size() + operation.registration.entry.path.size() +
          operation.registration.entry.type.size();
 }
 
@@ -23,13 +23,13 @@ operation_log::position operation_log::append(operation operation, const mark& a
   return at;
 }
 
-std::optional<std::vector<const operation_log::logged*>> operation_log::since(position last, version base) const {
-  std::vector<const logged*> out;
+std::optional<std::vector<const operation_log::record*>> operation_log::since(position last, version base) const {
+  std::vector<const record*> out;
   while (last >= first_ && last < first_ + kept_.size()) {
-    const logged& entry = kept_[last - first_];
-    if (entry.after.at <= base) break;
+    const record& entry = kept_[last - first_];
+    if (entry.after.version <= base) break;
     out.push_back(&entry);
-    if (entry.after.at.value() == base.value() + 1) {
+    if (entry.after.version.value() == base.value() + 1) {
       std::ranges::reverse(out);
       return out;
     }

@@ -15,7 +15,7 @@ namespace muster::gossip {
 /// to the previous one of its origin, so a lookup does not scan those of other origins.
 class operation_log {
  public:
-  struct logged {
+  struct record {
     gossip::operation operation;
     mark after;
     std::uint64_t previous;  ///< position of the origin's previous operation, or 0
@@ -31,7 +31,7 @@ class operation_log {
 
   /// Returns an origin's operations after version `base`, oldest first. `last` is the position of its latest operation.
   /// Returns nothing if the log does not reach back that far. The pointers are valid until the next `append`.
-  [[nodiscard]] std::optional<std::vector<const logged*>> since(position last, version base) const;
+  [[nodiscard]] std::optional<std::vector<const record*>> since(position last, version base) const;
 
   [[nodiscard]] std::size_t size() const noexcept { return kept_.size(); }
   [[nodiscard]] std::size_t size_bytes() const noexcept { return bytes_; }
@@ -41,7 +41,7 @@ class operation_log {
 
   std::size_t operations_max_;
   std::size_t bytes_max_;
-  std::deque<logged> kept_;
+  std::deque<record> kept_;
   position first_{1};  ///< of `kept_.front()`
   std::size_t bytes_{0};
 };

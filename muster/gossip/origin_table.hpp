@@ -21,12 +21,12 @@ namespace muster::gossip {
 /// This node's copy of the registrations of one *origin*: the incarnation of a node that made them.
 struct origin_record {
   origin_id id;
-  place at_place;  ///< the hash of the node's name
+  gossip::place place;  ///< the hash of the node's name
   /// The version of this copy, with the count and checksum of the registrations that the origin had at that version.
   /// The stored registrations match them if `complete`.
   mark current;
   std::uint64_t checksum{0};  ///< of the stored registrations
-  registration_table::chain held;
+  registration_table::chain stored;
   operation_log::position last_logged{0};
   registration_table::owner number{0};
   /// False if registrations were left out because of a bound, or if they do not match `current`. Such a copy is never
@@ -62,19 +62,20 @@ class origin_table {
   };
 
   /// Why this registration would be left out; empty if it would not.
-  [[nodiscard]] std::string objection_to(const origin_record& origin, std::string_view key, const entry& entry) const;
+  [[nodiscard]] std::string rejection_reason(const origin_record& origin, std::string_view key,
+                                             const entry& entry) const;
 
   /// Applies the operations that follow the origin's current version. `after` has the origin's version, count and
   /// checksum after the last one.
   [[nodiscard]] outcome apply(origin_record& origin, std::span<const operation> operations, const mark& after);
   /// Applies a local operation that has passed the bounds check. Returns the updated `own.current`.
-  const mark& make(origin_record& own, operation operation);
+  const mark& apply_local(origin_record& own, operation operation);
   /// Replaces the origin's registrations with its full content at `at`.
   [[nodiscard]] outcome install(origin_record& origin, std::span<const registration> content, const mark& at);
 
-  [[nodiscard]] bool holds(const origin_record& origin, std::string_view key, const entry& entry) const;
+  [[nodiscard]] bool contains(const origin_record& origin, std::string_view key, const entry& entry) const;
   /// The reason for the last `left_out`.
-  [[nodiscard]] const std::string& last_objection() const noexcept { return last_objection_; }
+  [[nodiscard]] const std::string& last_rejection() const noexcept { return last_rejection_; }
   [[nodiscard]] std::uint64_t left_out_total() const noexcept { return left_out_total_; }
 
   [[nodiscard]] std::uint64_t root_hash() const noexcept { return root_; }
@@ -91,12 +92,12 @@ class origin_table {
   [[nodiscard]] change_set& changes() noexcept { return changes_; }
 
  private:
-  struct placed {
+  struct place_entry {
     place at;
     registration_table::owner number;
   };
 
-  [[nodiscard]] std::vector<placed>::const_iterator position_of(place at, const node_id& node) const;
+  [[nodiscard]] std::vector<place_entry>::const_iterator position_of(place at, const node_id& node) const;
   /// True if it was added; false if it was left out.
   bool admit(origin_record& origin, const registration& registration, std::uint64_t hash);
   void take_out(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
@@ -110,10 +111,10 @@ class origin_table {
   change_set changes_;
   std::vector<std::unique_ptr<origin_record>> records_;  ///< indexed by origin number; null if unused
   std::vector<registration_table::owner> free_numbers_;
-  std::vector<placed> by_place_;
+  std::vector<place_entry> by_place_;
   std::uint64_t root_{0};
   std::array<std::uint64_t, bucket_count> buckets_{};
-  std::string last_objection_;
+  std::string last_rejection_;
   std::uint64_t left_out_total_{0};
 };
 

@@ -19,7 +19,7 @@ TEST_F(push, a_change_is_visible_locally_before_it_is_sent) {
   net_.start("A");
   ASSERT_TRUE(*net_.gossip("A").add("api", some_entry("/user/a")));
   EXPECT_EQ(net_.gossip("A").entry_count("api"), 1U);
-  EXPECT_EQ(net_.gossip("A").status_of(node_id{"A"})->at, version{1});
+  EXPECT_EQ(net_.gossip("A").status_of(node_id{"A"})->version, version{1});
   ASSERT_TRUE(net_.gossip("A").remove("api", some_entry("/user/a")));
   EXPECT_EQ(net_.gossip("A").entry_count("api"), 0U);
   EXPECT_EQ(net_.gossip("A").key_count(), 0U);
@@ -57,7 +57,7 @@ TEST_F(push, changes_made_between_two_polls_travel_in_one_message) {
   const auto& parts = std::get<update>(effects.messages[0].message).parts;
   ASSERT_EQ(parts.size(), 1U);
   EXPECT_EQ(parts[0].operations.size(), 3U);
-  EXPECT_EQ(parts[0].after.at, version{3});
+  EXPECT_EQ(parts[0].after.version, version{3});
 }
 
 TEST_F(push, a_redundant_add_or_remove_changes_nothing) {
@@ -80,7 +80,7 @@ TEST_F(push, an_add_and_its_remove_between_two_polls_cancel_but_raise_the_versio
   net_.settle();
   EXPECT_EQ(net_.at("A").changes, 0U);
   EXPECT_EQ(net_.at("B").changes, 0U);
-  EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->at, version{2});
+  EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->version, version{2});
 }
 
 TEST_F(push, many_changes_at_once_are_split_into_messages_within_the_size_limit) {

@@ -38,7 +38,7 @@ enum class forgotten_reason : std::uint8_t {
 /// This node's incarnation cannot be used any more. Choose one greater than `above` and call `replicator::reincarnate`.
 struct forgotten_self {
   forgotten_reason reason{};
-  origin_id told_by;
+  origin_id reporter;
   incarnation above;
 };
 
@@ -60,8 +60,8 @@ enum class event_kind : std::uint8_t {
 /// An event for the operator's log. Repeats are suppressed for a while.
 struct event {
   event_kind kind{};
-  origin_id about;       ///< the origin that the event is about, if any
-  std::string sentence;  ///< readable without the other fields
+  origin_id origin;     ///< the origin that the event is about, if any
+  std::string message;  ///< readable without the other fields
 };
 
 /// The effects that the caller of `poll_ready` must carry out. It may handle the fields in any order. Publish the

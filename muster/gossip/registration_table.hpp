@@ -59,7 +59,7 @@ class registration_table {
   [[nodiscard]] const slot& at(slot_number index) const noexcept {
     return (*pages_[index / page_slots])[index % page_slots];
   }
-  [[nodiscard]] bool knows_key(std::string_view key) const { return keys_.contains(key); }
+  [[nodiscard]] bool contains_key(std::string_view key) const { return keys_.contains(key); }
   [[nodiscard]] std::size_t count_of(std::string_view key) const;
   [[nodiscard]] std::size_t key_count() const noexcept { return keys_.size(); }
   [[nodiscard]] std::size_t size() const noexcept { return index_.size(); }

@@ -64,7 +64,8 @@ void replicator::state::handle(const origin_id& from, const buckets& message, in
 void replicator::state::send_digests(const origin_id& to, place first, place last, instant now) {
   std::vector<std::pair<place, digest_line>> lines;
   for (const origin_record* record : table_.between(first, last)) {
-    if (record->current.at > version{0}) lines.push_back({record->at_place, {record->id, record->current.at, false}});
+    if (record->current.version > version{0})
+      lines.push_back({record->place, {record->id, record->current.version, false}});
   }
   members_.for_each_forgotten(now - forgotten_listed_for, [&](const origin_id& origin) {
     const place at = place_of(origin.node);
@@ -105,7 +106,7 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
       continue;
     }
     const origin_record* const known = table_.find(line.origin.node);
-    if (is_self(line.origin.node)) check_own_identity(from, line.origin, line.at, line.is_forgotten);
+    if (is_self(line.origin.node)) check_own_identity(from, line.origin, line.version, line.is_forgotten);
     if (line.is_forgotten) {
       mentioned[line.origin.node] = line.origin.incarnation;
       continue;
@@ -114,15 +115,16 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
       continue;  // the peer knows only an earlier incarnation, so the loop below offers it the later one
     }
     mentioned[line.origin.node] = line.origin.incarnation;
-    if (known != nullptr && known->id == line.origin && line.at < known->current.at) {
-      offer(from, *known, line.at, budget_bytes, now);
-    } else if (!is_self(line.origin.node) && line.at > version_of(line.origin) && admits(from, line.origin, line.at)) {
-      request_if_newer(from, line.origin, line.at, now);
+    if (known != nullptr && known->id == line.origin && line.version < known->current.version) {
+      offer(from, *known, line.version, budget_bytes, now);
+    } else if (!is_self(line.origin.node) && line.version > version_of(line.origin) &&
+               admits(from, line.origin, line.version)) {
+      request_if_newer(from, line.origin, line.version, now);
     }
   }
   for (const origin_record* const record : table_.between(digest.first, digest.last)) {
     const auto found = mentioned.find(record->id.node);
-    if (record->current.at > version{0} && (found == mentioned.end() || found->second < record->id.incarnation)) {
+    if (record->current.version > version{0} && (found == mentioned.end() || found->second < record->id.incarnation)) {
       offer(from, *record, version{0}, budget_bytes, now);
     }
   }
@@ -130,8 +132,8 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
 
 void replicator::state::handle(const origin_id& from, const greeting& message, instant now) {
   const version have = version_of(from);
-  if (message.own.at > have && admits(from, from, message.own.at)) ask(from, from, have, now);
-  if (message.asks) {
+  if (message.own.version > have && admits(from, from, message.own.version)) ask(from, from, have, now);
+  if (message.wants_reply) {
     const origin_record* const own = table_.find(self_.node);
     send(from, greeting{own == nullptr ? mark{} : own->current, false});
   }
@@ -139,9 +141,9 @@ void replicator::state::handle(const origin_id& from, const greeting& message, i
 
 void replicator::state::handle(const origin_id& from, const want& message, instant now) {
   std::size_t budget_bytes = options_.reply_bytes_max;
-  for (const wanted& line : message.lines) {
+  for (const want_line& line : message.lines) {
     const origin_record* const known = table_.find(line.origin.node);
-    if (known != nullptr && known->id == line.origin && known->current.at > line.have) {
+    if (known != nullptr && known->id == line.origin && known->current.version > line.have) {
       send_missing(from, *known, line.have, budget_bytes, now);
     }
   }
@@ -176,7 +178,7 @@ void replicator::state::offer(const origin_id& to, const origin_record& origin, 
   const std::size_t size = message_overhead_bytes + encoded_bytes_max(origin.id);
   if (size <= budget_bytes) {
     budget_bytes -= size;
-    answer(to, {.origin = origin.id, .base = origin.current.at, .operations = {}, .after = origin.current}, size);
+    answer(to, {.origin = origin.id, .base = origin.current.version, .operations = {}, .after = origin.current}, size);
   }
 }
 
@@ -187,12 +189,12 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
   }
   const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(origin.id);
   const auto missing = have == version{0} ? std::nullopt : table_.log().since(origin.last_logged, have);
-  if (missing && missing->size() <= 2 * std::size_t{origin.held.count} + 64) {
+  if (missing && missing->size() <= 2 * std::size_t{origin.stored.count} + 64) {
     for (std::size_t i = 0; i < missing->size();) {
       if (budget_bytes < options_.message_bytes_max) return;
       origin_update part;
       part.origin = origin.id;
-      part.base = version{(*missing)[i]->after.at.value() - 1};
+      part.base = version{(*missing)[i]->after.version.value() - 1};
       std::size_t filled = overhead;
       for (; i < missing->size(); ++i) {
         const std::size_t size = encoded_bytes_max((*missing)[i]->operation.registration);
@@ -203,12 +205,13 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
       }
       budget_bytes -= std::min(budget_bytes, filled);
       // The receiver requests the rest after this part arrives, which paces the transfer.
-      part.more = budget_bytes < options_.message_bytes_max ? origin.current.at.value() - part.after.at.value() : 0;
+      part.remaining =
+          budget_bytes < options_.message_bytes_max ? origin.current.version.value() - part.after.version.value() : 0;
       answer(to, std::move(part), filled);
     }
     return;
   }
-  const std::size_t size = bytes_of_whole(table_, origin, options_.message_bytes_max);
+  const std::size_t size = snapshot_bytes(table_, origin, options_.message_bytes_max);
   if (std::min(size, options_.message_bytes_max) > budget_bytes) return;
   budget_bytes -= std::min(size, options_.message_bytes_max);
   if (size > options_.message_bytes_max) {
@@ -217,9 +220,9 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
   }
   origin_update part;
   part.origin = origin.id;
-  part.is_whole = true;
+  part.is_snapshot = true;
   part.after = origin.current;
-  table_.registrations().for_each_of(origin.held, [&](const registration_table::slot& slot) {
+  table_.registrations().for_each_of(origin.stored, [&](const registration_table::slot& slot) {
     part.operations.push_back({{slot.key, slot.entry}, false});
   });
   answer(to, std::move(part), size);
@@ -248,7 +251,7 @@ void replicator::state::heal(instant now) {
     }
     instant& not_before = (i++)->second;
     const std::size_t lacking =
-        record->current.count - std::min<std::uint64_t>(record->current.count, record->held.count);
+        record->current.count - std::min<std::uint64_t>(record->current.count, record->stored.count);
     if (not_before > now || request_deadlines_.contains(record->id.node) ||
         record->current.count > options_.registrations_per_origin_max ||
         table_.registrations().size() + lacking > options_.registrations_max ||

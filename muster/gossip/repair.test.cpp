@@ -114,7 +114,7 @@ TEST_F(repair, reordered_changes_are_applied_in_order) {
   net_.settle();
   net_.run(seconds{3});
   EXPECT_TRUE(net_.shows("B", "flips"));
-  EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->at, version{61});
+  EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->version, version{61});
   EXPECT_FALSE(net_.inconsistent);
 }
 
@@ -252,7 +252,7 @@ TEST_F(in_chunks, one_snapshot_serves_all_receivers) {
   add_silently("A", 0, 3000);
   std::set<std::uint64_t> versions;
   net_.on_send = [&](const origin_id&, const origin_id&, const message& content) {
-    if (const auto* const item = std::get_if<chunk>(&content)) versions.insert(item->at.at.value());
+    if (const auto* const item = std::get_if<chunk>(&content)) versions.insert(item->mark.version.value());
   };
   for (const char* const name : {"B", "C", "D"}) {
     net_.start(name);
@@ -422,7 +422,7 @@ TEST_F(repair, a_digest_with_an_empty_range_is_dropped_and_reported) {
   net_.start_all(2);
   net_.inject("B", net_.at("A").id, digest{place{5}, place{4}, {}});
   EXPECT_EQ(net_.event_count("B", event_kind::malformed), 1U);
-  EXPECT_NE(net_.at("B").events.back().sentence.find("A#1 sent a digest with an empty range"), std::string::npos);
+  EXPECT_NE(net_.at("B").events.back().message.find("A#1 sent a digest with an empty range"), std::string::npos);
   EXPECT_EQ(net_.gossip("B").counters().messages_dropped, 1U);
 }
 

@@ -32,32 +32,32 @@ result<bool> replicator::state::add(const shared_text& key, const entry& entry) 
                 key.empty() ? "key" : "path");
   }
   origin_record& own = *table_.find(self_.node);
-  if (table_.holds(own, key.view(), entry)) return false;
-  if (std::string objection = table_.objection_to(own, key.view(), entry); !objection.empty()) {
+  if (table_.contains(own, key.view(), entry)) return false;
+  if (std::string objection = table_.rejection_reason(own, key.view(), entry); !objection.empty()) {
     return fail(errc::limit_exceeded, "{}", objection);
   }
   operation change{{key, entry}, false};
-  const mark& after = table_.make(own, change);
+  const mark& after = table_.apply_local(own, change);
   own_news_.push_back({std::move(change), after});
   return true;
 }
 
 bool replicator::state::remove(const shared_text& key, const entry& entry) {
   origin_record& own = *table_.find(self_.node);
-  if (!table_.holds(own, key.view(), entry)) return false;
+  if (!table_.contains(own, key.view(), entry)) return false;
   operation change{{key, entry}, true};
-  const mark& after = table_.make(own, change);
+  const mark& after = table_.apply_local(own, change);
   own_news_.push_back({std::move(change), after});
   return true;
 }
 
 std::size_t replicator::state::remove_oldest(std::size_t most) {
   const origin_record& own = *table_.find(self_.node);
-  for (; most > 0 && own.held.count > 0; --most) {
-    const registration_table::slot& oldest = table_.registrations().at(own.held.first);
+  for (; most > 0 && own.stored.count > 0; --most) {
+    const registration_table::slot& oldest = table_.registrations().at(own.stored.first);
     (void)remove(shared_text{oldest.key}, entry{oldest.entry});
   }
-  return own.held.count;
+  return own.stored.count;
 }
 
 result<void> replicator::state::reincarnate(incarnation next) {
@@ -67,7 +67,7 @@ result<void> replicator::state::reincarnate(incarnation next) {
                 above);
   }
   std::vector<registration> kept;
-  table_.registrations().for_each_of(table_.find(self_.node)->held, [&](const registration_table::slot& slot) {
+  table_.registrations().for_each_of(table_.find(self_.node)->stored, [&](const registration_table::slot& slot) {
     kept.push_back({slot.key, slot.entry});
   });
   drop_origin(self_.node);
@@ -81,7 +81,7 @@ result<void> replicator::state::reincarnate(incarnation next) {
   origin_record& own = table_.open(self_);
   for (registration& registration : kept) {
     operation change{std::move(registration), false};
-    const mark& after = table_.make(own, change);
+    const mark& after = table_.apply_local(own, change);
     own_news_.push_back({std::move(change), after});
   }
   return {};
@@ -142,7 +142,7 @@ void replicator::state::forget(const origin_id& origin, instant now) {
   const origin_record* const known = table_.find(origin.node);
   report(event_kind::origin_forgotten, origin,
          fmt::format("{} was removed, and its {} registrations were dropped", origin,
-                     known == nullptr ? 0 : known->held.count),
+                     known == nullptr ? 0 : known->stored.count),
          now);
   drop_origin(origin.node);
   assemblies_.drop_from({origin.node, *present});
@@ -184,11 +184,11 @@ void replicator::state::handle_message(const origin_id& from, const message& con
 }
 
 void replicator::state::handle_tick(instant now) {
-  std::vector<assemblies::given_up> given_up;
-  for (assemblies::request& request : assemblies_.ask_again(now, given_up)) {
+  std::vector<snapshot_receiver::failed_transfer> given_up;
+  for (snapshot_receiver::request& request : assemblies_.retry_stalled(now, given_up)) {
     send(request.to, std::move(request.message));
   }
-  for (const assemblies::given_up& transfer : given_up) {
+  for (const snapshot_receiver::failed_transfer& transfer : given_up) {
     report(event_kind::transfer_failed, transfer.origin,
            fmt::format("the transfer of the registrations of {} from {} has stalled", transfer.origin, transfer.source),
            now);
@@ -241,7 +241,7 @@ ready replicator::state::poll_ready() {
   return out;
 }
 
-gossip::counters replicator::state::counted() const {
+gossip::counters replicator::state::counters() const {
   gossip::counters out = counters_;
   out.registrations_left_out = table_.left_out_total();
   return out;
@@ -309,24 +309,26 @@ void replicator::for_each_registration(const node_id& node,
                                        const std::function<void(const shared_text&, const entry&)>& visit) const {
   if (const origin_record* const origin = state_->table().find(node)) {
     state_->table().registrations().for_each_of(
-        origin->held, [&](const registration_table::slot& slot) { visit(slot.key, slot.entry); });
+        origin->stored, [&](const registration_table::slot& slot) { visit(slot.key, slot.entry); });
   }
 }
 
 std::optional<origin_status> replicator::status_of(const node_id& node) const {
   const origin_record* const record = state_->table().find(node);
-  return record == nullptr || record->current.at == version{0}
+  return record == nullptr || record->current.version == version{0}
              ? std::nullopt
-             : std::optional{origin_status{record->id, record->current.at, record->held.count, record->complete}};
+             : std::optional{
+                   origin_status{record->id, record->current.version, record->stored.count, record->complete}};
 }
 
 void replicator::for_each_origin(const std::function<void(const origin_status&)>& visit) const {
   for (const origin_record* const record : state_->table().between(place{0}, place{~std::uint64_t{0}})) {
-    if (record->current.at > version{0}) visit({record->id, record->current.at, record->held.count, record->complete});
+    if (record->current.version > version{0})
+      visit({record->id, record->current.version, record->stored.count, record->complete});
   }
 }
 
 std::uint64_t replicator::root_hash() const noexcept { return state_->table().root_hash(); }
-gossip::counters replicator::counters() const { return state_->counted(); }
+gossip::counters replicator::counters() const { return state_->counters(); }
 
 }  // namespace muster::gossip

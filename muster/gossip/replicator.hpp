@@ -33,7 +33,7 @@ struct counters {
 /// The local state of one origin's registrations.
 struct origin_status {
   origin_id origin;
-  version at;
+  gossip::version version;
   std::size_t registrations{0};
   bool complete{true};  ///< false if registrations were left out because of a bound
 };

@@ -8,11 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "muster/gossip/assemblies.hpp"
-#include "muster/gossip/frozen_origins.hpp"
 #include "muster/gossip/members.hpp"
 #include "muster/gossip/origin_table.hpp"
 #include "muster/gossip/replicator.hpp"
+#include "muster/gossip/snapshot_receiver.hpp"
+#include "muster/gossip/snapshot_sender.hpp"
 
 namespace muster::gossip {
 
@@ -44,7 +44,7 @@ class replicator::state {
   // reads
   [[nodiscard]] const origin_id& self() const noexcept { return self_; }
   [[nodiscard]] const origin_table& table() const noexcept { return table_; }
-  [[nodiscard]] gossip::counters counted() const;
+  [[nodiscard]] gossip::counters counters() const;
 
  private:
   // updates.cpp: applying and relaying updates, chunked transfers
@@ -52,8 +52,8 @@ class replicator::state {
   void handle(const origin_id& from, const chunk& chunk, instant now);
   void handle(const origin_id& from, const want_chunks& message, instant now);
   void take(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
-  void install_whole(const origin_id& from, const origin_id& origin, const mark& at,
-                     const std::vector<registration>& content, instant now);
+  void install_snapshot(const origin_id& from, const origin_id& origin, const mark& at,
+                        const std::vector<registration>& content, instant now);
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
   void push_own(ready& out);
   void relay(ready& out);
@@ -117,8 +117,8 @@ class replicator::state {
   prng& random_;
   members members_;
   origin_table table_;
-  frozen_origins frozen_;
-  assemblies assemblies_;
+  snapshot_sender frozen_;
+  snapshot_receiver assemblies_;
   gossip::counters counters_;
   incarnation refused_above_{};  ///< this node's next incarnation must exceed it
   instant next_comparison_;
@@ -143,7 +143,7 @@ class replicator::state {
   };
   std::vector<own_operation> own_news_;
   std::vector<pending_relay> to_relay_;
-  std::map<origin_id, std::vector<wanted>> wants_;
+  std::map<origin_id, std::vector<want_line>> wants_;
   std::vector<outgoing> sent_;
   std::size_t open_answer_bytes_{0};  ///< size of the last message in `sent_` if more parts may be added to it
   std::optional<gossip::forgotten_self> forgotten_self_;

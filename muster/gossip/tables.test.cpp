@@ -129,7 +129,7 @@ RC_GTEST_PROP(change_set, reports_exactly_the_net_changes, ()) {
     for (int step = *rc::gen::inRange(0, 30); step > 0; --step) {
       const registration registration = some(*rc::gen::element<std::string>("a", "b", "c", "d"));
       const bool was_there = now.contains(registration);
-      changes.note(shown(registration, was_there), hash(registration));
+      changes.record(shown(registration, was_there), hash(registration));
       was_there ? static_cast<void>(now.erase(registration)) : static_cast<void>(now.insert(registration));
     }
     std::set<registration> appeared;
@@ -158,8 +158,8 @@ TEST(operation_log, finds_the_operations_of_one_node_among_those_of_others) {
   const auto missing = log.since(mine, version{17});
   ASSERT_TRUE(missing);
   ASSERT_EQ(missing->size(), 3U);
-  EXPECT_EQ(missing->front()->after.at, version{18});
-  EXPECT_EQ(missing->back()->after.at, version{20});
+  EXPECT_EQ(missing->front()->after.version, version{18});
+  EXPECT_EQ(missing->back()->after.version, version{20});
   EXPECT_EQ(missing->back()->operation.registration.key.view(), "a");
   EXPECT_TRUE(log.since(mine, version{0}));
   EXPECT_FALSE(log.since(other, version{49})) << "operation 50 was never logged";
@@ -168,7 +168,7 @@ TEST(operation_log, finds_the_operations_of_one_node_among_those_of_others) {
 
 TEST(operation_log, drops_the_oldest_operations_at_its_bounds) {
   operation_log by_count{10, 1'000'000};
-  operation_log by_bytes{1000, 10 * (sizeof(operation_log::logged) + 9)};
+  operation_log by_bytes{1000, 10 * (sizeof(operation_log::record) + 9)};
   for (operation_log* const log : {&by_count, &by_bytes}) {
     operation_log::position last = 0;
     for (std::uint64_t i = 1; i <= 50; ++i) {

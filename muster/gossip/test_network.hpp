@@ -28,7 +28,7 @@ namespace muster::gossip::testing {
 
 /// One visible registration, to be compared with others: its key, the node that made it, and the actor's incarnation.
 /// The actor's path is left out, because `entry_for` derives it from the key.
-using seen = std::tuple<std::string, std::string, std::uint64_t>;
+using visible_registration = std::tuple<std::string, std::string, std::uint64_t>;
 
 /// Runs replicators in virtual time on a network with injectable faults. Messages are encoded and decoded. The test
 /// acts as the membership layer. The same seed and calls give the same run.
@@ -197,8 +197,8 @@ class network {
   }
 
   /// The node's visible registrations.
-  [[nodiscard]] std::multiset<seen> view(const std::string& name) {
-    std::multiset<seen> out;
+  [[nodiscard]] std::multiset<visible_registration> view(const std::string& name) {
+    std::multiset<visible_registration> out;
     replicator& from = gossip(name);
     from.for_each_key([&](const shared_text& key, std::size_t) {
       from.for_each_entry(key.view(), [&](const origin_id& origin, const entry& entry) {

@@ -67,7 +67,7 @@ TEST_F(trust, forged_registrations_are_not_shown) {
   EXPECT_EQ(net_.view("B"), before);
   net_.run(seconds{5});
   EXPECT_EQ(net_.view("B"), before);
-  EXPECT_EQ(net_.gossip("B").status_of(a.node)->at, version{1});
+  EXPECT_EQ(net_.gossip("B").status_of(a.node)->version, version{1});
   // The origin's own changes are still accepted.
   net_.add("A", "next");
   net_.settle();
@@ -172,7 +172,7 @@ TEST_F(trust, repeated_false_claims_that_an_origin_has_a_newer_version_cause_at_
   }
   EXPECT_LE(net_.at("B").messages_sent - before, 1U);
   net_.settle();
-  EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->at, version{1});
+  EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->version, version{1});
 }
 
 }  // namespace

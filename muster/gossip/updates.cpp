@@ -30,19 +30,19 @@ void replicator::state::handle(const origin_id& from, const update& update, inst
 }
 
 void replicator::state::take(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now) {
-  if (!admits(from, part.origin, part.after.at)) return;
+  if (!admits(from, part.origin, part.after.version)) return;
   const version have = version_of(part.origin);
   if (!is_trusted_source(from, part.origin)) {
-    request_if_newer(from, part.origin, part.after.at, now);
+    request_if_newer(from, part.origin, part.after.version, now);
     return;
   }
-  if (part.is_whole) {
+  if (part.is_snapshot) {
     std::vector<registration> content;
     content.reserve(part.operations.size());
     std::ranges::transform(part.operations, std::back_inserter(content), &operation::registration);
-    install_whole(from, part.origin, part.after, content, now);
+    install_snapshot(from, part.origin, part.after, content, now);
   } else {
-    if (part.after.at <= have) return;
+    if (part.after.version <= have) return;
     if (part.base > have) {
       ++counters_.gaps_seen;
       ask(from, part.origin, have, now);
@@ -57,16 +57,16 @@ void replicator::state::take(const origin_id& from, const origin_update& part, s
   }
   if (version_of(part.origin) == have) return;
   request_deadlines_.erase(part.origin.node);
-  if (part.more > 0) ask(from, part.origin, version_of(part.origin), now);
+  if (part.remaining > 0) ask(from, part.origin, version_of(part.origin), now);
   if (hops > 0) to_relay_.push_back({part, static_cast<std::uint8_t>(hops - 1), from});
 }
 
-void replicator::state::install_whole(const origin_id& from, const origin_id& origin, const mark& at,
-                                      const std::vector<registration>& content, instant now) {
+void replicator::state::install_snapshot(const origin_id& from, const origin_id& origin, const mark& at,
+                                         const std::vector<registration>& content, instant now) {
   origin_record* known = table_.find(origin.node);
-  const version have = known == nullptr ? version{0} : known->current.at;
-  const bool heals = known != nullptr && !known->complete && at.at == have;
-  if (at.at <= have && !heals) return;
+  const version have = known == nullptr ? version{0} : known->current.version;
+  const bool heals = known != nullptr && !known->complete && at.version == have;
+  if (at.version <= have && !heals) return;
   if (known == nullptr) known = &table_.open(origin);
   assemblies_.drop(origin.node);
   ++counters_.full_copies_installed;
@@ -80,46 +80,46 @@ void replicator::state::report_outcome(const origin_id& from, origin_record& ori
     case origin_table::outcome::done: return;
     case origin_table::outcome::left_out:
       report(event_kind::over_bound, origin.id,
-             fmt::format("{}: the excess is left out on this node", table_.last_objection()), now);
+             fmt::format("{}: the excess is left out on this node", table_.last_rejection()), now);
       return;
     case origin_table::outcome::diverged:
       report(event_kind::diverged, origin.id,
              fmt::format(
                  "the registrations of {} at version {}, sent by {}, do not match its checksum: fetching them again",
-                 origin.id, origin.current.at, from),
+                 origin.id, origin.current.version, from),
              now);
       return;
     case origin_table::outcome::complete_again:
       report(event_kind::within_bounds_again, origin.id,
-             fmt::format("all {} registrations of {} have arrived", origin.held.count, origin.id), now);
+             fmt::format("all {} registrations of {} have arrived", origin.stored.count, origin.id), now);
       return;
   }
 }
 
 void replicator::state::handle(const origin_id& from, const chunk& chunk, instant now) {
-  if (!admits(from, chunk.origin, chunk.at.at)) return;
+  if (!admits(from, chunk.origin, chunk.mark.version)) return;
   const origin_record* const known = table_.find(chunk.origin.node);
-  const version have = known == nullptr ? version{0} : known->current.at;
+  const version have = known == nullptr ? version{0} : known->current.version;
   if (!is_trusted_source(from, chunk.origin)) {
-    request_if_newer(from, chunk.origin, chunk.at.at, now);
+    request_if_newer(from, chunk.origin, chunk.mark.version, now);
     return;
   }
-  if (chunk.at.at < have || (chunk.at.at == have && (known == nullptr || known->complete))) {
+  if (chunk.mark.version < have || (chunk.mark.version == have && (known == nullptr || known->complete))) {
     assemblies_.drop(chunk.origin.node);
     return;
   }
-  assemblies::taken taken = assemblies_.add(from, chunk, now);
+  snapshot_receiver::add_result taken = assemblies_.add(from, chunk, now);
   if (taken.next) send(taken.next->to, std::move(taken.next->message));
   if (!taken.completed) return;
-  assemblies::whole& whole = *taken.completed;
-  if (!whole.agrees) {
+  snapshot_receiver::completed_transfer& whole = *taken.completed;
+  if (!whole.matches_mark) {
     malformed(from, fmt::format("all chunks of {}, which do not match its checksum", whole.origin), now);
     return;
   }
-  install_whole(from, whole.origin, whole.at, whole.content, now);
+  install_snapshot(from, whole.origin, whole.mark, whole.content, now);
   // The origin's registrations have probably changed since the snapshot, so ask for the later operations.
   request_deadlines_.erase(whole.origin.node);
-  ask(from, whole.origin, whole.at.at, now);
+  ask(from, whole.origin, whole.mark.version, now);
 }
 
 void replicator::state::handle(const origin_id& from, const want_chunks& message, instant now) {
@@ -127,12 +127,12 @@ void replicator::state::handle(const origin_id& from, const want_chunks& message
   for (const std::uint32_t index : message.indexes) {
     if (budget_bytes < options_.message_bytes_max) return;
     budget_bytes -= options_.message_bytes_max;
-    std::optional<chunk> found = frozen_.chunk_of(message.origin, message.at, index, now);
+    std::optional<chunk> found = frozen_.chunk_of(message.origin, message.version, index, now);
     if (!found) {
       // The snapshot has expired or the request is wrong. Either way, restart the transfer.
       const origin_record* const origin = table_.find(message.origin.node);
       if (origin != nullptr && origin->id == message.origin && origin->complete) {
-        send(from, frozen_.first_chunk(table_, *origin, message.at, now));
+        send(from, frozen_.first_chunk(table_, *origin, message.version, now));
       }
       return;
     }
@@ -162,7 +162,7 @@ void replicator::state::push_own(ready& out) {
   for (std::size_t i = 0; i < news.size();) {
     origin_update part;
     part.origin = self_;
-    part.base = version{news[i].after.at.value() - 1};
+    part.base = version{news[i].after.version.value() - 1};
     for (std::size_t filled = overhead; i < news.size(); ++i) {
       filled += encoded_bytes_max(news[i].operation.registration);
       if (filled > options_.message_bytes_max && !part.operations.empty()) break;
@@ -177,7 +177,7 @@ void replicator::state::relay(ready& out) {
   for (pending_relay& pending : std::exchange(to_relay_, {})) {
     std::vector<origin_id> to = members_.pick(options_.relay_fan_out, random_, pending.from, pending.part.origin);
     if (!to.empty()) {
-      pending.part.more = 0;
+      pending.part.remaining = 0;
       out.messages.push_back({std::move(to), update_of(std::move(pending.part), pending.hops)});
     }
   }

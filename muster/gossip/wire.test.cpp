@@ -28,16 +28,16 @@ registration some_registration() {
 origin_update some_part() {
   origin_update out;
   out.origin = some_origin();
-  out.is_whole = *rc::gen::arbitrary<bool>();
+  out.is_snapshot = *rc::gen::arbitrary<bool>();
   for (int i = *rc::gen::inRange(0, 6); i > 0; --i) {
-    out.operations.push_back({some_registration(), !out.is_whole && *rc::gen::arbitrary<bool>()});
+    out.operations.push_back({some_registration(), !out.is_snapshot && *rc::gen::arbitrary<bool>()});
   }
   out.after = some_mark();
-  if (!out.is_whole) {
+  if (!out.is_snapshot) {
     out.base = version{number() / 2};
-    out.after.at = version{out.base.value() + out.operations.size()};
+    out.after.version = version{out.base.value() + out.operations.size()};
   }
-  out.more = number();
+  out.remaining = number();
   return out;
 }
 
@@ -146,7 +146,7 @@ TEST(gossip_codec, refuses_inconsistent_fields) {
   EXPECT_FALSE(decode(encode(want_chunks{make_origin("A", 1), {}, {wire_chunks_max}})));
   update update{0, {{make_origin("A", 1), true, version{}, {{{shared_text{"k"}, {}}, true}}, {}, 0}}};
   EXPECT_FALSE(decode(encode(update))) << "a removal in a part with is_whole set";
-  update.parts[0].is_whole = false;
+  update.parts[0].is_snapshot = false;
   update.parts[0].base = version{~std::uint64_t{0}};
   EXPECT_FALSE(decode(encode(update))) << "the version overflows";
 }
@@ -162,7 +162,7 @@ TEST(gossip_codec, shares_the_text_of_consecutive_operations) {
   for (const char* const key : {"a", "b"}) {
     sent.parts[0].operations.push_back({{shared_text{key}, {shared_text{"/user/x"}, 1, shared_text{"api"}}}, false});
   }
-  sent.parts[0].after.at = version{2};
+  sent.parts[0].after.version = version{2};
   const auto read = decode(encode(sent));
   const auto& operations = std::get<update>(*read).parts.at(0).operations;
   EXPECT_TRUE(operations[0].registration.entry.path.is_same_block(operations[1].registration.entry.path));

@@ -14,8 +14,8 @@ class awareness {
  public:
   explicit awareness(std::size_t score_max) noexcept : max_{score_max} {}
 
-  void worse(std::size_t by = 1) noexcept { score_ = std::min(max_, score_ + by); }
-  void better() noexcept { score_ -= score_ > 0 ? 1 : 0; }
+  void raise_score(std::size_t by = 1) noexcept { score_ = std::min(max_, score_ + by); }
+  void lower_score() noexcept { score_ -= score_ > 0 ? 1 : 0; }
 
   [[nodiscard]] std::size_t score() const noexcept { return score_; }
   [[nodiscard]] duration scaled(duration timeout) const noexcept {

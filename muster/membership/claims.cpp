@@ -22,7 +22,7 @@ void participant::protocol::merge_claim(const claim& claim, claim_source source)
     return;
   }
   if (departed_.find(claim.name, claim.incarnation) != nullptr) return;
-  if (is_final(claim.standing)) {
+  if (is_final(claim.state)) {
     merge_final(claim, source);
   } else if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
     merge_about_member(index, claim, source);
@@ -33,26 +33,26 @@ void participant::protocol::merge_claim(const claim& claim, claim_source source)
 
 void participant::protocol::merge_about_self(const claim& claim, claim_source source) {
   const std::uint32_t counter = table_.at(member_table::self).counter;
-  if (is_final(claim.standing)) {
+  if (is_final(claim.state)) {
     if (phase_ != phase::leaving) {
       request_rejoin(self_->incarnation, {}, "other members have removed this process although it was alive");
     }
     return;
   }
   if (phase_ == phase::leaving) return;
-  if (claim.standing == standing::alive) {
+  if (claim.state == claim_state::alive) {
     if (claim.counter > counter) {
       // Only this process should raise its own refutation counter. If a higher one circulates anyway, adopt it.
-      table_.set(member_table::self, standing::alive, claim.counter);
+      table_.set(member_table::self, claim_state::alive, claim.counter);
     }
     return;
   }
   accused_ = true;
   called_unreachable_ =
-      called_unreachable_ || (claim.standing == standing::unreachable && source == claim_source::news);
+      called_unreachable_ || (claim.state == claim_state::unreachable && source == claim_source::news);
   if (claim.counter >= counter) {
     if (source == claim_source::news && claim.accuser.value() != 0) {
-      awareness_.worse();  // being suspected is a sign of being slow (Lifeguard, section IV-A)
+      awareness_.raise_score();  // being suspected is a sign of being slow (Lifeguard, section IV-A)
     }
     refute(claim.counter);
   }
@@ -64,7 +64,7 @@ void participant::protocol::refute(std::uint32_t counter) {
     return;
   }
   ++counters_.refutations;
-  table_.set(member_table::self, standing::alive, counter + 1);
+  table_.set(member_table::self, claim_state::alive, counter + 1);
   announce(member_table::self);
 }
 
@@ -73,49 +73,49 @@ void participant::protocol::merge_final(const claim& claim, claim_source source)
     // After a long network split, the other side's member table lists the members of this side as removed. So a removal
     // that comes from a table, and not from recent gossip, does not apply to a member that is reachable here. If that
     // member has to rejoin, the other side notifies it directly.
-    if (source == claim_source::news || claim.standing == standing::left ||
-        table_.at(index).standing == standing::unreachable) {
-      remove(index, claim.standing);
+    if (source == claim_source::news || claim.state == claim_state::left ||
+        table_.at(index).state == claim_state::unreachable) {
+      remove(index, claim.state);
     }
     return;
   }
   // Remember even an unknown member's removal, so that older gossip cannot add the member. If the claim comes from
   // another member's table, keep the sender's expiry time. Otherwise two members would renew each other's record of the
   // removal for ever.
-  const duration sender_horizon = std::chrono::seconds{claim.remembered_s};
+  const duration sender_horizon = std::chrono::seconds{claim.ttl_s};
   const auto member = make_member(claim.name, claim.incarnation, {}, {});
   const bool has_room = departed_.size() < options_.removed_max;
-  departed_.add(member, claim.standing,
+  departed_.add(member, claim.state,
                 now_ + (source == claim_source::news ? options_.removed_horizon
                                                      : std::min(options_.removed_horizon, sender_horizon)));
   if (source == claim_source::news && has_room) {
     // Gossip the claim only if `departed_` had room for it. Without room, this process could forget the claim, treat it
     // as new when it comes back, and gossip it again, for ever.
-    announce_departure(member, claim.standing);
+    announce_departure(member, claim.state);
   }
 }
 
 void participant::protocol::merge_about_member(slot index, const claim& claim, claim_source source) {
   const auto& known = table_.at(index);
-  if (claim.counter < known.counter || (claim.counter == known.counter && claim.standing < known.standing)) {
-    if (lease_ && source == claim_source::news && claim.standing == standing::unreachable) {
+  if (claim.counter < known.counter || (claim.counter == known.counter && claim.state < known.state)) {
+    if (lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
       announce(index);  // correct the sender before it takes over this member's work
     }
     return;
   }
   const bool newer = claim.counter > known.counter;
-  switch (claim.standing) {
-    case standing::alive:
+  switch (claim.state) {
+    case claim_state::alive:
       if (newer) set_alive(index, claim.counter);
       break;
-    case standing::suspect:
+    case claim_state::suspect:
       if (source == claim_source::table || source == claim_source::own_join) {
-        if (!newer && known.standing == standing::alive) {
+        if (!newer && known.state == claim_state::alive) {
           challenge(known.member);
         } else if (newer) {
           set_alive(index, claim.counter);  // accept the higher counter, but believe a suspicion only from gossip
         }
-      } else if (!newer && known.standing == standing::suspect) {
+      } else if (!newer && known.state == claim_state::suspect) {
         if (auto& ongoing = suspicions_.at(index); claim.accuser.value() != 0 && ongoing.confirm(claim.accuser)) {
           at(ongoing.deadline(), timer_kind::suspicion_ends, index);
           announce(index, claim.accuser);
@@ -124,17 +124,17 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
         set_suspect(index, claim.counter, claim.accuser);
       }
       break;
-    case standing::unreachable:
+    case claim_state::unreachable:
       // After a split, the other side's member table lists the members of this side as unreachable. Accepting that
       // would make members flap, so a member that is alive here is asked to refute the claim.
-      if (source != claim_source::news && !newer && known.standing == standing::alive) {
+      if (source != claim_source::news && !newer && known.state == claim_state::alive) {
         challenge(known.member);
-      } else if (newer || known.standing != standing::unreachable) {
+      } else if (newer || known.state != claim_state::unreachable) {
         set_unreachable(index, claim.counter);
       }
       break;
-    case standing::left:
-    case standing::removed: break;
+    case claim_state::left:
+    case claim_state::removed: break;
   }
 }
 
@@ -149,7 +149,7 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
     const member& held = *table_.at(holder).member;
     if (!is_later(claim.incarnation, claim.name, held)) {
       // Stale news about the predecessor of a current member.
-      departed_.add(member_of(claim), standing::removed, now_ + options_.removed_horizon);
+      departed_.add(member_of(claim), claim_state::removed, now_ + options_.removed_horizon);
       return;
     }
   }
@@ -170,7 +170,7 @@ void participant::protocol::merge_about_unknown(const claim& claim, claim_source
 
 bool participant::protocol::replace_holder(slot holder, const claim& to) {
   if (holder != member_table::self) {
-    remove(holder, standing::removed);
+    remove(holder, claim_state::removed);
     return false;
   }
   if (to.name == self_->name && to.address != self_->address) {
@@ -194,22 +194,22 @@ member_ptr participant::protocol::member_of(const claim& claim) {
 
 void participant::protocol::add_member(const claim& claim, claim_source source) {
   const bool was_alone = table_.size() == 1;
-  const slot index = table_.add(member_of(claim), standing::alive, claim.counter, random_);
+  const slot index = table_.add(member_of(claim), claim_state::alive, claim.counter, random_);
   changed();
   emit(event_kind::up, table_.at(index).member);
   if (lease_) lease_->add(index, table_.at(index).member, driver_now_);
   if (watched_ != none) consider_watching(index);
   if (was_alone && phase_ != phase::leaving) next_probe_ = now_ + jittered(options_.probe_interval) / 2;
   if (source != claim_source::own_join) announce(index);
-  note_joined();
-  if (claim.standing == standing::unreachable) set_unreachable(index, claim.counter, source != claim_source::own_join);
+  mark_joined();
+  if (claim.state == claim_state::unreachable) set_unreachable(index, claim.counter, source != claim_source::own_join);
 }
 
 void participant::protocol::set_alive(slot index, std::uint32_t counter) {
-  const bool was_unreachable = table_.at(index).standing == standing::unreachable;
+  const bool was_unreachable = table_.at(index).state == claim_state::unreachable;
   suspicions_.erase(index);
   removals_.erase(index);
-  table_.set(index, standing::alive, counter);
+  table_.set(index, claim_state::alive, counter);
   if (was_unreachable) {
     if (lease_) lease_->set_reachable(index, driver_now_);
     changed();
@@ -223,11 +223,11 @@ void participant::protocol::set_alive(slot index, std::uint32_t counter) {
 }
 
 void participant::protocol::set_suspect(slot index, std::uint32_t counter, incarnation accuser) {
-  if (table_.at(index).standing != standing::alive) set_alive(index, counter);
+  if (table_.at(index).state != claim_state::alive) set_alive(index, counter);
   suspicions_.erase(index);
   const auto started = suspicions_.emplace(index, suspicion{options_, table_.size(), accuser, now_}).first;
   at(started->second.deadline(), timer_kind::suspicion_ends, index);
-  table_.set(index, standing::suspect, counter);
+  table_.set(index, claim_state::suspect, counter);
   announce(index, accuser);
   if (accuser == self_->incarnation) {
     ++counters_.suspicions;
@@ -247,10 +247,10 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
   if (lease_ && counter != table_.at(index).counter && lease_->votes().has_silenced(*table_.at(index).member)) {
     set_alive(index, counter);
   }
-  const bool was_reachable = table_.at(index).standing != standing::unreachable;
+  const bool was_reachable = table_.at(index).state != claim_state::unreachable;
   suspicions_.erase(index);
   if (lease_ && (was_reachable || counter != table_.at(index).counter)) lease_->set_unreachable(index, driver_now_);
-  table_.set(index, standing::unreachable, counter);
+  table_.set(index, claim_state::unreachable, counter);
   if (was_reachable) {
     removals_[index] = now_ + options_.removal_timeout;
     at(removals_[index], timer_kind::removal, index);
@@ -267,9 +267,9 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
   }
 }
 
-void participant::protocol::remove(slot index, standing state) {
+void participant::protocol::remove(slot index, claim_state state) {
   const member_ptr member = table_.at(index).member;
-  if (lease_) lease_->remove(index, state == standing::left, driver_now_);
+  if (lease_) lease_->remove(index, state == claim_state::left, driver_now_);
   table_.remove(index);
   suspicions_.erase(index);
   removals_.erase(index);
@@ -279,8 +279,8 @@ void participant::protocol::remove(slot index, standing state) {
   }
   departed_.add(member, state, now_ + options_.removed_horizon);
   changed();
-  emit(state == standing::left ? event_kind::left : event_kind::removed, member);
-  if (state == standing::removed) {
+  emit(state == claim_state::left ? event_kind::left : event_kind::removed, member);
+  if (state == claim_state::removed) {
     if (former_.size() < options_.former_addresses_max) {
       former_.push_back(member);
     } else {
@@ -294,20 +294,16 @@ void participant::protocol::remove(slot index, standing state) {
 
 void participant::protocol::announce(slot index, incarnation accuser) {
   const auto& entry = table_.at(index);
-  queue_news({.member = entry.member,
-              .standing = entry.standing,
-              .counter = entry.counter,
-              .accuser = accuser,
-              .remembered_s = 0});
+  queue_news({.member = entry.member, .state = entry.state, .counter = entry.counter, .accuser = accuser, .ttl_s = 0});
 }
 
-void participant::protocol::announce_departure(const member_ptr& member, standing state) {
+void participant::protocol::announce_departure(const member_ptr& member, claim_state state) {
   const auto horizon = std::chrono::duration_cast<std::chrono::seconds>(options_.removed_horizon);
   queue_news({.member = member,
-              .standing = state,
+              .state = state,
               .counter = 0,
               .accuser = {},
-              .remembered_s = static_cast<std::uint32_t>(horizon.count())});
+              .ttl_s = static_cast<std::uint32_t>(horizon.count())});
 }
 
 void participant::protocol::challenge(const member_ptr& member) {
@@ -324,12 +320,12 @@ void participant::protocol::emit(event_kind kind, const member_ptr& member) {
 
 std::optional<claim> participant::protocol::accusation_of(slot index) const {
   const auto& entry = table_.at(index);
-  if (entry.standing == standing::alive) return std::nullopt;
-  return claim{.standing = entry.standing,
+  if (entry.state == claim_state::alive) return std::nullopt;
+  return claim{.state = entry.state,
                .name = entry.member->name,
                .incarnation = entry.member->incarnation,
                .counter = entry.counter,
-               .accuser = entry.standing == standing::suspect ? self_->incarnation : incarnation{}};
+               .accuser = entry.state == claim_state::suspect ? self_->incarnation : incarnation{}};
 }
 
 }  // namespace muster::membership

@@ -2,14 +2,14 @@
 
 namespace muster::membership {
 
-void departed::add(member_ptr member, standing state, instant forget_at) {
+void departed::add(member_ptr member, claim_state state, instant forget_at) {
   if (find(member->name, member->incarnation) != nullptr) return;
   if (records_.size() >= count_max_) {
     forget_first();
   }
   const std::uint64_t key = member->key;
-  const auto at =
-      records_.emplace(key, record{.member = std::move(member), .state = state, .forget_at = forget_at, .told_at = {}});
+  const auto at = records_.emplace(
+      key, record{.member = std::move(member), .state = state, .forget_at = forget_at, .notified_at = {}});
   by_time_.emplace(std::pair{forget_at, ++arrivals_}, &at->second);
 }
 
@@ -28,13 +28,13 @@ const departed::record* departed::find(std::string_view name, incarnation number
   return const_cast<departed*>(this)->find(name, number);
 }
 
-void departed::forget_until(instant now) {
+void departed::expire(instant now) {
   while (!by_time_.empty() && by_time_.begin()->first.first <= now) {
     forget_first();
   }
 }
 
-instant departed::next_to_forget() const { return by_time_.empty() ? instant_never : by_time_.begin()->first.first; }
+instant departed::next_expiry() const { return by_time_.empty() ? instant_never : by_time_.begin()->first.first; }
 
 void departed::forget_first() {
   const record* const first = by_time_.begin()->second;

@@ -21,24 +21,24 @@ class departed {
  public:
   struct record {
     member_ptr member;
-    standing state{standing::removed};
+    claim_state state{claim_state::removed};
     instant forget_at{};
-    std::optional<instant> told_at;  ///< when it was last sent a `removed_notice`
+    std::optional<instant> notified_at;  ///< when it was last sent a `removed_notice`
   };
 
   explicit departed(std::size_t count_max) : count_max_{count_max} {}
 
   /// Does nothing if the incarnation is already recorded.
-  void add(member_ptr member, standing state, instant forget_at);
+  void add(member_ptr member, claim_state state, instant forget_at);
   [[nodiscard]] record* find(std::string_view name, incarnation number);
   [[nodiscard]] const record* find(std::string_view name, incarnation number) const;
 
-  void forget_until(instant now);
-  [[nodiscard]] instant next_to_forget() const;
+  void expire(instant now);
+  [[nodiscard]] instant next_expiry() const;
   [[nodiscard]] std::size_t size() const noexcept { return records_.size(); }
 
   template <typename Visit>
-  void each(const Visit& visit) const {
+  void for_each(const Visit& visit) const {
     for (const auto& [key, record] : records_) {
       visit(record);
     }

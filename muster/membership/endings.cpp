@@ -17,8 +17,8 @@ constexpr std::size_t rejoin_extra_seeds_max = 8;
 // --- removed while alive ---
 
 void participant::protocol::send_removed_notice(departed::record& target, std::string_view address, bool is_answer) {
-  if (address.empty() || (!is_answer && target.told_at && now_ - *target.told_at < notice_interval)) return;
-  target.told_at = now_;
+  if (address.empty() || (!is_answer && target.notified_at && now_ - *target.notified_at < notice_interval)) return;
+  target.notified_at = now_;
   removed_notice out{.sender = introduce(),
                      .side_size = table_.reachable(),
                      .side_lowest = lowest_address(true),
@@ -99,8 +99,8 @@ void participant::protocol::handle_removed_notice(const message& from, const rem
       fmt::format("'{}' at {} says that this process has been removed", from.from.name, notice.sender.address));
 }
 
-void participant::protocol::request_rejoin(incarnation above, std::string_view told_by, std::string sentence) {
-  rejoin out{.above = above, .invited_by = std::string{told_by}, .seeds = {}, .sentence = std::move(sentence)};
+void participant::protocol::request_rejoin(incarnation above, std::string_view told_by, std::string reason) {
+  rejoin out{.above = above, .invited_by = std::string{told_by}, .seeds = {}, .reason = std::move(reason)};
   const auto add = [&](std::string_view address) {
     if (address != self_->address && std::ranges::find(out.seeds, address) == out.seeds.end()) {
       out.seeds.emplace_back(address);
@@ -112,8 +112,8 @@ void participant::protocol::request_rejoin(incarnation above, std::string_view t
   if (told_by.empty()) {
     // No member has invited this process with a `removed_notice`, so also use some live members as seeds.
     const std::size_t enough = out.seeds.size() + rejoin_extra_seeds_max;
-    table_.each([&](slot index) {
-      if (out.seeds.size() < enough && table_.at(index).standing == standing::alive) {
+    table_.for_each([&](slot index) {
+      if (out.seeds.size() < enough && table_.at(index).state == claim_state::alive) {
         add(table_.at(index).member->address);
       }
     });
@@ -129,7 +129,7 @@ void participant::protocol::end() {
   probes_.clear();
   probe_of_.clear();
   relayed_probes_.clear();
-  questions_.clear();
+  pending_hellos_.clear();
 }
 
 // --- leaving ---
@@ -144,7 +144,7 @@ void participant::protocol::handle_leave(instant now) {
   leave_deadline_ = now_ + options_.leave_timeout;
   first_leave_sequence_ = sequence_ + 1;
   const auto fits = [&](slot index) {
-    return table_.at(index).standing != standing::unreachable &&
+    return table_.at(index).state != claim_state::unreachable &&
            std::ranges::find(leave_unconfirmed_, table_.at(index).member) == leave_unconfirmed_.end();
   };
   while (leave_unconfirmed_.size() < leave_pings_max) {
@@ -152,7 +152,7 @@ void participant::protocol::handle_leave(instant now) {
     if (index == none) break;
     leave_unconfirmed_.push_back(table_.at(index).member);
   }
-  announce_departure(self_, standing::left);
+  announce_departure(self_, claim_state::left);
   continue_leave();
   run_timers();
 }
@@ -164,7 +164,7 @@ void participant::protocol::continue_leave() {
     return;
   }
   next_leave_ = now_ + options_.probe_timeout;
-  const claim leave_claim = final_claim(*self_, standing::left);
+  const claim leave_claim = final_claim(*self_, claim_state::left);
   for (const auto& member : leave_unconfirmed_) {
     send(member, ping{.sequence = ++sequence_}, traffic::probe, leave_claim);
   }
@@ -192,9 +192,9 @@ void participant::protocol::decide_majority() {
 
 std::string_view participant::protocol::lowest_address(bool reachable_only) const {
   std::string_view lowest;
-  table_.each([&](slot index) {
+  table_.for_each([&](slot index) {
     const auto& entry = table_.at(index);
-    if ((!reachable_only || entry.standing != standing::unreachable) &&
+    if ((!reachable_only || entry.state != claim_state::unreachable) &&
         (lowest.empty() || entry.member->address < lowest)) {
       lowest = entry.member->address;
     }

@@ -146,7 +146,7 @@ TEST(joining, a_seed_of_another_cluster_refuses_the_join_with_an_explanation) {
   EXPECT_FALSE(net.at("b").joined);
   ASSERT_EQ(net.at("b").refusals.size(), 1U);
   EXPECT_EQ(net.at("b").refusals[0].reason, refusal::other_cluster);
-  EXPECT_EQ(net.at("b").refusals[0].sentence,
+  EXPECT_EQ(net.at("b").refusals[0].message,
             "the process at at-a belongs to the cluster 'bank', and this one to 'shop': correct the seeds or the "
             "cluster's name");
   EXPECT_EQ(net.at("a").participant->members()->members.size(), 1U);

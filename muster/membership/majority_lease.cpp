@@ -27,7 +27,7 @@ bool majority_lease::is_established(const member& member) const noexcept {
 }
 
 template <typename Agrees>
-bool majority_lease::is_majority(among target, const Agrees& agrees, tie at_tie) const {
+bool majority_lease::is_majority(voter_set target, const Agrees& agrees, tie_break at_tie) const {
   std::size_t here = 1;
   std::size_t there = 0;
   std::string_view lowest = own_address_;
@@ -43,14 +43,14 @@ bool majority_lease::is_majority(among target, const Agrees& agrees, tie at_tie)
     // While this participant is a newcomer (not `is_settled_`), it cannot tell whether a member that does not agree is
     // established. So that member counts as a vote against.
     const bool is_here = agrees(entry);
-    if (!entry.is_stopped && (target == among::all || entry.counts || (!is_settled_ && !is_here))) {
+    if (!entry.is_stopped && (target == voter_set::all || entry.is_established || (!is_settled_ && !is_here))) {
       count(entry.member->address, is_here);
     }
   }
-  for (const absent& missing : absent_) {
+  for (const absent_voter& missing : absent_) {
     count(missing.address, false);
   }
-  return here > there || (here == there && lowest_is_here && at_tie == tie::lowest_address_wins);
+  return here > there || (here == there && lowest_is_here && at_tie == tie_break::lowest_address_wins);
 }
 
 template <typename Agrees>
@@ -60,7 +60,8 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
   // members (Ongaro, Ousterhout, USENIX ATC 2014, section 6). A newcomer that knows no established member, for example
   // when all start together, needs every vote.
   if (knows_established()) {
-    return is_majority(among::established, agrees, own_tie()) && is_majority(among::all, agrees, own_tie());
+    return is_majority(voter_set::established, agrees, own_tie_break()) &&
+           is_majority(voter_set::all, agrees, own_tie_break());
   }
   return absent_.empty() && std::ranges::all_of(voters_, [&](const auto& entry) {
            return entry.second.is_stopped || agrees(entry.second);
@@ -68,7 +69,7 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
 }
 
 bool majority_lease::knows_established() const {
-  return is_settled_ || std::ranges::any_of(voters_, [](const auto& entry) { return entry.second.counts; });
+  return is_settled_ || std::ranges::any_of(voters_, [](const auto& entry) { return entry.second.is_established; });
 }
 
 bool majority_lease::has_majority(instant from) const {
@@ -80,7 +81,7 @@ bool majority_lease::may_support(const member& asker, instant now) const {
   // To *support* a member is to vote that it may keep working (*serve*) during a split. A rejoining member takes
   // support as proof that it has found the majority, so a member of a minority gives none.
   const auto is_reachable = [](const voter& voter) { return !voter.lost_at; };
-  return former_size_ == 0 && is_majority(among::all, is_reachable, tie::lowest_address_wins) &&
+  return former_size_ == 0 && is_majority(voter_set::all, is_reachable, tie_break::lowest_address_wins) &&
          !votes_.must_withhold_support(asker, now);
 }
 
@@ -92,7 +93,7 @@ std::size_t majority_lease::size_to_remember() const {
 // --- members ---
 
 void majority_lease::add(slot index, const member_ptr& member, instant now) {
-  const auto matches = [&](const absent& missing) {
+  const auto matches = [&](const absent_voter& missing) {
     return missing.name == member->name || missing.address == member->address;
   };
   is_settled_ = is_settled_ && !voters_.empty();  // when a lone member meets another, either may be the newcomer
@@ -104,7 +105,7 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   voter = {};
   voter.member = member;
   voter.added_at = now;
-  voter.counts = !is_settled_ && is_established(*member);
+  voter.is_established = !is_settled_ && is_established(*member);
   // A new member is assumed to give support for a third of a lease, which leaves time for its first answer.
   voter.supported_at = now - lease_ * 2 / 3;
   calm_since_ = now;
@@ -114,12 +115,12 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
 void majority_lease::remove(slot index, bool has_left, instant now) {
   const auto found = voters_.find(index);
   const bool removed_by_majority =
-      knows_established()
-          ? has_majority(now - lease_)
-          : is_majority(
-                among::all, [&](const voter& voter) { return voter.supported_at >= now - lease_; }, own_tie());
+      knows_established() ? has_majority(now - lease_)
+                          : is_majority(
+                                voter_set::all, [&](const voter& voter) { return voter.supported_at >= now - lease_; },
+                                own_tie_break());
   const voter& gone = found->second;
-  if (!has_left && !gone.is_stopped && gone.counts && !removed_by_majority) {
+  if (!has_left && !gone.is_stopped && gone.is_established && !removed_by_majority) {
     absent_.push_back({gone.member->name, gone.member->address});
   }
   if (has_left) votes_.set_stopped(*gone.member, now);
@@ -166,10 +167,10 @@ std::vector<majority_lease::slot> majority_lease::due(instant now) const {
   return out;
 }
 
-void majority_lease::note_asked(slot index, question sent) {
+void majority_lease::record_request(slot index, vote_request sent) {
   voter& voter = voters_.at(index);
-  voter.due_at = sent.at + lease_ / 3;
-  std::erase_if(voter.unanswered, [&](const question& old) { return old.at + lease_ < sent.at; });
+  voter.due_at = sent.sent_at + lease_ / 3;
+  std::erase_if(voter.unanswered, [&](const vote_request& old) { return old.sent_at + lease_ < sent.sent_at; });
   constexpr std::size_t unanswered_max = 16;
   if (voter.unanswered.size() == unanswered_max) voter.unanswered.erase(voter.unanswered.begin());
   voter.unanswered.push_back(std::move(sent));
@@ -179,18 +180,18 @@ void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls
   const auto found = voters_.find(from);
   if (found == voters_.end()) return;
   voter& voter = found->second;
-  const auto answered = std::ranges::find(voter.unanswered, sequence, &question::sequence);
+  const auto answered = std::ranges::find(voter.unanswered, sequence, &vote_request::sequence);
   if (answered == voter.unanswered.end()) return;
   voter.has_answered = true;
-  if (answered->is_ping) votes_.handle_confirmation(*voter.member, answered->stated, answered->at, now);
+  if (answered->is_ping) votes_.handle_confirmation(*voter.member, answered->statements, answered->sent_at, now);
   if (!calls_us_unreachable) {
-    voter.supported_at = std::max(voter.supported_at, answered->at);
-    votes_.handle_support(*voter.member, answered->at);
+    voter.supported_at = std::max(voter.supported_at, answered->sent_at);
+    votes_.handle_support(*voter.member, answered->sent_at);
     former_size_ = 0;
   }
   if (!answered->is_ping) voter.due_at = now;
   if (calls_us_unreachable || answered->is_partial) {
-    voter.due_at = std::min(voter.due_at, answered->at + retry_interval());
+    voter.due_at = std::min(voter.due_at, answered->sent_at + retry_interval());
   }
   voter.unanswered.erase(answered);
 }
@@ -214,7 +215,7 @@ void majority_lease::settle(instant now) {
   } else if (calm_since_ + delay_ <= now) {
     is_settled_ = true;
     for (auto& [index, peer] : voters_) {
-      peer.counts = true;
+      peer.is_established = true;
     }
   }
 }
@@ -286,7 +287,7 @@ void majority_lease::find_next(instant now) {
     }
   }
   if (!voters_.empty() &&
-      (!is_settled_ || std::ranges::any_of(voters_, [](const auto& entry) { return !entry.second.counts; }))) {
+      (!is_settled_ || std::ranges::any_of(voters_, [](const auto& entry) { return !entry.second.is_established; }))) {
     consider(std::max(calm_since_ + delay_, now + step));
   }
 }

@@ -50,16 +50,16 @@ class majority_lease {
   /// The number of members to pass as `options::former_size` when this process rejoins as a new incarnation.
   [[nodiscard]] std::size_t size_to_remember() const;
 
-  struct question {
+  struct vote_request {
     std::uint64_t sequence{0};
-    instant at;
+    instant sent_at;
     bool is_ping{false};     ///< otherwise it is a `hello`, which carries no `vote_ledger::statement`
     bool is_partial{false};  ///< some statements did not fit into the ping
-    std::vector<vote_ledger::statement> stated{};
+    std::vector<vote_ledger::statement> statements{};
   };
-  /// The members to ask for their vote now. Call `note_asked` for each.
+  /// The members to ask for their vote now. Call `record_request` for each.
   [[nodiscard]] std::vector<slot> due(instant now) const;
-  void note_asked(slot index, question sent);
+  void record_request(slot index, vote_request sent);
   void handle_answer(slot from, std::uint64_t sequence, bool calls_us_unreachable, instant now);
 
   struct changes {
@@ -82,36 +82,38 @@ class majority_lease {
     instant added_at;
     /// It is *established*, not a newcomer: it started `newcomer_time_` or more before this participant, or was a
     /// member while all answered and none joined for `delay_` (see `settle`).
-    bool counts{false};
+    bool is_established{false};
     bool has_answered{false};
     bool is_stopped{false};
     bool is_silenced{false};  ///< already reported to the driver as silenced
-    std::vector<question> unanswered;
+    std::vector<vote_request> unanswered;
     instant due_at{instant::min()};
     instant supported_at{instant::min()};  ///< send time of the latest ping that it answered with support
     std::optional<instant> lost_at;        ///< since when it is unreachable
   };
   /// An established member that was removed while this participant had no majority. It may still be alive on the other
   /// side of a split.
-  struct absent {
+  struct absent_voter {
     std::string name;
     std::string address;
   };
 
   /// The set of members in which a majority is required.
-  enum class among : std::uint8_t { established, all };
-  enum class tie : std::uint8_t { loses, lowest_address_wins };
+  enum class voter_set : std::uint8_t { established, all };
+  enum class tie_break : std::uint8_t { loses, lowest_address_wins };
 
   [[nodiscard]] bool is_established(const member& member) const noexcept;
   template <typename Agrees>
-  [[nodiscard]] bool is_majority(among target, const Agrees& agrees, tie at_tie) const;
+  [[nodiscard]] bool is_majority(voter_set target, const Agrees& agrees, tie_break at_tie) const;
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
   /// Whether this participant is established itself (`is_settled_`), or knows an established member.
   [[nodiscard]] bool knows_established() const;
   [[nodiscard]] bool has_majority(instant from) const;
   /// While this participant is new (not `is_settled_`), its member table may be incomplete, so it loses a tied vote.
-  [[nodiscard]] tie own_tie() const noexcept { return is_settled_ ? tie::lowest_address_wins : tie::loses; }
+  [[nodiscard]] tie_break own_tie_break() const noexcept {
+    return is_settled_ ? tie_break::lowest_address_wins : tie_break::loses;
+  }
   [[nodiscard]] duration retry_interval() const noexcept { return lease_ / 20; }
   void settle(instant now);
   /// Whether to report this member as silenced now.
@@ -127,7 +129,7 @@ class majority_lease {
   duration newcomer_time_;        // a member that started this long before us counts as established
   bool may_serve_alone_;          // false after this process has rejoined, until it meets a member
   std::map<slot, voter> voters_;  // all but this participant
-  std::vector<absent> absent_;
+  std::vector<absent_voter> absent_;
   bool is_settled_{false};  // all members were reachable for a while, so all count as established
   instant calm_since_;      // since this time the members have not changed and all have answered
   bool serves_{true};

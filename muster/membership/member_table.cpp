@@ -13,7 +13,7 @@ namespace muster::membership {
 // A simulation holds a hundred million entries, so they must stay small.
 static_assert(sizeof(member_table::entry) <= 24);
 
-member_table::slot member_table::add(member_ptr member, standing state, std::uint32_t counter, prng& random) {
+member_table::slot member_table::add(member_ptr member, claim_state state, std::uint32_t counter, prng& random) {
   MUSTER_INVARIANT(find_name(member->name) == none && find_address(member->address) == none,
                    "names and addresses of members are unique");
   slot index = static_cast<slot>(entries_.size());
@@ -25,7 +25,7 @@ member_table::slot member_table::add(member_ptr member, standing state, std::uin
     free_.pop_back();
   }
   entry& entry = entries_[index];
-  entry = {.member = std::move(member), .counter = counter, .standing = state};
+  entry = {.member = std::move(member), .counter = counter, .state = state};
   by_name_.insert(index, [&](slot at) { return text_key(entries_[at].member->name); });
   by_address_.insert(index, [&](slot at) { return text_key(entries_[at].member->address); });
   ++size_;
@@ -51,10 +51,10 @@ void member_table::remove(slot index) {
   free_.push_back(index);
 }
 
-void member_table::set(slot index, standing state, std::uint32_t counter) {
+void member_table::set(slot index, claim_state state, std::uint32_t counter) {
   entry& entry = entries_[index];
   count(entry, false);
-  entry.standing = state;
+  entry.state = state;
   entry.counter = counter;
   count(entry, true);
 }
@@ -83,7 +83,7 @@ void member_table::prefetch(std::span<const claim> claims) const {
       by_name_.prefetch(keys[i]);
     }
     for (std::size_t i = 0; i < count; ++i) {
-      slots[i] = by_name_.guess(keys[i]);
+      slots[i] = by_name_.first_candidate(keys[i]);
       if (slots[i] != none) __builtin_prefetch(&entries_[slots[i]]);
     }
     for (std::size_t i = 0; i < count; ++i) {
@@ -102,7 +102,7 @@ member_table::slot member_table::next_to_probe(prng& random) {
     order_.clear();
     order_.reserve(size_);
     order_at_ = 0;
-    each([&](slot index) {
+    for_each([&](slot index) {
       if (index != self) order_.push_back(index);
     });
     for (std::size_t i = order_.size(); i > 1; --i) {
@@ -115,15 +115,15 @@ member_table::slot member_table::next_to_probe(prng& random) {
 
 std::uint64_t member_table::digest_of(const entry& entry) noexcept {
   const std::uint64_t state =
-      (std::uint64_t{entry.counter} << 1U) | (entry.standing == standing::unreachable ? 1U : 0U);
+      (std::uint64_t{entry.counter} << 1U) | (entry.state == claim_state::unreachable ? 1U : 0U);
   return mixed(entry.member->key ^ mixed(state + 1));
 }
 
 void member_table::count(const entry& entry, bool is_added) {
   digest_[entry.member->key % buckets_max] ^= digest_of(entry);
   const auto move = [is_added](std::size_t& counter) { is_added ? ++counter : --counter; };
-  if (entry.standing == standing::unreachable) move(unreachable_);
-  if (entry.standing == standing::suspect) move(suspected_);
+  if (entry.state == claim_state::unreachable) move(unreachable_);
+  if (entry.state == claim_state::suspect) move(suspected_);
 }
 
 std::uint64_t member_table::root() const noexcept {

@@ -29,15 +29,15 @@ class member_table {
   struct entry {
     member_ptr member;  ///< null if the slot is free
     std::uint32_t counter{0};
-    membership::standing standing{standing::alive};
+    claim_state state{claim_state::alive};
     bool knows_us{false};  ///< the member knows our incarnation, so it accepts a `ping` without a `hello`
   };
 
   [[nodiscard]] const entry& at(slot index) const { return entries_[index]; }
   /// Neither the name nor the address may be in the table already.
-  slot add(member_ptr member, standing state, std::uint32_t counter, prng& random);
+  slot add(member_ptr member, claim_state state, std::uint32_t counter, prng& random);
   void remove(slot index);
-  void set(slot index, standing state, std::uint32_t counter);
+  void set(slot index, claim_state state, std::uint32_t counter);
   void set_knows_us(slot index, bool value) { entries_[index].knows_us = value; }
 
   [[nodiscard]] slot find_name(std::string_view name) const;
@@ -57,7 +57,7 @@ class member_table {
 
   /// Calls `visit(slot)` for every member.
   template <typename Visit>
-  void each(const Visit& visit) const {
+  void for_each(const Visit& visit) const {
     for (slot index = 0; index < entries_.size(); ++index) {
       if (entries_[index].member) visit(index);
     }

@@ -30,18 +30,18 @@ member_ptr some_member(std::uint64_t number, std::uint64_t life = 1) {
 RC_GTEST_PROP(member_table, finds_what_a_plain_map_finds_after_any_changes, ()) {
   prng random{*rc::gen::arbitrary<std::uint64_t>()};
   member_table table;
-  table.add(some_member(0), standing::alive, 0, random);
+  table.add(some_member(0), claim_state::alive, 0, random);
   std::map<std::uint64_t, member_table::slot> model;
   for (std::uint64_t step = random.below(400); step > 0; --step) {
     const std::uint64_t number = 1 + random.below(60);
     const auto known = model.find(number);
     if (known == model.end()) {
-      model[number] = table.add(some_member(number), standing::alive, 0, random);
+      model[number] = table.add(some_member(number), claim_state::alive, 0, random);
     } else if (random.chance(1, 2)) {
       table.remove(known->second);
       model.erase(known);
     } else {
-      table.set(known->second, random.chance(1, 2) ? standing::unreachable : standing::suspect,
+      table.set(known->second, random.chance(1, 2) ? claim_state::unreachable : claim_state::suspect,
                 static_cast<std::uint32_t>(random.below(3)));
     }
   }
@@ -55,13 +55,13 @@ RC_GTEST_PROP(member_table, finds_what_a_plain_map_finds_after_any_changes, ()) 
   }
   // The digest does not depend on the order of insertion.
   member_table other;
-  other.add(some_member(0), standing::alive, 0, random);
+  other.add(some_member(0), claim_state::alive, 0, random);
   std::size_t unreachable = 0;
   for (auto at = model.rbegin(); at != model.rend(); ++at) {
     const auto& entry = table.at(at->second);
     // In the digest, a suspected member counts as alive.
-    const auto state = entry.standing == standing::suspect ? standing::alive : entry.standing;
-    unreachable += state == standing::unreachable ? 1U : 0U;
+    const auto state = entry.state == claim_state::suspect ? claim_state::alive : entry.state;
+    unreachable += state == claim_state::unreachable ? 1U : 0U;
     other.add(some_member(at->first), state, entry.counter, random);
   }
   RC_ASSERT(other.root() == table.root());
@@ -74,18 +74,18 @@ TEST(member_table, digest_differs_when_any_member_differs) {
   member_table first;
   member_table second;
   for (std::uint64_t i = 0; i < 20; ++i) {
-    first.add(some_member(i), standing::alive, 0, random);
-    second.add(some_member(i), standing::alive, 0, random);
+    first.add(some_member(i), claim_state::alive, 0, random);
+    second.add(some_member(i), claim_state::alive, 0, random);
   }
   EXPECT_EQ(first.root(), second.root());
-  second.set(5, standing::alive, 1);
+  second.set(5, claim_state::alive, 1);
   EXPECT_NE(first.root(), second.root());
-  second.set(5, standing::unreachable, 0);
+  second.set(5, claim_state::unreachable, 0);
   EXPECT_NE(first.root(), second.root());
-  second.set(5, standing::alive, 0);
+  second.set(5, claim_state::alive, 0);
   EXPECT_EQ(first.root(), second.root());
   second.remove(5);
-  second.add(some_member(5, 2), standing::alive, 0, random);
+  second.add(some_member(5, 2), claim_state::alive, 0, random);
   EXPECT_NE(first.root(), second.root()) << "another incarnation is another member";
   const auto left = first.buckets(16);
   const auto right = second.buckets(16);
@@ -99,7 +99,7 @@ TEST(member_table, probes_everyone_once_in_each_round_in_changing_order) {
   prng random{1};
   member_table table;
   for (std::uint64_t i = 0; i <= 10; ++i) {
-    table.add(some_member(i), standing::alive, 0, random);
+    table.add(some_member(i), claim_state::alive, 0, random);
   }
   std::vector<std::vector<member_table::slot>> rounds;
   for (int round = 0; round < 5; ++round) {
@@ -117,13 +117,13 @@ TEST(member_table, probes_everyone_once_in_each_round_in_changing_order) {
 TEST(member_table, probes_a_newcomer_in_the_current_round) {
   prng random{3};
   member_table table;
-  table.add(some_member(0), standing::alive, 0, random);
+  table.add(some_member(0), claim_state::alive, 0, random);
   EXPECT_EQ(table.next_to_probe(random), member_table::none);
   for (std::uint64_t i = 1; i <= 5; ++i) {
-    table.add(some_member(i), standing::alive, 0, random);
+    table.add(some_member(i), claim_state::alive, 0, random);
   }
   (void)table.next_to_probe(random);
-  const auto late = table.add(some_member(6), standing::alive, 0, random);
+  const auto late = table.add(some_member(6), claim_state::alive, 0, random);
   std::set<member_table::slot> rest;
   for (int i = 0; i < 5; ++i) {
     rest.insert(table.next_to_probe(random));
@@ -134,10 +134,10 @@ TEST(member_table, probes_a_newcomer_in_the_current_round) {
 TEST(member_table, picks_only_matching_members_and_never_itself) {
   prng random{1};
   member_table table;
-  table.add(some_member(0), standing::alive, 0, random);
+  table.add(some_member(0), claim_state::alive, 0, random);
   EXPECT_EQ(table.pick(random, [](auto) { return true; }), member_table::none);
   for (std::uint64_t i = 1; i <= 100; ++i) {
-    table.add(some_member(i), standing::alive, 0, random);
+    table.add(some_member(i), claim_state::alive, 0, random);
   }
   for (int i = 0; i < 100; ++i) {
     EXPECT_NE(table.pick(random, [](auto) { return true; }), member_table::self);
@@ -172,20 +172,20 @@ TEST(incarnation, made_later_is_higher_and_never_below_the_given_minimum) {
 TEST(departed, are_remembered_until_their_records_expire) {
   departed gone{10};
   const instant now{};
-  gone.add(some_member(1, 7), standing::removed, now + seconds{10});
-  gone.forget_until(now + seconds{9});
+  gone.add(some_member(1, 7), claim_state::removed, now + seconds{10});
+  gone.expire(now + seconds{9});
   ASSERT_NE(gone.find("n1", incarnation{7}), nullptr);
   EXPECT_EQ(gone.find("n1", incarnation{8}), nullptr);
-  EXPECT_EQ(gone.next_to_forget(), now + seconds{10});
-  gone.forget_until(now + seconds{10});
+  EXPECT_EQ(gone.next_expiry(), now + seconds{10});
+  gone.expire(now + seconds{10});
   EXPECT_EQ(gone.find("n1", incarnation{7}), nullptr);
-  EXPECT_EQ(gone.next_to_forget(), instant_never);
+  EXPECT_EQ(gone.next_expiry(), instant_never);
 }
 
 TEST(departed, drop_the_record_closest_to_expiry_when_full) {
   departed gone{3};
   for (const int due_s : {40, 10, 30, 20}) {
-    gone.add(some_member(static_cast<std::uint64_t>(due_s)), standing::removed, instant{seconds{due_s}});
+    gone.add(some_member(static_cast<std::uint64_t>(due_s)), claim_state::removed, instant{seconds{due_s}});
   }
   EXPECT_EQ(gone.size(), 3U);
   EXPECT_EQ(gone.find("n10", incarnation{1}), nullptr);
@@ -194,8 +194,8 @@ TEST(departed, drop_the_record_closest_to_expiry_when_full) {
 
 // --- the news queue ---
 
-news_queue::item news_of(const member_ptr& member, standing state = standing::alive) {
-  return {.member = member, .standing = state, .counter = 0, .accuser = {}, .remembered_s = 0};
+news_queue::item news_of(const member_ptr& member, claim_state state = claim_state::alive) {
+  return {.member = member, .state = state, .counter = 0, .accuser = {}, .ttl_s = 0};
 }
 
 std::vector<std::string> take_names(news_queue& queue, std::size_t space, std::size_t times_max) {
@@ -228,7 +228,7 @@ TEST(news, is_dropped_after_enough_transmissions_and_a_change_restarts_the_count
   const auto member = some_member(1);
   queue.put(news_of(member));
   EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
-  queue.put(news_of(member, standing::unreachable));
+  queue.put(news_of(member, claim_state::unreachable));
   EXPECT_EQ(queue.size(), 1U) << "one item for each incarnation";
   EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
   EXPECT_EQ(take_names(queue, 1000, 2).size(), 1U);
@@ -259,7 +259,7 @@ RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
     std::size_t times{0};
     std::uint64_t age{0};
     member_ptr member;
-    standing state{};
+    claim_state state{};
   };
   std::vector<waiting> model;
   std::uint64_t age = 1'000'000;
@@ -268,7 +268,7 @@ RC_GTEST_PROP(news, is_sent_in_the_order_of_a_plain_sorted_list, ()) {
   for (std::uint64_t step = random.below(300); step > 0; --step) {
     if (random.chance(2, 3)) {
       const member_ptr& member = all[random.below(all.size())];
-      const auto state = random.chance(1, 2) ? standing::alive : standing::unreachable;
+      const auto state = random.chance(1, 2) ? claim_state::alive : claim_state::unreachable;
       std::erase_if(model, [&](const waiting& entry) { return entry.member == member; });
       model.push_back({0, --age, member, state});
       queue.put(news_of(member, state));

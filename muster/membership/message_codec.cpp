@@ -25,9 +25,9 @@ enum class kind : std::uint8_t {
   removed_notice = 10,
 };
 
-// A claim's first byte: the member's `standing` (alive, suspect and so on), and whether the member's address and
+// A claim's first byte: the member's `claim_state` (alive, suspect and so on), and whether the member's address and
 // metadata follow.
-constexpr std::uint8_t standing_bits = 0x07;
+constexpr std::uint8_t state_bits = 0x07;
 constexpr std::uint8_t has_details = 0x08;
 constexpr std::size_t claim_bytes_min = 1 + 2 + 8 + 1;
 
@@ -81,16 +81,16 @@ incarnation get_incarnation(byte_reader& in, bool may_be_zero = false) {
 // --- parts ---
 
 void put(byte_writer& out, const claim& claim) {
-  const bool details = !is_final(claim.standing) && !claim.address.empty();
-  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(claim.standing) | (details ? has_details : 0U)));
+  const bool details = !is_final(claim.state) && !claim.address.empty();
+  out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(claim.state) | (details ? has_details : 0U)));
   out.string(claim.name);
   out.u64(claim.incarnation.value());
-  if (is_final(claim.standing)) {
-    out.size(claim.remembered_s);
+  if (is_final(claim.state)) {
+    out.size(claim.ttl_s);
     return;
   }
   out.size(claim.counter);
-  if (claim.standing == standing::suspect) out.u64(claim.accuser.value());
+  if (claim.state == claim_state::suspect) out.u64(claim.accuser.value());
   if (details) {
     out.string(claim.address);
     out.blob(claim.meta);
@@ -100,22 +100,22 @@ void put(byte_writer& out, const claim& claim) {
 claim get_claim(byte_reader& in) {
   claim out;
   const std::uint8_t first = in.u8();
-  const auto value = static_cast<std::uint8_t>(first & standing_bits);
+  const auto value = static_cast<std::uint8_t>(first & state_bits);
   const bool details = (first & has_details) != 0;
-  if ((first & ~(standing_bits | has_details)) != 0 || value > static_cast<std::uint8_t>(standing::removed)) {
+  if ((first & ~(state_bits | has_details)) != 0 || value > static_cast<std::uint8_t>(claim_state::removed)) {
     in.set_failed();
     return out;
   }
-  out.standing = static_cast<standing>(value);
+  out.state = static_cast<claim_state>(value);
   out.name = get_text(in, name_bytes_max);
   out.incarnation = get_incarnation(in);
-  if (is_final(out.standing)) {
-    out.remembered_s = get_u32(in);
+  if (is_final(out.state)) {
+    out.ttl_s = get_u32(in);
     if (details) in.set_failed();
     return out;
   }
   out.counter = get_u32(in);
-  if (out.standing == standing::suspect) out.accuser = get_incarnation(in, true);
+  if (out.state == claim_state::suspect) out.accuser = get_incarnation(in, true);
   if (details) {
     out.address = get_text(in, address_bytes_max);
     out.meta = get_meta(in);
@@ -345,9 +345,9 @@ bytes encode(const message& message) {
 
 std::size_t encoded_bytes(const claim& claim) noexcept {
   std::size_t out = 1 + blob_bytes(claim.name.size()) + 8;
-  if (is_final(claim.standing)) return out + size_bytes(claim.remembered_s);
+  if (is_final(claim.state)) return out + size_bytes(claim.ttl_s);
   out += size_bytes(claim.counter);
-  if (claim.standing == standing::suspect) out += 8;
+  if (claim.state == claim_state::suspect) out += 8;
   if (!claim.address.empty()) out += blob_bytes(claim.address.size()) + blob_bytes(claim.meta.size());
   return out;
 }

@@ -39,15 +39,15 @@ class generator {
 
   membership::claim claim() {
     membership::claim out;
-    out.standing = static_cast<standing>(number(4));
+    out.state = static_cast<claim_state>(number(4));
     out.name = text(1, name_bytes_max);
     out.incarnation = life();
-    if (is_final(out.standing)) {
-      out.remembered_s = any32();
+    if (is_final(out.state)) {
+      out.ttl_s = any32();
       return out;
     }
     out.counter = any32();
-    if (out.standing == standing::suspect) out.accuser = incarnation{any()};
+    if (out.state == claim_state::suspect) out.accuser = incarnation{any()};
     if (number(1) == 0) {
       out.address = text(1, address_bytes_max);
       out.meta = blob(meta_bytes_max);
@@ -168,20 +168,20 @@ TEST(membership_golden_file, holds_every_kind_of_message) {
     return message{.from = a_to_b, .body = std::move(content), .news = std::move(news)};
   };
   const std::vector<claim> news{
-      {.standing = standing::alive,
+      {.state = claim_state::alive,
        .name = "c",
        .incarnation = incarnation{1},
        .counter = 2,
        .address = "y:2",
        .meta = meta},
-      {.standing = standing::suspect,
+      {.state = claim_state::suspect,
        .name = "d",
        .incarnation = incarnation{2},
        .counter = 3,
        .accuser = incarnation{4}},
-      {.standing = standing::unreachable, .name = "e", .incarnation = incarnation{3}, .counter = 0},
-      {.standing = standing::removed, .name = "f", .incarnation = incarnation{4}, .remembered_s = 3600}};
-  const claim left{.standing = standing::left, .name = "g", .incarnation = incarnation{1}, .remembered_s = 1};
+      {.state = claim_state::unreachable, .name = "e", .incarnation = incarnation{3}, .counter = 0},
+      {.state = claim_state::removed, .name = "f", .incarnation = incarnation{4}, .ttl_s = 3600}};
+  const claim left{.state = claim_state::left, .name = "g", .incarnation = incarnation{1}, .ttl_s = 1};
   tests::expect_golden<message>(
       "membership-1",
       {{"ping", message_of(ping{200}, news)},

@@ -8,9 +8,9 @@
 namespace muster::membership {
 
 bool operator==(const claim& left, const claim& right) noexcept {
-  return left.standing == right.standing && left.name == right.name && left.incarnation == right.incarnation &&
+  return left.state == right.state && left.name == right.name && left.incarnation == right.incarnation &&
          left.counter == right.counter && left.address == right.address && std::ranges::equal(left.meta, right.meta) &&
-         left.accuser == right.accuser && left.remembered_s == right.remembered_s;
+         left.accuser == right.accuser && left.ttl_s == right.ttl_s;
 }
 
 bool operator==(const introduction& left, const introduction& right) noexcept {
@@ -24,13 +24,13 @@ bool may_come_from_stranger(const body& content) noexcept {
          std::holds_alternative<removed_notice>(content);
 }
 
-std::string_view to_string(standing value) noexcept {
+std::string_view to_string(claim_state value) noexcept {
   switch (value) {
-    case standing::alive: return "alive";
-    case standing::suspect: return "suspect";
-    case standing::unreachable: return "unreachable";
-    case standing::left: return "left";
-    case standing::removed: return "removed";
+    case claim_state::alive: return "alive";
+    case claim_state::suspect: return "suspect";
+    case claim_state::unreachable: return "unreachable";
+    case claim_state::left: return "left";
+    case claim_state::removed: return "removed";
   }
   return "unknown";
 }

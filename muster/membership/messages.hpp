@@ -16,14 +16,14 @@ namespace muster::membership {
 
 /// The state that a `claim` reports for an incarnation (one run of a member). The claim with the higher counter wins;
 /// at equal counters, the later enumerator wins. `left` and `removed` are final and always win.
-enum class standing : std::uint8_t { alive, suspect, unreachable, left, removed };
+enum class claim_state : std::uint8_t { alive, suspect, unreachable, left, removed };
 
-[[nodiscard]] std::string_view to_string(standing value) noexcept;
-[[nodiscard]] constexpr bool is_final(standing value) noexcept { return value >= standing::left; }
+[[nodiscard]] std::string_view to_string(claim_state value) noexcept;
+[[nodiscard]] constexpr bool is_final(claim_state value) noexcept { return value >= claim_state::left; }
 
 /// One claim about one incarnation: the unit of gossip and of the exchange of member tables.
 struct claim {
-  membership::standing standing{};
+  claim_state state{};
   std::string_view name;
   membership::incarnation incarnation;
   std::uint32_t counter{0};    ///< SWIM's incarnation number: the member raises it to refute a claim; 0 when final
@@ -31,7 +31,7 @@ struct claim {
   byte_view meta{};            ///< set whenever `address` is
   /// For `suspect`: the member whose ping got no answer. Receivers count how many members share the suspicion.
   membership::incarnation accuser{};
-  std::uint32_t remembered_s{0};  ///< for final claims: how long the sender will remember the claim
+  std::uint32_t ttl_s{0};  ///< for final claims: how long the sender will remember the claim
 
   friend bool operator==(const claim& left, const claim& right) noexcept;
 };

@@ -123,14 +123,14 @@ void news_queue::drop(slot index) {
 }
 
 claim to_claim(const news_queue::item& news) noexcept {
-  claim out{.standing = news.standing, .name = news.member->name, .incarnation = news.member->incarnation};
-  if (is_final(news.standing)) {
-    out.remembered_s = news.remembered_s;
+  claim out{.state = news.state, .name = news.member->name, .incarnation = news.member->incarnation};
+  if (is_final(news.state)) {
+    out.ttl_s = news.ttl_s;
     return out;
   }
   out.counter = news.counter;
-  if (news.standing == standing::suspect) out.accuser = news.accuser;
-  if (news.standing == standing::alive) {
+  if (news.state == claim_state::suspect) out.accuser = news.accuser;
+  if (news.state == claim_state::alive) {
     out.address = news.member->address;
     out.meta = news.member->meta;
   }

@@ -22,10 +22,10 @@ class news_queue {
  public:
   struct item {
     member_ptr member;
-    membership::standing standing{};
+    claim_state state{};
     std::uint32_t counter{0};
     incarnation accuser;
-    std::uint32_t remembered_s{0};
+    std::uint32_t ttl_s{0};
   };
 
   /// Replaces any queued item about the same incarnation.

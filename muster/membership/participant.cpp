@@ -57,11 +57,11 @@ member_ptr participant::find_at(std::string_view address) const {
 std::optional<member_state> participant::state_of(std::string_view name, incarnation number) const {
   const auto index = protocol_->table().find(name, number);
   if (index == member_table::none) return std::nullopt;
-  return protocol_->table().at(index).standing == standing::unreachable ? member_state::unreachable : member_state::up;
+  return protocol_->table().at(index).state == claim_state::unreachable ? member_state::unreachable : member_state::up;
 }
 
 bool participant::is_removed(std::string_view name, incarnation number) const {
-  return protocol_->gone().find(name, number) != nullptr;
+  return protocol_->departed_members().find(name, number) != nullptr;
 }
 
 membership::status participant::status() const { return protocol_->status(); }

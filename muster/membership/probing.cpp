@@ -23,14 +23,14 @@ void participant::protocol::probe_next() {
 
 void participant::protocol::consider_watching(slot index) {
   const auto distance = [this](slot other) { return table_.at(other).member->key - self_->key; };
-  if (index != member_table::self && table_.at(index).standing != standing::unreachable &&
+  if (index != member_table::self && table_.at(index).state != claim_state::unreachable &&
       (watched_ == none || distance(index) < distance(watched_))) {
     watched_ = index;
   }
 }
 
 participant::protocol::slot participant::protocol::watched() {
-  if (watched_ == none && table_.reachable() > 1) table_.each([this](slot index) { consider_watching(index); });
+  if (watched_ == none && table_.reachable() > 1) table_.for_each([this](slot index) { consider_watching(index); });
   return watched_;
 }
 
@@ -72,8 +72,8 @@ void participant::protocol::send_probe(std::uint64_t sequence) {
   }
   std::optional<claim> disputed;
   if (const slot index = table_.find(*target);
-      probe.challenge && index != none && table_.at(index).standing == standing::alive) {
-    disputed = claim{.standing = standing::suspect,
+      probe.challenge && index != none && table_.at(index).state == claim_state::alive) {
+    disputed = claim{.state = claim_state::suspect,
                      .name = target->name,
                      .incarnation = target->incarnation,
                      .counter = table_.at(index).counter};
@@ -98,7 +98,7 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   // has stopped. In other cases the probe is useless: the member becomes reachable again only when it refutes the claim
   // that it is unreachable.
   const slot subject = table_.find(*target);
-  const bool is_unreachable = subject != none && table_.at(subject).standing == standing::unreachable;
+  const bool is_unreachable = subject != none && table_.at(subject).state == claim_state::unreachable;
   if (subject == none || (is_unreachable && !(lease_ && probe.refused))) return;
   probe.asked_relays = true;
   const auto fits = [&](slot index) {
@@ -106,7 +106,7 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
     // Do not use a member as a relay if our probe of it is failing too: it may have died of the same cause as the
     // target.
     const auto probing = probe_of_.find(entry.member.get());
-    return entry.standing == standing::alive && *entry.member != *target &&
+    return entry.state == claim_state::alive && *entry.member != *target &&
            (probing == probe_of_.end() || !probes_.at(probing->second).asked_relays) &&
            std::ranges::none_of(probe.relays, [&](const relay& other) { return *other.member == *entry.member; });
   };
@@ -141,17 +141,17 @@ void participant::protocol::probe_failed(std::uint64_t sequence) {
   if (index == none) return;
   ++counters_.probes_failed;
   table_.set_knows_us(index, false);
-  switch (table_.at(index).standing) {
-    case standing::alive: {
+  switch (table_.at(index).state) {
+    case claim_state::alive: {
       // A healthy relay that cannot reach the target answers with `nack`. Each relay that sent no answer suggests that
       // the fault is at this node (Lifeguard, section IV-A).
       const auto silent = static_cast<std::size_t>(std::ranges::count_if(
-          failed.relays, [](const relay& relay) { return relay.said == relay::answer::waiting; }));
-      awareness_.worse(failed.relays.empty() ? 1 : silent);
+          failed.relays, [](const relay& relay) { return relay.reply == relay::answer::waiting; }));
+      awareness_.raise_score(failed.relays.empty() ? 1 : silent);
       set_suspect(index, table_.at(index).counter, self_->incarnation);
       break;
     }
-    case standing::suspect:
+    case claim_state::suspect:
       if (auto& ongoing = suspicions_.at(index); ongoing.confirm(self_->incarnation)) {
         at(ongoing.deadline(), timer_kind::suspicion_ends, index);
         announce(index, self_->incarnation);
@@ -167,7 +167,7 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   constexpr std::size_t asked_max = 16;  // in total, including replacements for dead relays
   const auto all_gone = [](const probe& probe) {
     return !probe.relays.empty() &&
-           std::ranges::all_of(probe.relays, [](const relay& relay) { return relay.said == relay::answer::gone; });
+           std::ranges::all_of(probe.relays, [](const relay& relay) { return relay.reply == relay::answer::gone; });
   };
   if (probe& pending = found->second; all_gone(pending) && pending.relays.size() < asked_max) {
     const std::size_t before = pending.relays.size();
@@ -177,13 +177,13 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   }
   const probe& pending = found->second;
   const bool everyone = std::ranges::all_of(pending.relays, [](const relay& relay) {
-    return relay.said == relay::answer::refused || relay.said == relay::answer::gone;
+    return relay.reply == relay::answer::refused || relay.reply == relay::answer::gone;
   });
   if (!everyone) return;
   const slot index = table_.find(*pending.target);
   end_probe(sequence);
   if (index != none && lease_) lease_->set_stopped(index, driver_now_);
-  if (index != none && table_.at(index).standing != standing::unreachable) {
+  if (index != none && table_.at(index).state != claim_state::unreachable) {
     // Every relay that answered found that no process listens at the target's address. So the target becomes
     // unreachable at once, without being a suspect first.
     table_.set_knows_us(index, false);
@@ -205,7 +205,7 @@ void participant::protocol::ask_challenged() {
   for (std::size_t i = 0; i < batch_size && !challenged_.empty(); ++i) {
     const member_ptr member = std::move(challenged_.back());
     challenged_.pop_back();
-    if (const slot index = table_.find(*member); index != none && table_.at(index).standing == standing::alive) {
+    if (const slot index = table_.find(*member); index != none && table_.at(index).state == claim_state::alive) {
       start_probe(index, false, true);
     }
   }
@@ -216,7 +216,7 @@ void participant::protocol::handle_connection_lost(std::string_view address, ins
   advance(now);
   if (phase_ != phase::ended) {
     const slot index = table_.find_address(address);
-    if (index != none && index != member_table::self && table_.at(index).standing != standing::unreachable) {
+    if (index != none && index != member_table::self && table_.at(index).state != claim_state::unreachable) {
       const auto running = probe_of_.find(table_.at(index).member.get());
       if (running != probe_of_.end()) repeat_probe(running->second);
       start_probe(index, true);
@@ -239,7 +239,7 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
 
   if (const slot index = table_.find_address(address);
       index != none && index != member_table::self &&
-      (table_.at(index).standing != standing::unreachable || (lease_ && !lease_->is_stopped(index)))) {
+      (table_.at(index).state != claim_state::unreachable || (lease_ && !lease_->is_stopped(index)))) {
     start_probe(index, true);
     if (const auto probing = probe_of_.find(table_.at(index).member.get()); probing != probe_of_.end()) {
       const std::uint64_t sequence = probing->second;
@@ -252,8 +252,8 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
   done.clear();
   for (auto& [sequence, probe] : probes_) {
     for (relay& asked : probe.relays) {
-      if (asked.member->address == address && asked.said == relay::answer::waiting) {
-        asked.said = relay::answer::gone;
+      if (asked.member->address == address && asked.reply == relay::answer::waiting) {
+        asked.reply = relay::answer::gone;
         done.push_back(sequence);
       }
     }

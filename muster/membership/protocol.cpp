@@ -29,7 +29,7 @@ participant::protocol::protocol(options options, prng& random, instant now)
       // Start at a random number, so that answers to a previous incarnation do not match.
       sequence_{random_.below(std::uint64_t{1} << 14U)},
       join_delay_{options_.join_retry_min} {
-  table_.add(self_, standing::alive, 0, random_);
+  table_.add(self_, claim_state::alive, 0, random_);
   for (auto& address : options_.seeds) {
     const bool known = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });
     if (!known) seeds_.push_back({.address = address, .is_self = address == options_.address});
@@ -55,7 +55,7 @@ void participant::protocol::advance(instant now) {
     paused_total_ += std::min(late + options_.probe_timeout, now - driver_now_);
     ++counters_.pauses;
     constexpr std::size_t pause_penalty = 2;
-    awareness_.worse(pause_penalty);
+    awareness_.raise_score(pause_penalty);
     if (late >= options_.removed_horizon) {
       // The other members may have removed this incarnation and already forgotten the removal. Then no removal notice
       // would ever arrive. So this process rejoins as a new incarnation, without waiting for a notice.
@@ -69,7 +69,7 @@ void participant::protocol::advance(instant now) {
 instant participant::protocol::next_internal() const {
   if (phase_ == phase::ended) return instant_never;
   instant due = std::min({next_probe_, next_gossip_, next_challenge_, next_sync_, next_heal_, next_join_, next_leave_,
-                          leave_deadline_, majority_at_, departed_.next_to_forget()});
+                          leave_deadline_, majority_at_, departed_.next_expiry()});
   if (!timers_.empty()) due = std::min(due, timers_.top().at);
   return due;
 }
@@ -97,7 +97,7 @@ void participant::protocol::run_timers() {
       fire(due);
       continue;
     }
-    departed_.forget_until(now_);
+    departed_.expire(now_);
     if (majority_at_ <= now_) decide_majority();
     if (phase_ == phase::ended) return;
     if (leave_deadline_ <= now_ || next_leave_ <= now_) continue_leave();
@@ -128,7 +128,7 @@ void participant::protocol::fire(const timer& due) {
         if (majority_at_ != instant_never) {
           decide_majority();  // decide now, while the table still has all members from before the partition
         }
-        if (phase_ != phase::ended) remove(index, standing::removed);
+        if (phase_ != phase::ended) remove(index, claim_state::removed);
       }
       break;
   }
@@ -208,7 +208,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   put_first(first);
   if (const slot index = table_.find(*to); index != none) {
     put_first(accusation_of(index));  // lets the receiver refute it (Lifeguard, section IV-C: the buddy system)
-    if (lease_) lease_->votes().note_sent(*to, driver_now_);
+    if (lease_) lease_->votes().record_sent(*to, driver_now_);
   }
   const bool is_vote = lease_ && std::holds_alternative<ack>(out.body);
   if (is_vote) put_first(refusal_of_support(*to));
@@ -256,7 +256,7 @@ void participant::protocol::gossip_now() {
   last_gossip_ = now_;
   std::vector<slot> chosen;
   const auto fits = [&](slot index) {
-    return table_.at(index).standing != standing::unreachable && std::ranges::find(chosen, index) == chosen.end();
+    return table_.at(index).state != claim_state::unreachable && std::ranges::find(chosen, index) == chosen.end();
   };
   while (chosen.size() < options_.gossip_fanout && !news_.empty()) {
     const slot index = table_.pick(random_, fits);
@@ -278,11 +278,11 @@ std::shared_ptr<const member_list> participant::protocol::members() const {
     auto made = std::make_shared<member_list>();
     made->version = version_;
     made->members.reserve(table_.size());
-    table_.each([&](slot index) {
+    table_.for_each([&](slot index) {
       const auto& entry = table_.at(index);
       made->members.push_back(
           {.member = entry.member,
-           .state = entry.standing == standing::unreachable ? member_state::unreachable : member_state::up});
+           .state = entry.state == claim_state::unreachable ? member_state::unreachable : member_state::up});
     });
     std::ranges::sort(made->members, {},
                       [](const member_status& entry) -> const std::string& { return entry.member->name; });

@@ -50,7 +50,7 @@ class participant::protocol {
 
   [[nodiscard]] const member_ptr& self() const noexcept { return self_; }
   [[nodiscard]] const member_table& table() const noexcept { return table_; }
-  [[nodiscard]] const departed& gone() const noexcept { return departed_; }
+  [[nodiscard]] const departed& departed_members() const noexcept { return departed_; }
   [[nodiscard]] std::shared_ptr<const member_list> members() const;
   [[nodiscard]] membership::status status() const;
 
@@ -60,10 +60,10 @@ class participant::protocol {
 
   /// How a claim arrived. This decides how far it is trusted and whether it is passed on.
   enum class claim_source : std::uint8_t {
-    first_hand,  ///< from the member that it is about
-    news,        ///< from gossip, so it is recent
-    table,       ///< from an exchange of tables, so it may be as old as the start of a split
-    own_join,    ///< from the table received on joining, so the other members know the claim already
+    direct,    ///< from the member that it is about
+    news,      ///< from gossip, so it is recent
+    table,     ///< from an exchange of tables, so it may be as old as the start of a split
+    own_join,  ///< from the table received on joining, so the other members know the claim already
   };
 
   enum class timer_kind : std::uint8_t { probe_indirectly, probe_ends, relay_ends, suspicion_ends, removal };
@@ -80,7 +80,7 @@ class participant::protocol {
     enum class answer : std::uint8_t { waiting, nacked, refused, gone };
 
     member_ptr member;
-    answer said{answer::waiting};
+    answer reply{answer::waiting};
   };
 
   /// One probe under way.
@@ -102,7 +102,7 @@ class participant::protocol {
   };
 
   /// A `hello` (join or compare) that may still be answered.
-  struct question {
+  struct pending_hello {
     hello_purpose purpose{};
     std::string address;
     instant asked_at;
@@ -157,9 +157,9 @@ class participant::protocol {
   void set_alive(slot index, std::uint32_t counter);
   void set_suspect(slot index, std::uint32_t counter, incarnation accuser);
   void set_unreachable(slot index, std::uint32_t counter, bool is_news = true);
-  void remove(slot index, standing state);
+  void remove(slot index, claim_state state);
   void announce(slot index, incarnation accuser = {});
-  void announce_departure(const member_ptr& member, standing state);
+  void announce_departure(const member_ptr& member, claim_state state);
   /// Asks a member to prove that it is alive. The local table lists it as alive, but a table received from another
   /// member lists it as suspect or unreachable.
   void challenge(const member_ptr& member);
@@ -198,13 +198,13 @@ class participant::protocol {
   [[nodiscard]] slot admit(const header& from, const introduction& introduction);
   void send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count, std::uint64_t low,
                   std::uint64_t high, bool ask_back);
-  [[nodiscard]] bool answers_question(std::uint64_t sequence) const { return questions_.contains(sequence); }
+  [[nodiscard]] bool answers_hello(std::uint64_t sequence) const { return pending_hellos_.contains(sequence); }
   void ask(const member_ptr& to, const std::string& address, hello_purpose purpose);
   void join_seeds();
   void compare_tables();
   [[nodiscard]] duration short_sync_interval() const;
   void try_to_heal();
-  void note_joined();
+  void mark_joined();
 
   // --- endings.cpp ---
   void send_removed_notice(departed::record& target, std::string_view address, bool is_answer);
@@ -213,12 +213,12 @@ class participant::protocol {
   void decide_majority();
   void reconsider_majority();
   [[nodiscard]] std::string_view lowest_address(bool reachable_only) const;
-  void request_rejoin(incarnation above, std::string_view told_by, std::string sentence);
+  void request_rejoin(incarnation above, std::string_view told_by, std::string reason);
   void end();
 
   // --- serving.cpp ---
   [[nodiscard]] claim claim_of(const vote_ledger::statement& stated) const;
-  [[nodiscard]] claim final_claim(const member& member, standing state) const;
+  [[nodiscard]] claim final_claim(const member& member, claim_state state) const;
   void ask_for_vote(slot index);
   /// Notes which members the sender knows, and returns corrections of the sender's outdated claims. The answer to the
   /// ping implicitly confirms all claims that it does not correct.
@@ -268,7 +268,7 @@ class participant::protocol {
   std::vector<seed> seeds_;
   duration join_delay_;
   std::uint32_t join_rounds_{0};
-  std::unordered_map<std::uint64_t, question> questions_;
+  std::unordered_map<std::uint64_t, pending_hello> pending_hellos_;
   std::vector<member_ptr> former_;  // removed members; `try_to_heal` keeps contacting their addresses
 
   std::vector<member_ptr> leave_unconfirmed_;  // members that have not yet confirmed our leave

@@ -44,14 +44,14 @@ struct rejoin {
   incarnation above;
   std::string invited_by;          ///< for `options::invited_by` of the next participant; may be empty
   std::vector<std::string> seeds;  ///< the configured seeds, plus live members if `invited_by` is empty
-  std::string sentence;            ///< the reason, for the log
+  std::string reason;              ///< the reason, for the log
 };
 
 /// A process has refused our join request. The participant keeps trying it and the other seeds.
 struct join_refusal {
   std::string address;
   refusal reason{};
-  std::string sentence;  ///< the problem and its remedy
+  std::string message;  ///< the problem and its remedy
 };
 
 /// The effects for the driver to carry out, in any order. If `ended()` is true, no more effects follow.

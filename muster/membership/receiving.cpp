@@ -19,11 +19,11 @@ void participant::protocol::receive(const message& message) {
     // has too (such as 172.17.0.1). So the message must not count as an answer. If the message was sent to a seed, that
     // seed is an alias of this process.
     if (const auto* greeting = std::get_if<hello>(&message.body)) {
-      if (const auto asked = questions_.find(greeting->sequence); asked != questions_.end()) {
+      if (const auto asked = pending_hellos_.find(greeting->sequence); asked != pending_hellos_.end()) {
         for (seed& seed : seeds_) {
           seed.is_self = seed.is_self || seed.address == asked->second.address;
         }
-        questions_.erase(asked);
+        pending_hellos_.erase(asked);
       }
     }
     return;
@@ -71,9 +71,9 @@ void participant::protocol::receive_from_stranger(const message& message) {
     handle_hello(message, *greeting);
   } else if (const auto* rejection = std::get_if<refused>(&message.body)) {
     handle_refused(*rejection);
-  } else if (const auto* theirs = std::get_if<digest>(&message.body); theirs && answers_question(theirs->sequence)) {
+  } else if (const auto* theirs = std::get_if<digest>(&message.body); theirs && answers_hello(theirs->sequence)) {
     handle_digest(message, *theirs);
-  } else if (const auto* part = std::get_if<records>(&message.body); part && answers_question(part->sequence)) {
+  } else if (const auto* part = std::get_if<records>(&message.body); part && answers_hello(part->sequence)) {
     handle_records(message, *part);
   } else if (const auto* notice = std::get_if<removed_notice>(&message.body)) {
     handle_removed_notice(message, *notice, false);
@@ -129,7 +129,7 @@ void participant::protocol::handle(const member_ptr& from, const ping& ping, std
 }
 
 claim participant::protocol::refutation() const {
-  return {.standing = standing::alive,
+  return {.state = claim_state::alive,
           .name = self_->name,
           .incarnation = self_->incarnation,
           .counter = table_.at(member_table::self).counter,
@@ -158,11 +158,11 @@ void participant::protocol::handle(const member_ptr& from, const ack& answer) {
     const member_ptr target = found->second.target;
     const bool introduced = found->second.introduced;
     end_probe(answer.sequence);
-    awareness_.better();
+    awareness_.lower_score();
     // This probe was a `hello`, which cannot tell the target that it is suspected. So send a ping that carries the
     // suspicion, for the target to refute.
     if (const slot index = table_.find(*target);
-        introduced && index != none && table_.at(index).standing != standing::alive) {
+        introduced && index != none && table_.at(index).state != claim_state::alive) {
       start_probe(index, false);
     }
   }
@@ -196,7 +196,7 @@ void participant::protocol::handle(const member_ptr& from, const nack& nack) {
   const auto found = probes_.find(nack.sequence);
   if (found == probes_.end()) return;
   for (relay& relay : found->second.relays) {
-    if (*relay.member == *from) relay.said = nack.refused ? relay::answer::refused : relay::answer::nacked;
+    if (*relay.member == *from) relay.reply = nack.refused ? relay::answer::refused : relay::answer::nacked;
   }
   conclude_if_refused(nack.sequence);
 }

@@ -8,9 +8,9 @@ namespace muster::membership {
 
 claim participant::protocol::claim_of(const vote_ledger::statement& stated) const {
   using fact = vote_ledger::statement::fact;
-  const member& member = *stated.about;
-  if (stated.says == fact::removed) return final_claim(member, standing::removed);
-  return {.standing = stated.says == fact::unreachable ? standing::unreachable : standing::alive,
+  const member& member = *stated.subject;
+  if (stated.kind == fact::removed) return final_claim(member, claim_state::removed);
+  return {.state = stated.kind == fact::unreachable ? claim_state::unreachable : claim_state::alive,
           .name = member.name,
           .incarnation = member.incarnation,
           .counter = table_.at(table_.find(member)).counter,
@@ -18,27 +18,27 @@ claim participant::protocol::claim_of(const vote_ledger::statement& stated) cons
           .meta = stated.with_address ? byte_view{member.meta} : byte_view{}};
 }
 
-claim participant::protocol::final_claim(const member& member, standing state) const {
+claim participant::protocol::final_claim(const member& member, claim_state state) const {
   const auto horizon = std::chrono::duration_cast<std::chrono::seconds>(options_.removed_horizon);
-  return {.standing = state,
+  return {.state = state,
           .name = member.name,
           .incarnation = member.incarnation,
-          .remembered_s = static_cast<std::uint32_t>(horizon.count())};
+          .ttl_s = static_cast<std::uint32_t>(horizon.count())};
 }
 
 void participant::protocol::ask_for_vote(slot index) {
   const auto& voter = table_.at(index);
-  majority_lease::question asked{.sequence = ++sequence_, .at = driver_now_, .is_ping = voter.knows_us};
+  majority_lease::vote_request asked{.sequence = ++sequence_, .sent_at = driver_now_, .is_ping = voter.knows_us};
   if (!asked.is_ping) {
     // The voter may not know us yet and would drop a ping.
     send_handshake(voter.member, {}, voter.member->incarnation,
                    hello{.purpose = hello_purpose::introduce, .sequence = asked.sequence, .sender = introduce()},
                    traffic::probe);
-    return lease_->note_asked(index, std::move(asked));
+    return lease_->record_request(index, std::move(asked));
   }
   // A member raises its counter to refute a claim that it is suspect or unreachable. Sending our current counter shows
   // the voter which of these claims are out of date.
-  const claim own{.standing = standing::alive,
+  const claim own{.state = claim_state::alive,
                   .name = self_->name,
                   .incarnation = self_->incarnation,
                   .counter = table_.at(member_table::self).counter};
@@ -53,22 +53,22 @@ void participant::protocol::ask_for_vote(slot index) {
     }
     space -= encoded_bytes(next);
     claims.push_back(next);
-    asked.stated.push_back(std::move(stated));
+    asked.statements.push_back(std::move(stated));
   }
   send(voter.member, ping{.sequence = asked.sequence}, traffic::probe, own, claims);
-  lease_->note_asked(index, std::move(asked));
+  lease_->record_request(index, std::move(asked));
 }
 
 std::vector<claim> participant::protocol::review_ping(const member& from, std::span<const claim> news) {
   std::vector<claim> corrections;
   std::vector<std::uint64_t> mentioned;
   for (const claim& claim : news) {
-    if (is_final(claim.standing)) continue;
+    if (is_final(claim.state)) continue;
     if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
       const auto& known = table_.at(index);
       mentioned.push_back(known.member->key);
-      if (claim.standing == standing::unreachable && claim.counter < known.counter) {
-        corrections.push_back({.standing = known.standing == standing::suspect ? standing::alive : known.standing,
+      if (claim.state == claim_state::unreachable && claim.counter < known.counter) {
+        corrections.push_back({.state = known.state == claim_state::suspect ? claim_state::alive : known.state,
                                .name = claim.name,
                                .incarnation = claim.incarnation,
                                .counter = known.counter});
@@ -88,7 +88,7 @@ std::optional<claim> participant::protocol::refusal_of_support(const member& ask
   // Refuse the vote by calling the asker unreachable. The asker refutes such a claim by raising its own counter above
   // the claim's. This claim always has counter 0, so even repeated refusals make the asker raise its counter at most
   // once.
-  return claim{.standing = standing::unreachable, .name = asker.name, .incarnation = asker.incarnation, .counter = 0};
+  return claim{.state = claim_state::unreachable, .name = asker.name, .incarnation = asker.incarnation, .counter = 0};
 }
 
 void participant::protocol::update_lease() {

@@ -41,7 +41,7 @@ class slot_index {
     if (!cells_.empty()) __builtin_prefetch(&cells_[home(key)]);
   }
   /// The first candidate that `find` would test, or `none`.
-  [[nodiscard]] slot guess(std::uint64_t key) const noexcept {
+  [[nodiscard]] slot first_candidate(std::uint64_t key) const noexcept {
     return find(key, [](slot) { return true; });
   }
 

@@ -36,12 +36,12 @@ TEST_F(strangers, may_not_ping_gossip_or_ask_for_probes) {
   net.inject("a", from_stranger(ack{1}, incarnation_of("a")));
   net.inject("a", from_stranger(ping_request{1, "b", incarnation_of("b")}, incarnation_of("a")));
   net.inject("a", from_stranger(nack{1, true}, incarnation_of("a")));
-  net.inject("a", encode({.from = {.name = "stranger", .incarnation = incarnation{77}, .to = incarnation_of("a")},
-                          .body = gossip{},
-                          .news = {{.standing = standing::removed,
-                                    .name = "b",
-                                    .incarnation = incarnation_of("b"),
-                                    .remembered_s = 100}}}));
+  net.inject(
+      "a",
+      encode(
+          {.from = {.name = "stranger", .incarnation = incarnation{77}, .to = incarnation_of("a")},
+           .body = gossip{},
+           .news = {{.state = claim_state::removed, .name = "b", .incarnation = incarnation_of("b"), .ttl_s = 100}}}));
   EXPECT_EQ(counted().from_strangers, 5U);
   EXPECT_EQ(counted().messages_sent, sent) << "nothing is answered";
   EXPECT_EQ(net.view("a"), before) << "no claim is merged";
@@ -50,8 +50,7 @@ TEST_F(strangers, may_not_ping_gossip_or_ask_for_probes) {
 TEST_F(strangers, may_not_send_an_unrequested_table_or_digest) {
   const auto before = net.view("a");
   records part{.sequence = 1, .sender = stranger_introduction(), .table = {}};
-  part.table.push_back(
-      {.standing = standing::removed, .name = "b", .incarnation = incarnation_of("b"), .remembered_s = 100});
+  part.table.push_back({.state = claim_state::removed, .name = "b", .incarnation = incarnation_of("b"), .ttl_s = 100});
   net.inject("a", from_stranger(part, incarnation_of("a")));
   net.inject("a", from_stranger(digest{1, stranger_introduction(), {1}}, incarnation_of("a")));
   EXPECT_EQ(counted().from_strangers, 2U);
@@ -85,8 +84,7 @@ TEST_F(strangers, that_impersonate_a_member_are_counted_and_dropped) {
   const bytes forged = encode(
       {.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
        .body = gossip{},
-       .news = {
-           {.standing = standing::removed, .name = "c", .incarnation = incarnation_of("c"), .remembered_s = 100}}});
+       .news = {{.state = claim_state::removed, .name = "c", .incarnation = incarnation_of("c"), .ttl_s = 100}}});
   net.inject("a", forged, "mallory");
   EXPECT_EQ(counted().impersonated, 1U);
   EXPECT_TRUE(net.at("a").participant->find("c"));
@@ -118,8 +116,7 @@ TEST_F(strangers, a_removed_incarnation_gets_a_notice_and_its_news_is_ignored) {
   const bytes late = encode(
       {.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
        .body = ping{1},
-       .news = {
-           {.standing = standing::removed, .name = "c", .incarnation = incarnation_of("c"), .remembered_s = 100}}});
+       .news = {{.state = claim_state::removed, .name = "c", .incarnation = incarnation_of("c"), .ttl_s = 100}}});
   net.inject("a", late);
   EXPECT_TRUE(net.at("a").participant->find("c"));
   ASSERT_EQ(sent.size(), 1U);
@@ -131,12 +128,12 @@ TEST_F(strangers, a_removed_incarnation_gets_a_notice_and_its_news_is_ignored) {
 
 TEST_F(strangers, a_member_that_learns_of_its_removal_asks_to_rejoin) {
   net.auto_rejoin = false;
-  net.inject("a", encode({.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
-                          .body = gossip{},
-                          .news = {{.standing = standing::removed,
-                                    .name = "a",
-                                    .incarnation = incarnation_of("a"),
-                                    .remembered_s = 100}}}));
+  net.inject(
+      "a",
+      encode(
+          {.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
+           .body = gossip{},
+           .news = {{.state = claim_state::removed, .name = "a", .incarnation = incarnation_of("a"), .ttl_s = 100}}}));
   EXPECT_FALSE(net.at("a").participant);
   EXPECT_EQ(net.at("a").rejoins, 1U);
 }
@@ -147,7 +144,7 @@ void accuse(network& net, body content, std::uint32_t counter) {
   const incarnation accuser = net.at("b").last_incarnation;
   net.inject("a", encode({.from = {.name = "b", .incarnation = accuser, .to = accused},
                           .body = std::move(content),
-                          .news = {{.standing = standing::suspect,
+                          .news = {{.state = claim_state::suspect,
                                     .name = "a",
                                     .incarnation = accused,
                                     .counter = counter,
@@ -188,7 +185,7 @@ TEST(refutation, is_sent_to_a_member_that_passes_on_an_old_suspicion) {
     if (from.name != "a" || message.to == nullptr || message.to->name != "b") return;
     const auto read = decode(message.content);
     for (const auto& claim : read->news) {
-      defended += claim.name == "a" && claim.standing == standing::alive ? 1U : 0U;
+      defended += claim.name == "a" && claim.state == claim_state::alive ? 1U : 0U;
     }
   };
   accuse(net, gossip{}, 0);
@@ -208,7 +205,7 @@ TEST(refutation, is_replaced_by_a_rejoin_if_the_counter_is_at_its_maximum) {
       "a",
       encode({.from = {.name = "b", .incarnation = net.at("b").last_incarnation, .to = net.at("a").last_incarnation},
               .body = gossip{},
-              .news = {{.standing = standing::suspect,
+              .news = {{.state = claim_state::suspect,
                         .name = "a",
                         .incarnation = net.at("a").last_incarnation,
                         .counter = 0xffffffffU,

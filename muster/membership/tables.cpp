@@ -25,12 +25,12 @@ bool is_in(std::uint64_t key, std::size_t bucket_count, std::uint64_t low, std::
 // --- asking ---
 
 void participant::protocol::ask(const member_ptr& to, const std::string& address, hello_purpose purpose) {
-  std::erase_if(questions_, [&](const auto& entry) { return entry.second.asked_at + question_lifetime <= now_; });
-  if (questions_.size() >= questions_max) return;
+  std::erase_if(pending_hellos_, [&](const auto& entry) { return entry.second.asked_at + question_lifetime <= now_; });
+  if (pending_hellos_.size() >= questions_max) return;
   const std::uint64_t sequence = ++sequence_;
-  questions_.emplace(
+  pending_hellos_.emplace(
       sequence,
-      question{
+      pending_hello{
           .purpose = purpose, .address = to ? to->address : address, .asked_at = now_, .alone = table_.size() == 1});
   send_handshake(to, address, incarnation{},
                  hello{.purpose = purpose, .sequence = sequence, .sender = introduce(), .root = table_.root()},
@@ -60,7 +60,7 @@ void participant::protocol::join_seeds() {
   // A process that is one of the seeds may be the first of the cluster. So after one round without an answer it counts
   // as joined, and finds the other seeds later.
   if (!asked || (may_start_cluster && join_rounds_ > 0)) {
-    note_joined();
+    mark_joined();
     if (!asked) return;
   }
   ++join_rounds_;
@@ -70,7 +70,7 @@ void participant::protocol::join_seeds() {
   }
 }
 
-void participant::protocol::note_joined() {
+void participant::protocol::mark_joined() {
   if (phase_ != phase::joining) return;
   // `try_to_heal` keeps trying the seeds that have not answered.
   phase_ = phase::joined;
@@ -87,7 +87,7 @@ duration participant::protocol::short_sync_interval() const {
 void participant::protocol::compare_tables() {
   next_sync_ = now_ + jittered(options_.sync_interval);
   if (phase_ == phase::leaving) return;
-  const slot index = table_.pick(random_, [&](slot at) { return table_.at(at).standing == standing::alive; });
+  const slot index = table_.pick(random_, [&](slot at) { return table_.at(at).state == claim_state::alive; });
   if (index != none) ask(table_.at(index).member, {}, hello_purpose::compare);
 }
 
@@ -97,7 +97,7 @@ void participant::protocol::try_to_heal() {
   // Try one unreachable member, one address of a removed member, and one seed. With a single pick among all of them,
   // the most numerous kind would get nearly all attempts.
   if (table_.unreachable() > 0) {
-    const slot index = table_.pick(random_, [&](slot at) { return table_.at(at).standing == standing::unreachable; });
+    const slot index = table_.pick(random_, [&](slot at) { return table_.at(at).state == claim_state::unreachable; });
     ask(table_.at(index).member, {}, hello_purpose::compare);
   }
   while (!former_.empty()) {
@@ -117,13 +117,13 @@ void participant::protocol::try_to_heal() {
 // --- answering ---
 
 participant::protocol::slot participant::protocol::admit(const header& from, const introduction& introduction) {
-  merge_claim({.standing = standing::alive,
+  merge_claim({.state = claim_state::alive,
                .name = from.name,
                .incarnation = from.incarnation,
                .counter = introduction.counter,
                .address = introduction.address,
                .meta = introduction.meta},
-              claim_source::first_hand);
+              claim_source::direct);
   return phase_ == phase::ended ? none : table_.find(from.name, from.incarnation);
 }
 
@@ -168,34 +168,33 @@ void participant::protocol::handle_hello(const message& from, const hello& hello
 }
 
 void participant::protocol::handle_refused(const refused& answer) {
-  const auto asked = questions_.find(answer.sequence);
-  if (asked == questions_.end()) return;
-  join_refusal out{.address = asked->second.address, .reason = answer.reason, .sentence = {}};
-  questions_.erase(asked);
+  const auto asked = pending_hellos_.find(answer.sequence);
+  if (asked == pending_hellos_.end()) return;
+  join_refusal out{.address = asked->second.address, .reason = answer.reason, .message = {}};
+  pending_hellos_.erase(asked);
   switch (answer.reason) {
     case refusal::other_cluster:
-      out.sentence = fmt::format(
+      out.message = fmt::format(
           "the process at {} belongs to the cluster '{}', and this one to '{}': correct the seeds or the cluster's "
           "name",
           out.address, answer.sender.cluster, options_.cluster);
       break;
     case refusal::no_common_version:
-      out.sentence = fmt::format(
+      out.message = fmt::format(
           "the process at {} speaks the membership versions {} to {}, and this one {} to {}: upgrade the older one",
           out.address, answer.sender.versions.min, answer.sender.versions.max, supported_versions.min,
           supported_versions.max);
       break;
     case refusal::full:
-      out.sentence =
-          fmt::format("the process at {} has reached its member limit: raise members_max there", out.address);
+      out.message = fmt::format("the process at {} has reached its member limit: raise members_max there", out.address);
       break;
   }
   out_.refusals.push_back(std::move(out));
 }
 
 void participant::protocol::handle_digest(const message& from, const digest& digest) {
-  const auto asked = questions_.find(digest.sequence);
-  if (asked == questions_.end() || digest.sender.cluster != options_.cluster) return;
+  const auto asked = pending_hellos_.find(digest.sequence);
+  if (asked == pending_hellos_.end() || digest.sender.cluster != options_.cluster) return;
   const slot index = admit(from.from, digest.sender);
   if (index == none || digest.buckets.empty()) return;
   const std::size_t count = digest.buckets.size();
@@ -213,8 +212,8 @@ void participant::protocol::handle_digest(const message& from, const digest& dig
 }
 
 void participant::protocol::handle_records(const message& from, const records& part) {
-  const auto asked = questions_.find(part.sequence);
-  const bool is_answer = asked != questions_.end();
+  const auto asked = pending_hellos_.find(part.sequence);
+  const bool is_answer = asked != pending_hellos_.end();
   if (part.sender.cluster != options_.cluster) {
     ++counters_.other_cluster;
     return;
@@ -259,10 +258,10 @@ void participant::protocol::send_table(const member_ptr& to, std::uint64_t seque
     part.table.push_back(claim);
   };
 
-  table_.each([&](slot index) {
+  table_.for_each([&](slot index) {
     const auto& entry = table_.at(index);
     if (is_in(entry.member->key, bucket_count, low, high)) {
-      put({.standing = entry.standing,
+      put({.state = entry.state,
            .name = entry.member->name,
            .incarnation = entry.member->incarnation,
            .counter = entry.counter,
@@ -270,13 +269,13 @@ void participant::protocol::send_table(const member_ptr& to, std::uint64_t seque
            .meta = entry.member->meta});
     }
   });
-  departed_.each([&](const departed::record& record) {
+  departed_.for_each([&](const departed::record& record) {
     const auto left = std::chrono::duration_cast<std::chrono::seconds>(record.forget_at - now_).count();
     if (left > 0 && is_in(record.member->key, bucket_count, low, high)) {
-      put({.standing = record.state,
+      put({.state = record.state,
            .name = record.member->name,
            .incarnation = record.member->incarnation,
-           .remembered_s = static_cast<std::uint32_t>(left)});
+           .ttl_s = static_cast<std::uint32_t>(left)});
     }
   });
   part.is_last = true;

@@ -88,12 +88,13 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
       out.push_back({other.member, fact::exists, true, other.revision});
     }
   }
-  std::ranges::stable_sort(
-      out, {}, [&](const statement& statement) { return voter.view_of(members_.at(statement.about->key)).stated_at; });
+  std::ranges::stable_sort(out, {}, [&](const statement& statement) {
+    return voter.view_of(members_.at(statement.subject->key)).stated_at;
+  });
   return out;
 }
 
-void vote_ledger::note_sent(const member& to, instant now) { members_.at(to.key).last_sent_at = now; }
+void vote_ledger::record_sent(const member& to, instant now) { members_.at(to.key).last_sent_at = now; }
 
 void vote_ledger::handle_ping(const member& from, std::span<const std::uint64_t> mentioned) {
   entry& sender = members_.at(from.key);
@@ -110,17 +111,17 @@ void vote_ledger::handle_confirmation(const member& from, std::span<const statem
   for (const statement& statement : stated) {
     // Skip a statement that is outdated, for example because the voter's answer carried later news about its subject.
     // The statement's revision then differs from that of the subject's entry.
-    const auto subject = members_.find(statement.about->key);
+    const auto subject = members_.find(statement.subject->key);
     if (subject == members_.end() || subject->second.revision != statement.revision) continue;
-    voter_view& known = voter.views[statement.about->key];
+    voter_view& known = voter.views[statement.subject->key];
     if (known.revision != statement.revision) known.first_confirmed_at = now;
     known.revision = statement.revision;
     known.stated_at = std::max(known.stated_at, asked_at);
-    known.knows = statement.says != statement::fact::removed;
-    if (statement.says == statement::fact::removed) {
+    known.knows = statement.kind != statement::fact::removed;
+    if (statement.kind == statement::fact::removed) {
       if (known.excludes_until < now) known.excludes_from = now + long_lease();
       known.excludes_until = instant_never;
-    } else if (statement.says == statement::fact::unreachable && known.first_confirmed_at + long_lease() <= asked_at) {
+    } else if (statement.kind == statement::fact::unreachable && known.first_confirmed_at + long_lease() <= asked_at) {
       if (known.excludes_until < now) known.excludes_from = now;
       known.excludes_until = std::max(known.excludes_until, asked_at + lease_);
     }

@@ -28,8 +28,8 @@ class vote_ledger {
   struct statement {
     enum class fact : std::uint8_t { exists, unreachable, removed };
 
-    member_ptr about;
-    fact says{};
+    member_ptr subject;
+    fact kind{};
     bool with_address{false};  ///< the receiver may not know the member yet
     std::uint64_t revision{0};
   };
@@ -51,7 +51,7 @@ class vote_ledger {
   /// The statements for the next ping to a member, most urgent first.
   [[nodiscard]] std::vector<statement> statements_for(const member& receiver, instant now) const;
   /// Records that a message that can carry gossip went to `to`, so `to` may now know every member known here.
-  void note_sent(const member& to, instant now);
+  void record_sent(const member& to, instant now);
   /// `mentioned` holds the keys of the current members that the ping names.
   void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
   /// A ping with these statements was answered. The caller must merge the answer's news into the table first.

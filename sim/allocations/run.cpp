@@ -10,7 +10,7 @@ namespace {
 
 class master {
  public:
-  master(std::uint64_t seed, const run_style& style)
+  master(std::uint64_t seed, const seed_options& style)
       : defect_{static_cast<sabotage>(style.defect)},
         clients_vanish_at_{std::chrono::seconds{style.is_long ? 60 : 10}},
         random_{seed},
@@ -32,7 +32,7 @@ class master {
     if (sessions_.size() + table_.held() + table_.waiting() != 0) {
       violate("sessions, allocations or requests remain after all clients have vanished");
     }
-    close(out_, violation_, clock_, log_);
+    finish_outcome(out_, violation_, clock_, log_);
     return std::move(out_);
   }
 
@@ -125,7 +125,7 @@ class master {
     if (defect_ == sabotage::loses_owners) effects.owners.clear();
     for (const auto& [ticket, asker, outcome] : effects.answers) {
       log_.line(clock_.now(), "m", "request {}: {}", ticket, outcome ? outcome->name : outcome.error().message);
-      if (outcome) ++out_.achieved;
+      if (outcome) ++out_.work_done;
     }
     if (const auto verdict = model_.judge(effects, clock_.now()); !verdict) violate(verdict.error().message);
   }
@@ -155,6 +155,6 @@ std::vector<std::string_view> sabotage_names() {
   return {"none", "keeps_ended_sessions", "misses_updates", "reverses_answers", "loses_owners"};
 }
 
-run_outcome run_seed(std::uint64_t seed, const run_style& style) { return master{seed, style}.run(); }
+run_outcome run_seed(std::uint64_t seed, const seed_options& style) { return master{seed, style}.run(); }
 
 }  // namespace muster::sim::allocations

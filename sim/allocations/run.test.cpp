@@ -15,7 +15,7 @@ std::string violations_with(sabotage defect) {
 TEST(simulated_allocations, give_the_same_trace_for_the_same_seed_and_grant_objects) {
   const auto once = run_seed(1, {});
   EXPECT_EQ(once.trace_hash, run_seed(1, {}).trace_hash);
-  EXPECT_GT(once.achieved, 10U);
+  EXPECT_GT(once.work_done, 10U);
 }
 
 TEST(simulated_allocations, report_the_promise_that_each_sabotage_breaks) {

@@ -72,8 +72,8 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   if (place.violation.empty()) end_faults(all);
   if (place.violation.empty()) locate_all(all);
 
-  close(out, place.violation, place.clock, log);
-  for (const auto& counted : all.replicas) out.achieved += counted.successes();
+  finish_outcome(out, place.violation, place.clock, log);
+  for (const auto& counted : all.replicas) out.work_done += counted.successes();
   return out;
 }
 

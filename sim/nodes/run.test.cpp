@@ -17,7 +17,7 @@ TEST(simulated_nodes, give_the_same_trace_for_the_same_seed_and_get_work_done) {
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
     const auto once = run_seed(seed, {});
     EXPECT_EQ(once.trace_hash, run_seed(seed, {}).trace_hash) << "seed " << seed;
-    succeeded += once.achieved;
+    succeeded += once.work_done;
   }
   EXPECT_GT(succeeded, 100U);
 }

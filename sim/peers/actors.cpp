@@ -57,22 +57,22 @@ std::string path_of(std::size_t index) { return fmt::format("/user/watched-{}", 
 actors::actors(std::size_t watchable)
     : present_(watchable, 1), terminated_{std::make_shared<std::vector<watch_number>>()} {}
 
-cluster::actor_key actors::present(std::size_t index) const { return {path_of(index), present_[index]}; }
+cluster::actor_key actors::current(std::size_t index) const { return {path_of(index), present_[index]}; }
 
 cluster::actor_key actors::stop(std::size_t index) {
-  cluster::actor_key out = present(index);
+  cluster::actor_key out = current(index);
   ++present_[index];
   return out;
 }
 
-bool actors::follow(const cluster::local_watch& request) {
+bool actors::set_watch(const cluster::local_watch& request) {
   if (!request.is_wanted) {
     followed_.erase(request.target);
     return false;
   }
   followed_.insert(request.target);
   for (std::size_t index = 0; index < present_.size(); ++index) {
-    if (request.target == present(index)) return false;
+    if (request.target == current(index)) return false;
   }
   return true;
 }

@@ -25,16 +25,16 @@ class actors {
 
   [[nodiscard]] std::size_t watchable() const noexcept { return present_.size(); }
   /// The actor that currently has the path of watchable actor number `index`.
-  [[nodiscard]] cluster::actor_key present(std::size_t index) const;
+  [[nodiscard]] cluster::actor_key current(std::size_t index) const;
   /// Stops the actor and returns its key.
   cluster::actor_key stop(std::size_t index);
 
   /// Starts or stops a watch that this process's cluster node keeps on a local actor. Returns true if the watch starts
   /// on an actor that has ended.
-  [[nodiscard]] bool follow(const cluster::local_watch& request);
-  [[nodiscard]] bool is_followed(const cluster::actor_key& key) const { return followed_.contains(key); }
+  [[nodiscard]] bool set_watch(const cluster::local_watch& request);
+  [[nodiscard]] bool is_watched(const cluster::actor_key& key) const { return followed_.contains(key); }
   /// Returns whether the node still watches this ended actor, and removes the watch.
-  [[nodiscard]] bool report(const cluster::actor_key& key) { return followed_.erase(key) != 0; }
+  [[nodiscard]] bool take_watch(const cluster::actor_key& key) { return followed_.erase(key) != 0; }
 
   // --- watchers ---
 

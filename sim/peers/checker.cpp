@@ -56,7 +56,7 @@ void checker::on_operation(node_index at, const cluster::node_core& core, const 
                            bool removes) {
   const auto& self = core.registrations().self();
   const auto status = core.registrations().status_of(self.node);
-  const std::string wrong = ledger_.enter(self, status ? status->at : gossip::version{0}, registration, removes);
+  const std::string wrong = ledger_.record(self, status ? status->version : gossip::version{0}, registration, removes);
   require(wrong.empty(), views_[at], "{}", wrong);
 }
 
@@ -90,27 +90,27 @@ bool checker::has_successor_at_address(const actor_node& node) const {
 }
 
 void checker::on_terminated(node_index at, const cluster::node_core& core, watch_number number) {
-  using standing = watch_checker::standing;
+  using node_state = watch_checker::node_state;
   const view& state = views_[at];
   const actor_node& node = watches_.node_of(at, number);
   const auto known = state.members.find(node.name);
   const bool is_member = known != state.members.end() && known->second.life == node.incarnation.value();
   const auto old = state.old.find(node.name);
   const bool is_old = old != state.old.end() && old->second == node.incarnation.value();
-  standing now = is_member ? standing::member : standing::unknown;
+  node_state now = is_member ? node_state::member : node_state::unknown;
   // A peer may have told the watching node that the watched actor's node is gone. That can happen before the two nodes
   // have ever met, or after the watching node has rejoined.
-  if (state.just_met.contains(node)) now = standing::unknown;
+  if (state.just_met.contains(node)) now = node_state::unknown;
   if (state.just_gone.contains(node) || core.phase() == phase::ended ||
       ((!is_member || is_old) && (watches_.has_later_incarnation(node) || ledger_.gone_since(to_origin(node)) ||
                                   has_successor_at_address(node)))) {
-    now = standing::gone;
+    now = node_state::gone;
   }
   using cause = watch_checker::cause;
   switch (watches_.on_terminated(at, number, now)) {
-    case cause::stopped: note(situation::actor_ended); return;
-    case cause::node_gone: note(situation::actor_lost); return;
-    case cause::given_up: note(situation::watch_given_up); return;
+    case cause::stopped: record(situation::actor_ended); return;
+    case cause::node_gone: record(situation::actor_lost); return;
+    case cause::given_up: record(situation::watch_given_up); return;
     case cause::other: return;
   }
 }
@@ -121,19 +121,19 @@ std::uint64_t checker::on_tell(const cluster::node_core& from, const actor_node&
   return receivers.size();
 }
 
-void checker::on_told_by_listing(node_index at, std::uint64_t number, const actor_address& to) {
+void checker::on_tell_by_listing(node_index at, std::uint64_t number, const actor_address& to) {
   const view& state = views_[at];
   const auto known = state.members.find(to.node.name);
   // The receptionist may lag behind its node.
   if (known == state.members.end() || known->second.life != to.node.incarnation.value()) return;
   if (!known->second.is_reachable) return;
-  if (messages_.on_sent(at, state.self, number, to, known->second.since)) note(situation::told_by_listing);
+  if (messages_.on_sent(at, state.self, number, to, known->second.since)) record(situation::told_by_listing);
 }
 
 void checker::on_ended(node_index at) {
   messages_.on_ended(at);
   watches_.on_ended(at);
-  if (views_[at].listings) listings_told_ += views_[at].listings->listings_told();
+  if (views_[at].listings) listings_sent_ += views_[at].listings->listings_sent();
   views_[at].listings.reset();
 }
 
@@ -141,9 +141,9 @@ void checker::on_violation(node_index at, std::string text) {
   if (violation_.empty()) violation_ = fmt::format("{}: {}", name_of(at), text);
 }
 
-std::uint64_t checker::listings_told() const noexcept {
-  std::uint64_t out = listings_told_;
-  for (const view& state : views_) out += state.listings ? state.listings->listings_told() : 0;
+std::uint64_t checker::listings_sent() const noexcept {
+  std::uint64_t out = listings_sent_;
+  for (const view& state : views_) out += state.listings ? state.listings->listings_sent() : 0;
   return out;
 }
 
@@ -156,14 +156,14 @@ void checker::check_name(view& state, const cluster::node_core& core, const read
   require(core.self().incarnation > state.self.incarnation, state,
           "its new incarnation {} is not higher than the previous one, {}", core.self().incarnation,
           state.self.incarnation);
-  note(situation::came_back);
+  record(situation::came_back);
   state.self = core.self();
   // The new incarnation registers everything again, in this order.
   std::uint64_t number = 0;
   const auto& self = core.registrations().self();
   core.registrations().for_each_registration(
       self.node, [&](const gossip::shared_text& key, const gossip::entry& entry) {
-        const std::string wrong = ledger_.enter(self, gossip::version{++number}, {key, entry}, false);
+        const std::string wrong = ledger_.record(self, gossip::version{++number}, {key, entry}, false);
         require(wrong.empty(), state, "{}", wrong);
       });
 }
@@ -192,7 +192,7 @@ void checker::follow(view& state, const cluster::member_event& event) {
       require(event.node.name != state.self.name, state, "it lists itself as a peer");
       state.members[event.node.name] = {life, true, clock_.now()};
       state.just_met.insert(event.node);
-      note(situation::up);
+      record(situation::up);
       return;
     }
     case member_event_kind::unreachable:
@@ -201,7 +201,7 @@ void checker::follow(view& state, const cluster::member_event& event) {
       require(is_this && known->second.is_reachable != now, state, "{}#{} is reported {} twice, or is not a member",
               event.node.name, life, to_string(event.kind));
       if (is_this) known->second = {life, now, clock_.now()};
-      note(now ? situation::reachable : situation::unreachable);
+      record(now ? situation::reachable : situation::unreachable);
       return;
     }
     case member_event_kind::left:
@@ -215,8 +215,8 @@ void checker::follow(view& state, const cluster::member_event& event) {
       } else {
         state.gone[event.node.name].insert(life);
       }
-      ledger_.note_gone(gossip::make_origin(event.node.name, life), clock_.now());
-      note(event.kind == member_event_kind::left ? situation::left : situation::removed);
+      ledger_.record_gone(gossip::make_origin(event.node.name, life), clock_.now());
+      record(event.kind == member_event_kind::left ? situation::left : situation::removed);
       return;
     }
   }
@@ -254,7 +254,7 @@ void checker::check_members(view& state, const cluster::node_core& core, const r
   }
   require(list.phase == core.phase(), state, "its member list has a stale phase");
   if (list.phase == phase::ended && state.phase != phase::ended && !list.why_ended.empty()) {
-    note(situation::ended_by_others);
+    record(situation::ended_by_others);
   }
   state.phase = list.phase;
   require(state.phase != phase::ended || state.members.empty(), state, "it has ended but still has members");
@@ -262,14 +262,14 @@ void checker::check_members(view& state, const cluster::node_core& core, const r
 
 void checker::note_verdicts(node_index at, const cluster::node_core& core, const ready& effects) {
   const view& state = views_[at];
-  if (core.self() != state.self) messages_.on_verdict(at, at);
+  if (core.self() != state.self) messages_.on_declared_down(at, at);
   if (core.phase() == phase::ended) {
     if (state.phase == phase::ended) return;
-    return core.members()->why_ended.empty() ? messages_.on_left(at) : messages_.on_verdict(at, at);
+    return core.members()->why_ended.empty() ? messages_.on_left(at) : messages_.on_declared_down(at, at);
   }
   for (const auto& event : effects.events) {
     if (event.kind != member_event_kind::unreachable && event.kind != member_event_kind::removed) continue;
-    if (const auto about = index_of_name(event.node.name)) messages_.on_verdict(at, *about);
+    if (const auto about = index_of_name(event.node.name)) messages_.on_declared_down(at, *about);
   }
 }
 
@@ -373,24 +373,25 @@ void checker::check_origin(view& state, const cluster::node_core& core, const go
   origin_view& seen = state.origins[status.origin];
   require(status.origin == core.registrations().self() || core.is_member(to_node(status.origin)), state,
           "it has registrations of {}, which is not a member", status.origin);
-  require(status.at >= seen.at, state, "{} goes back from version {} to {}", status.origin, seen.at, status.at);
+  require(status.version >= seen.at, state, "{} goes back from version {} to {}", status.origin, seen.at,
+          status.version);
   const auto latest = ledger_.latest(status.origin);
-  require(status.at <= latest, state, "it has version {} of {}, whose latest version is {}", status.at, status.origin,
-          latest);
+  require(status.version <= latest, state, "it has version {} of {}, whose latest version is {}", status.version,
+          status.origin, latest);
   if (!violation_.empty()) return;
-  const ledger::at_version truth = ledger_.at(status.origin, status.at);
+  const ledger::summary truth = ledger_.at(status.origin, status.version);
   require(status.registrations == seen.shown.size(), state, "{} has {} registrations but the news implies {}",
           status.origin, status.registrations, seen.shown.size());
   if (status.complete) {
     require(truth.count == seen.shown.size() && truth.sum == seen.sum, state,
             "the visible state of {} at version {} ({} registrations) differs from the true one ({})", status.origin,
-            status.at, seen.shown.size(), truth.count);
+            status.version, seen.shown.size(), truth.count);
   } else {
     require(settings_.has_tight_bounds(), state, "{} is incomplete although the bounds are generous", status.origin);
     require(seen.shown.size() <= truth.count, state, "{} has fewer registrations than are visible", status.origin);
-    note(situation::left_out);
+    record(situation::left_out);
   }
-  seen.at = status.at;
+  seen.at = status.version;
 }
 
 void checker::check_reappearances(view& state, const registration_news& news) {
@@ -448,7 +449,7 @@ void checker::check_deliveries(view& state, const ready& effects) {
     require(intended == state.self, state, "message {} of {}#{} is for {}#{}, but is delivered to {}#{}", number,
             delivery.from.name, delivery.from.incarnation, intended.name, intended.incarnation, state.self.name,
             state.self.incarnation);
-    note(situation::message_delivered);
+    record(situation::message_delivered);
   }
 }
 
@@ -468,8 +469,8 @@ void checker::check_bounds(view& state, const cluster::node_core& core) {
 
 void checker::count(view& state, const cluster::node_core& core, const ready& effects) {
   const auto counted = core.registrations().counters();
-  if (counted.full_copies_installed > state.counted.full_copies_installed) note(situation::whole_installed);
-  if (counted.gaps_seen > state.counted.gaps_seen) note(situation::gap);
+  if (counted.full_copies_installed > state.counted.full_copies_installed) record(situation::whole_installed);
+  if (counted.gaps_seen > state.counted.gaps_seen) record(situation::gap);
   state.counted = counted;
   constexpr std::uint8_t kind_chunk = 6;  // docs/protocols/gossip.md
   for (const auto& outgoing : effects.frames) {
@@ -477,7 +478,7 @@ void checker::count(view& state, const cluster::node_core& core, const ready& ef
     const auto frame = cluster::decode_frame(*outgoing.content);
     if (frame && frame->header.layer == cluster::channel::gossip && frame->payload.size() > 1 &&
         frame->payload[1] == kind_chunk) {
-      note(situation::in_chunks);
+      record(situation::in_chunks);
     }
   }
 }

@@ -60,14 +60,14 @@ class checker {
   /// Records that `from` sends its next message to an actor of `to`. Returns the number for that message.
   [[nodiscard]] std::uint64_t on_tell(const cluster::node_core& from, const actor_node& to);
   /// Tracks a message that travels over lossless links to an actor which the sender's receptionist lists as reachable.
-  void on_told_by_listing(node_index at, std::uint64_t number, const actor_address& to);
+  void on_tell_by_listing(node_index at, std::uint64_t number, const actor_address& to);
   void on_violation(node_index at, std::string text);
 
   /// Describes the first violation; empty if there is none.
   [[nodiscard]] const std::string& violation() const noexcept { return violation_; }
   /// The listing checker of the process on the simulated machine `at`.
   [[nodiscard]] listing_checker& listings(node_index at) { return *views_[at].listings; }
-  [[nodiscard]] std::uint64_t listings_told() const noexcept;
+  [[nodiscard]] std::uint64_t listings_sent() const noexcept;
   /// The address of a current or past incarnation.
   [[nodiscard]] const std::string& address_of(const actor_node& life) const { return addresses_.at(life); }
   [[nodiscard]] watch_checker& watches() noexcept { return watches_; }
@@ -95,7 +95,7 @@ class checker {
     watch_given_up,   ///< a watch timed out because the actor's node never became known as a member
   };
   static constexpr std::size_t situations = 16;
-  void note(situation kind) { ++coverage_[static_cast<std::size_t>(kind)]; }
+  void record(situation kind) { ++coverage_[static_cast<std::size_t>(kind)]; }
 
  private:
   struct member_view {
@@ -169,7 +169,7 @@ class checker {
   std::vector<view> views_;
   /// For each sender, the intended receiver of each of its messages. Message 1 is at index 0.
   std::map<actor_node, std::vector<actor_node>> receivers_;
-  std::uint64_t listings_told_{0};
+  std::uint64_t listings_sent_{0};
   std::vector<std::uint64_t> coverage_ = std::vector<std::uint64_t>(situations);
   std::string violation_;
 };

@@ -48,7 +48,7 @@ void fault_injector::inject() {
       {weights.move, [](fault_injector& self) { self.move_some(); }},
       {weights.swap, [](fault_injector& self) { self.swap_some(); }},
   }};
-  do_one_of(choices, weights.total(), site_.random(), *this);
+  run_random_action(choices, weights.total(), site_.random(), *this);
 }
 
 void fault_injector::touch(node_index first, node_index other) {
@@ -90,13 +90,13 @@ void fault_injector::partition_network() {
   site_.checks().messages().on_fault_everywhere();
   for (node_index from = 0; from < site_.hosts(); ++from) {
     for (node_index to = 0; to < site_.hosts(); ++to) {
-      if (sides[from] != sides[to] && (sides[from] || !one_way)) site_.net().between().set_cut(from, to, true);
+      if (sides[from] != sides[to] && (sides[from] || !one_way)) site_.net().all_links().set_cut(from, to, true);
     }
   }
   site_.clock().after(random_length(), [this] {
     note("net", "is healed");
     if (active_) site_.checks().messages().on_fault_everywhere();
-    site_.net().between().heal_all();
+    site_.net().all_links().heal_all();
   });
 }
 
@@ -108,12 +108,12 @@ void fault_injector::cut_link() {
   const bool one_way = site_.random().chance(1, 2);
   touch(first, other);
   note("net", fmt::format("is cut from {} to {}{}", host_name_of(from), host_name_of(to), one_way ? "" : " and back"));
-  site_.net().between().set_cut(from, to, true);
-  if (!one_way) site_.net().between().set_cut(to, from, true);
+  site_.net().all_links().set_cut(from, to, true);
+  if (!one_way) site_.net().all_links().set_cut(to, from, true);
   site_.clock().after(random_length(), [this, first, other, from, to] {
     if (active_) touch(first, other);
-    site_.net().between().set_cut(from, to, false);
-    site_.net().between().set_cut(to, from, false);
+    site_.net().all_links().set_cut(from, to, false);
+    site_.net().all_links().set_cut(to, from, false);
   });
 }
 
@@ -122,7 +122,7 @@ void fault_injector::reset_connection() {
   const node_index to = any();
   if (from == to) return;
   touch(from, to);
-  if (site_.random().chance(1, 3) && site_.at(from).runs()) {
+  if (site_.random().chance(1, 3) && site_.at(from).is_running()) {
     note(name_of(from), fmt::format("is refused by {}'s host, for no reason", name_of(to)));
     site_.at(from).connection_refused(site_.at(to).host());
   } else {
@@ -133,16 +133,16 @@ void fault_injector::reset_connection() {
 void fault_injector::degrade_network() {
   link_quality quality = site_.settings().quality;
   quality.lost_per_thousand = static_cast<std::uint32_t>(site_.random().below(500));
-  quality.doubled_per_thousand = static_cast<std::uint32_t>(site_.random().below(200));
+  quality.duplicated_per_thousand = static_cast<std::uint32_t>(site_.random().below(200));
   quality.delay_max = quality.delay_min + microseconds{site_.random().below(1'000'000)};
   note("net", fmt::format("loses {}/1000 frames, delays up to {} us", quality.lost_per_thousand,
                           std::chrono::duration_cast<microseconds>(quality.delay_max).count()));
-  site_.net().between().set_quality(quality);
+  site_.net().all_links().set_quality(quality);
   site_.checks().messages().on_fault_everywhere();
   site_.clock().after(random_length(), [this] {
     note("net", "is back to normal");
     if (!active_) return;
-    site_.net().between().set_quality(site_.settings().quality);
+    site_.net().all_links().set_quality(site_.settings().quality);
     site_.checks().messages().on_fault_everywhere();
   });
 }
@@ -161,9 +161,9 @@ void fault_injector::move_some() {
   std::vector<node_index> free;
   bool other_seed_stays = false;
   for (node_index host = 0; host < site_.hosts(); ++host) {
-    if (!site_.resident(host)) free.push_back(host);
+    if (!site_.machine_at(host)) free.push_back(host);
     if (host < site_.settings().seeds && host != site_.at(index).host()) {
-      other_seed_stays |= site_.resident(host).has_value();
+      other_seed_stays |= site_.machine_at(host).has_value();
     }
   }
   // Like a real operator, never move the last node that is at a seed address.

@@ -18,13 +18,13 @@ std::uint64_t hash_of_registration(const gossip::registration& registration) {
   return sum.value();
 }
 
-std::string ledger::enter(const gossip::origin_id& by, gossip::version number, const gossip::registration& registration,
-                          bool removes) {
-  life& history = lives_[by];
+std::string ledger::record(const gossip::origin_id& by, gossip::version number,
+                           const gossip::registration& registration, bool removes) {
+  origin_history& history = lives_[by];
   if (number.value() != history.versions.size()) {
     return fmt::format("{} jumps to version {} from version {}", by, number, history.versions.size() - 1);
   }
-  at_version next = history.versions.back();
+  summary next = history.versions.back();
   next.sum += removes ? 0 - hash_of_registration(registration) : hash_of_registration(registration);
   next.count += removes ? 0 - std::uint64_t{1} : 1;
   history.versions.push_back(next);
@@ -37,9 +37,9 @@ gossip::version ledger::latest(const gossip::origin_id& origin) const {
   return gossip::version{found == lives_.end() ? 0 : found->second.versions.size() - 1};
 }
 
-ledger::at_version ledger::at(const gossip::origin_id& origin, gossip::version number) const {
+ledger::summary ledger::at(const gossip::origin_id& origin, gossip::version number) const {
   const auto found = lives_.find(origin);
-  return found == lives_.end() ? at_version{} : found->second.versions.at(number.value());
+  return found == lives_.end() ? summary{} : found->second.versions.at(number.value());
 }
 
 bool ledger::ever_registered(const gossip::origin_id& origin, const gossip::registration& registration) const {

@@ -19,36 +19,36 @@ namespace muster::sim::peers {
 /// compares the view of every node with this record.
 class ledger {
  public:
-  struct at_version {
+  struct summary {
     std::uint64_t sum{0};
     std::uint64_t count{0};
   };
 
   /// Records the origin's next operation. Returns an error text if `number` is not the next version, or else an empty
   /// string.
-  [[nodiscard]] std::string enter(const gossip::origin_id& by, gossip::version number,
-                                  const gossip::registration& registration, bool removes);
+  [[nodiscard]] std::string record(const gossip::origin_id& by, gossip::version number,
+                                   const gossip::registration& registration, bool removes);
 
   /// The origin's highest version, or 0 if it has never registered anything.
   [[nodiscard]] gossip::version latest(const gossip::origin_id& origin) const;
   /// The origin's registrations at this version, which must exist.
-  [[nodiscard]] at_version at(const gossip::origin_id& origin, gossip::version number) const;
+  [[nodiscard]] summary at(const gossip::origin_id& origin, gossip::version number) const;
   [[nodiscard]] bool ever_registered(const gossip::origin_id& origin, const gossip::registration& registration) const;
   /// Whether the registration was added at a version in (`after`, `until`].
   [[nodiscard]] bool added_between(const gossip::origin_id& origin, const gossip::registration& registration,
                                    gossip::version after, gossip::version until) const;
 
   /// Records the first time that any node saw this incarnation depart.
-  void note_gone(const gossip::origin_id& origin, instant now) { gone_.try_emplace(origin, now); }
+  void record_gone(const gossip::origin_id& origin, instant now) { gone_.try_emplace(origin, now); }
   [[nodiscard]] std::optional<instant> gone_since(const gossip::origin_id& origin) const;
 
  private:
-  struct life {
-    std::vector<at_version> versions{at_version{}};
+  struct origin_history {
+    std::vector<summary> versions{summary{}};
     std::map<gossip::registration, std::vector<gossip::version>> added;
   };
 
-  std::map<gossip::origin_id, life> lives_;
+  std::map<gossip::origin_id, origin_history> lives_;
   std::map<gossip::origin_id, instant> gone_;
 };
 

@@ -59,7 +59,7 @@ void listing_checker::set_reach(const reachability& reach) {
   }
 }
 
-void listing_checker::on_own(const any_key& key, const gossip::entry& entry, bool is_withdrawn) {
+void listing_checker::on_local_change(const any_key& key, const gossip::entry& entry, bool is_withdrawn) {
   change(key, {own_, entry}, is_withdrawn);
 }
 
@@ -111,7 +111,7 @@ std::uint64_t listing_checker::expected_sum_of(const any_key& key) {
   return *sum;
 }
 
-void listing_checker::on_found(const any_key& key, const roster_ptr& rows) {
+void listing_checker::on_find(const any_key& key, const roster_ptr& rows) {
   require(sum_of(rows) == expected_sum_of(key), "the result of finding '{}' differs from the registrations", key);
 }
 
@@ -135,16 +135,16 @@ void listing_checker::on_subscribed(const any_key& key, subscriber_id subscriber
     return;
   }
   subscriptions_ += outcome.status == listing_table::outcome::subscribed ? 1 : 0;
-  on_found(key, outcome.rows);
+  on_find(key, outcome.rows);
   of_key[subscriber] = sum_of(outcome.rows);
-  ++listings_told_;
+  ++listings_sent_;
 }
 
 void listing_checker::on_unsubscribed(const any_key& key, subscriber_id subscriber) {
   subscriptions_ -= last_listings_[key].erase(subscriber);
 }
 
-void listing_checker::on_listing_told(const any_key& key, subscriber_id subscriber, const roster_ptr& rows) {
+void listing_checker::on_listing_sent(const any_key& key, subscriber_id subscriber, const roster_ptr& rows) {
   const auto subscription = last_listings_[key].find(subscriber);
   if (subscription == last_listings_[key].end()) {
     on_violation_(fmt::format("{} got a listing of '{}' without subscribing to it", subscriber, key));
@@ -155,7 +155,7 @@ void listing_checker::on_listing_told(const any_key& key, subscriber_id subscrib
           subscriber, key);
   require(sum != subscription->second, "subscriber {} of '{}' got the same listing twice", subscriber, key);
   subscription->second = sum;
-  ++listings_told_;
+  ++listings_sent_;
 }
 
 void listing_checker::on_turn(const receptionist::published& shown) {

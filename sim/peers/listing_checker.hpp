@@ -36,19 +36,19 @@ class listing_checker {
   /// Queues the expected sum of the hashes of all remote rows. Each call of `on_news` checks the oldest queued sum.
   void expect(std::uint64_t sum) { expected_.push_back(sum); }
 
-  void on_own(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
+  void on_local_change(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
   void on_news(const receptionist::directory_news& news);
   void on_subscribed(const any_key& key, subscriber_id subscriber,
                      const receptionist::listing_table::subscribed& outcome);
   void on_unsubscribed(const any_key& key, subscriber_id subscriber);
-  void on_found(const any_key& key, const receptionist::roster_ptr& rows);
-  void on_listing_told(const any_key& key, subscriber_id subscriber, const receptionist::roster_ptr& rows);
+  void on_find(const any_key& key, const receptionist::roster_ptr& rows);
+  void on_listing_sent(const any_key& key, subscriber_id subscriber, const receptionist::roster_ptr& rows);
   /// Called when the receptionist has handled a batch of inputs and notified its subscribers.
   void on_turn(const receptionist::published& shown);
 
   /// Compares all published listings with the model. Takes O(rows).
   void check_all(const receptionist::published& shown);
-  [[nodiscard]] std::uint64_t listings_told() const noexcept { return listings_told_; }
+  [[nodiscard]] std::uint64_t listings_sent() const noexcept { return listings_sent_; }
 
  private:
   template <typename... Args>
@@ -81,7 +81,7 @@ class listing_checker {
   /// The hash of each subscriber's last listing.
   std::map<any_key, std::map<subscriber_id, std::uint64_t>> last_listings_;
   std::size_t subscriptions_{0};
-  std::uint64_t listings_told_{0};
+  std::uint64_t listings_sent_{0};
 };
 
 /// A row's hash. The checker compares the sums of these over all remote rows.

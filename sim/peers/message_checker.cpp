@@ -26,7 +26,7 @@ void message_checker::on_resumed(node_index index) {
   nodes_[index].is_paused = false;
 }
 
-void message_checker::on_verdict(node_index by, node_index about) {
+void message_checker::on_declared_down(node_index by, node_index about) {
   if (!has_had_fault_) return;
   on_fault(by);
   on_fault(about);
@@ -60,7 +60,7 @@ bool message_checker::on_sent(node_index from, const actor_node& as, std::uint64
   if (!there || nodes_[from].is_paused || nodes_[*there].is_paused) return false;
   tracked_message made{from, *there, to, found_since, clock_.now()};
   if (is_excused(made)) return false;
-  due_.emplace_back(clock_.now() + arrives_within, message_id{as, number});
+  due_.emplace_back(clock_.now() + delivery_timeout, message_id{as, number});
   open_.emplace(due_.back().second, std::move(made));
   return true;
 }

@@ -19,7 +19,7 @@ namespace muster::sim::peers {
 
 /// Checks that an actor accepts messages from the moment that a listing shows it as reachable.
 ///
-/// 1. A message to an actor listed as reachable arrives within `arrives_within`, unless a fault has affected either
+/// 1. A message to an actor listed as reachable arrives within `delivery_timeout`, unless a fault has affected either
 ///    node since the sending node last marked the receiving node as reachable.
 /// 2. After `on_settled`, no message to or from a node that leaves gracefully may be lost. Before that, a leave counts
 ///    as a fault, because the other nodes may hear of it only after the node has stopped serving.
@@ -38,7 +38,7 @@ class message_checker {
   void on_resumed(node_index index);
   /// One node declares another unreachable or removed. After a fault anywhere, this can happen even to a healthy node,
   /// so the declaration then counts as a fault of both nodes.
-  void on_verdict(node_index by, node_index about);
+  void on_declared_down(node_index by, node_index about);
   /// The node has left gracefully.
   void on_left(node_index index);
   void on_ended(node_index index);
@@ -57,7 +57,7 @@ class message_checker {
 
   /// Covers two delays at the receiving node: it holds a frame for up to 2 s if it does not know the sender yet, and
   /// for up to 200 ms if earlier frames are missing.
-  static constexpr duration arrives_within = std::chrono::seconds{3};
+  static constexpr duration delivery_timeout = std::chrono::seconds{3};
 
  private:
   struct tracked_message {

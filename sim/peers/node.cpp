@@ -451,7 +451,7 @@ void node::tell(process& by, const actor_address& target, std::uint64_t number) 
 void node::tell_by_listing(const any_key& key, const std::string& name) {
   if (!process_) return;
   post_to_receptionist([this, key, name](process& p) {
-    if (const auto target = p.driver->some_reachable(key, name)) tell_listed(*target);
+    if (const auto target = p.driver->pick_reachable(key, name)) tell_listed(*target);
   });
 }
 
@@ -460,14 +460,14 @@ void node::tell_listed(const actor_address& target) {
     const std::uint64_t number = env_.checks.on_tell(*p.core, target.node);
     env_.log.line(env_.clock.now(), name_, "sends the listed actor {} its message {}", target, number);
     if (has_lossless_link(index_of_address(env_.checks.address_of(target.node)))) {
-      env_.checks.on_told_by_listing(index_, number, target);
+      env_.checks.on_tell_by_listing(index_, number, target);
     }
     tell(p, target, number);
   });
 }
 
 bool node::has_lossless_link(node_index other_host) const {
-  const links& way = env_.net.between();
+  const links& way = env_.net.all_links();
   return !way.is_cut(host_, other_host) && !way.is_cut(other_host, host_) && way.quality().lost_per_thousand == 0 &&
          way.quality().delay_max < env_.settings.node_options.gap_timeout;
 }
@@ -500,7 +500,7 @@ void node::unwatch() {
 }
 
 actor_address node::watchable(std::size_t index) const {
-  const auto present = process_->local_actors.present(index);
+  const auto present = process_->local_actors.current(index);
   return {process_->core->self(), present.path, actor_incarnation{present.incarnation}};
 }
 
@@ -509,19 +509,19 @@ void node::stop_watchable(std::size_t index) {
   const cluster::actor_key stopped = process_->local_actors.stop(index);
   env_.log.line(env_.clock.now(), name_, "stops its actor {}#{}", stopped.path, stopped.incarnation);
   env_.checks.watches().on_actor_stopped(index_, stopped);
-  if (process_->local_actors.is_followed(stopped)) report_end(stopped);
+  if (process_->local_actors.is_watched(stopped)) report_end(stopped);
 }
 
 void node::report_end(const cluster::actor_key& key) {
   post_to_node([this, key](process& p) {
-    if (p.local_actors.report(key)) p.core->handle_local_ended(key, local_now());
+    if (p.local_actors.take_watch(key)) p.core->handle_local_ended(key, local_now());
   });
 }
 
 void node::apply_watch_effects(const ready& effects) {
   process& p = *process_;
   for (const auto& watch : effects.watches) {
-    if (p.local_actors.follow(watch)) report_end(watch.target);
+    if (p.local_actors.set_watch(watch)) report_end(watch.target);
   }
   for (const auto& watcher : effects.terminated) {
     env_.log.line(env_.clock.now(), name_, "learns of the end of {}", watcher.target());

@@ -10,7 +10,7 @@
 #include "muster/cluster/node_core.hpp"
 #include "sim/peers/actors.hpp"
 #include "sim/peers/checker.hpp"
-#include "sim/peers/frames.hpp"
+#include "sim/peers/network.hpp"
 #include "sim/peers/receptionist_driver.hpp"
 #include "sim/peers/scenario.hpp"
 #include "sim/scheduler.hpp"
@@ -23,7 +23,7 @@ struct environment {
   const scenario& settings;
   sabotage defect;
   scheduler& clock;
-  frames& net;
+  network& net;
   trace& log;
   prng& random;
   checker& checks;
@@ -46,7 +46,7 @@ class node {
   /// The index of the machine's network address. It changes only while no process runs.
   [[nodiscard]] node_index host() const noexcept { return host_; }
   void set_host(node_index to) noexcept { host_ = to; }
-  [[nodiscard]] bool runs() const noexcept { return process_ != nullptr; }
+  [[nodiscard]] bool is_running() const noexcept { return process_ != nullptr; }
   [[nodiscard]] bool is_paused() const noexcept { return paused_; }
   [[nodiscard]] bool is_leaving() const;
   /// Whether the node has ended its membership while its process still runs.

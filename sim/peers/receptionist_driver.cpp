@@ -32,14 +32,14 @@ void receptionist_driver::add(const any_key& key, const gossip::entry& entry) {
   steps_.push_back({registration, false, ++steps_made_});
   last_added_[registration] = steps_made_;
   own_.insert(registration);
-  checker_.on_own(key, entry, false);
+  checker_.on_local_change(key, entry, false);
   (void)table_.add_own(key, entry);
 }
 
 void receptionist_driver::remove(const any_key& key, const gossip::entry& entry) {
   if (!table_.remove_own(key, entry)) return;
   const gossip::registration registration{key.text(), entry};
-  checker_.on_own(key, entry, true);
+  checker_.on_local_change(key, entry, true);
   own_.erase(registration);
   if (defect_ == sabotage::forgets_withdrawals && random_.chance(1, 20)) return;
   steps_.push_back({registration, true, ++steps_made_});
@@ -48,7 +48,7 @@ void receptionist_driver::remove(const any_key& key, const gossip::entry& entry)
 void receptionist_driver::refuse(const step& step) {
   // The registration may have been withdrawn, or registered again, since this step was passed to the node.
   if (last_added_[step.registration] != step.number || own_.erase(step.registration) == 0) return;
-  checker_.on_own(any_key{step.registration.key}, step.registration.entry, true);
+  checker_.on_local_change(any_key{step.registration.key}, step.registration.entry, true);
   (void)table_.remove_own(any_key{step.registration.key}, step.registration.entry);
 }
 
@@ -73,7 +73,7 @@ void receptionist_driver::forget(subscriber_id subscriber) {
   });
 }
 
-void receptionist_driver::find(const any_key& key) { checker_.on_found(key, table_.current(key)); }
+void receptionist_driver::find(const any_key& key) { checker_.on_find(key, table_.current(key)); }
 
 void receptionist_driver::handle(const receptionist::directory_news& news) {
   checker_.on_news(news);
@@ -86,7 +86,7 @@ void receptionist_driver::handle(const receptionist::directory_news& news) {
   }
 }
 
-std::optional<actor_address> receptionist_driver::some_reachable(const any_key& key, std::string_view name) {
+std::optional<actor_address> receptionist_driver::pick_reachable(const any_key& key, std::string_view name) {
   const receptionist::roster_ptr rows = shown_->find(key);
   std::vector<actor_address> all;
   if (rows) {
@@ -117,9 +117,9 @@ std::vector<receptionist_driver::step> receptionist_driver::end_turn() {
   for (const listing_table::notice& notice : table_.poll_notices()) {
     for (const auto& [subscriber, previous] : notice.to) {
       if (defect_ == sabotage::withholds_listings && random_.chance(1, 50)) continue;
-      checker_.on_listing_told(notice.key, subscriber, notice.rows);
+      checker_.on_listing_sent(notice.key, subscriber, notice.rows);
       if (defect_ == sabotage::repeats_listings && random_.chance(1, 50)) {
-        checker_.on_listing_told(notice.key, subscriber, notice.rows);
+        checker_.on_listing_sent(notice.key, subscriber, notice.rows);
       }
     }
   }

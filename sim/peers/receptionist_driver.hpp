@@ -47,7 +47,7 @@ class receptionist_driver {
 
   /// A random reachable remote actor under this key, if there is one. A non-empty `name` restricts the choice to the
   /// node of that name.
-  [[nodiscard]] std::optional<actor_address> some_reachable(const any_key& key, std::string_view name);
+  [[nodiscard]] std::optional<actor_address> pick_reachable(const any_key& key, std::string_view name);
   /// Returns one actor of each node that has newly appeared as reachable in the listings since the last call.
   [[nodiscard]] std::vector<actor_address> take_newcomers();
 
@@ -55,7 +55,7 @@ class receptionist_driver {
   [[nodiscard]] std::vector<step> end_turn();
 
   [[nodiscard]] const std::set<gossip::registration>& own() const noexcept { return own_; }
-  [[nodiscard]] const receptionist::published& shown() const noexcept { return *shown_; }
+  [[nodiscard]] const receptionist::published& published() const noexcept { return *shown_; }
   [[nodiscard]] const std::set<std::pair<any_key, subscriber_id>>& subscriptions() const noexcept {
     return subscriptions_;
   }

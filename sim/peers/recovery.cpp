@@ -41,15 +41,15 @@ bool recovery::wait_until(Condition holds, duration bound) {
 }
 
 void recovery::heal() {
-  site_.net().between().set_quality({});
-  site_.net().between().heal_all();
+  site_.net().all_links().set_quality({});
+  site_.net().all_links().heal_all();
   if (site_.defect() == sabotage::stays_cut) {
     // Cut all links of one node, because two nodes with a cut between them could still ping each other through a third.
     const node_index alone = site_.at(0).host();
     for (node_index i = 0; i < site_.hosts(); ++i) {
       if (i == alone) continue;
-      site_.net().between().set_cut(alone, i, true);
-      site_.net().between().set_cut(i, alone, true);
+      site_.net().all_links().set_cut(alone, i, true);
+      site_.net().all_links().set_cut(i, alone, true);
     }
   }
   site_.net().always_report_disconnects();
@@ -57,7 +57,7 @@ void recovery::heal() {
   site_.set_restart_after(comes_up_within);
   for (node_index i = 0; i < site_.size(); ++i) {
     site_.at(i).resume();
-    if (!site_.at(i).runs()) {
+    if (!site_.at(i).is_running()) {
       site_.start_later(i, duration{static_cast<duration::rep>(site_.random().below(1'000'000'000))});
     }
   }
@@ -102,7 +102,7 @@ bool recovery::listings_are_correct() {
     const auto& self = site_.at(i).core()->registrations().self();
     std::uint64_t listed = 0;
     for (std::size_t k = 0; k < site_.settings().keys; ++k) {
-      const auto rows = site_.at(i).driver()->shown().find(any_key{key_of(k)});
+      const auto rows = site_.at(i).driver()->published().find(any_key{key_of(k)});
       if (!rows) continue;
       rows->for_each([&](const receptionist::row& row) {
         if (!rows->is_reachable(row)) listed += 1;
@@ -129,7 +129,7 @@ std::string recovery::describe_all() {
     const auto status = core->membership_status();
     out += fmt::format("{} is {}, sees {} up and {} unreachable, has {} registrations, lists {} keys; ",
                        site_.at(i).name(), to_string(core->phase()), status.up, status.unreachable,
-                       core->registrations().registration_count(), site_.at(i).driver()->shown().key_count());
+                       core->registrations().registration_count(), site_.at(i).driver()->published().key_count());
     if (out.size() > 1500) break;
   }
   return out;
@@ -157,14 +157,14 @@ void recovery::run() {
   site_.log().line(site_.clock().now(), "sim", "** all nodes have converged after {} ms",
                    std::chrono::duration_cast<milliseconds>(site_.clock().now() - began).count());
 
-  const std::uint64_t told = site_.checks().listings_told();
+  const std::uint64_t told = site_.checks().listings_sent();
   static_cast<void>(wait_until([] { return false; }, stays_quiet_for));
   if (!site_.checks().violation().empty()) return;
   if (!is_one_cluster() || !listings_are_correct()) {
     site_.checks().on_violation(0, fmt::format("the cluster converged and then diverged: {}", describe_all()));
-  } else if (site_.checks().listings_told() != told) {
+  } else if (site_.checks().listings_sent() != told) {
     site_.checks().on_violation(
-        0, fmt::format("{} listings were sent although nothing changed", site_.checks().listings_told() - told));
+        0, fmt::format("{} listings were sent although nothing changed", site_.checks().listings_sent() - told));
   } else {
     end_watches();
     if (site_.checks().violation().empty()) serve_listings();
@@ -198,7 +198,8 @@ void recovery::serve_listings() {
       site_, [] { return false; }, hops, hops));
   site_.at(leaver).leave();
   const instant until = site_.clock().now() + leaves_within(site_.settings());
-  while (!own.empty() && site_.clock().now() < until && site_.at(leaver).runs() && site_.checks().violation().empty()) {
+  while (!own.empty() && site_.clock().now() < until && site_.at(leaver).is_running() &&
+         site_.checks().violation().empty()) {
     for (int callers = 0; callers < 4; ++callers) {
       const node_index from = site_.random().below(site_.size());
       if (from != leaver) site_.at(from).tell_by_listing(any_key{own.begin()->key}, site_.at(leaver).name());
@@ -206,7 +207,7 @@ void recovery::serve_listings() {
     static_cast<void>(step_until(
         site_, [] { return false; }, milliseconds{3}, milliseconds{3}));
   }
-  static_cast<void>(wait_until([] { return false; }, message_checker::arrives_within));
+  static_cast<void>(wait_until([] { return false; }, message_checker::delivery_timeout));
   if (!wait_until([this] { return is_one_cluster() && listings_are_correct(); }, converges_within(site_.settings()))) {
     site_.checks().on_violation(
         0, fmt::format("the cluster has not converged after a node left and restarted: {}", describe_all()));

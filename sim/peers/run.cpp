@@ -35,13 +35,13 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   if (simulation.checks().violation().empty()) after.run();
   if (simulation.checks().violation().empty()) {
     for (node_index i = 0; i < simulation.size(); ++i) {
-      simulation.checks().listings(i).check_all(simulation.at(i).driver()->shown());
+      simulation.checks().listings(i).check_all(simulation.at(i).driver()->published());
     }
   }
 
-  close(out, simulation.checks().violation(), simulation.clock(), log);
+  finish_outcome(out, simulation.checks().violation(), simulation.clock(), log);
   out.events_of_kind = simulation.checks().coverage();
-  out.achieved = simulation.checks().listings_told();
+  out.work_done = simulation.checks().listings_sent();
   return out;
 }
 

@@ -30,7 +30,7 @@ TEST(simulation_of_peers, another_seed_gives_another_trace) {
 
 TEST(simulation_of_peers, delivers_many_listings_despite_faults) {
   std::uint64_t told = 0;
-  for (std::uint64_t seed = 1; seed <= 6; ++seed) told += run_seed(seed, {}).achieved;
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) told += run_seed(seed, {}).work_done;
   EXPECT_GT(told, 200U) << "a simulation in which nothing happens proves nothing";
 }
 

@@ -11,7 +11,7 @@
 
 #include "muster/cluster/node_core.hpp"
 #include "muster/membership/member_pool.hpp"
-#include "sim/peers/frames.hpp"
+#include "sim/peers/network.hpp"
 #include "sim/peers/scenario.hpp"
 #include "sim/plot.hpp"
 #include "sim/scheduler.hpp"
@@ -38,7 +38,7 @@ std::size_t heap_bytes_in_use() {
 }
 
 /// A cluster of many nodes that counts their events and traffic. It has no workload, clock drift or network faults.
-class large_cluster final : private frames::receiver {
+class large_cluster final : private network::receiver {
  public:
   explicit large_cluster(const scale_options& settings)
       : random_{settings.seed},
@@ -170,7 +170,7 @@ class large_cluster final : private frames::receiver {
 
   prng random_;
   scheduler clock_;
-  frames net_;
+  network net_;
   membership::member_pool pool_;
   cluster::known_node_pool known_nodes_;
   cluster::options settings_;
@@ -198,7 +198,7 @@ scale_phase spread(large_cluster& simulated, std::string text, const std::functi
   }
   note(simulated.clock().now());
   out.has_converged = expected == 0 || so_far() >= expected;
-  out.took = simulated.clock().now() - began;
+  out.elapsed = simulated.clock().now() - began;
   out.frames = simulated.counted().frames - before.frames;
   out.bytes = simulated.counted().bytes - before.bytes;
   out.false_alarms = simulated.counted().false_alarms - before.false_alarms;
@@ -276,7 +276,7 @@ std::string byte_size_text(double bytes) {
 
 }  // namespace
 
-std::string table_of(const scale_report& report) {
+std::string markdown_table(const scale_report& report) {
   const auto nodes = static_cast<double>(report.nodes);
   std::string out = fmt::format(
       "{} nodes; {:.0f} bytes of memory per node and member, {:.1f} MB per node; {} events; the gossip about the "
@@ -287,10 +287,10 @@ std::string table_of(const scale_report& report) {
       in_seconds(report.quiet_after));
   for (const scale_phase& phase : report.phases) {
     const std::string until =
-        phase.spreads ? fmt::format("{}{:.2f} s", phase.has_converged ? "" : "not in ", in_seconds(phase.took))
-                      : fmt::format("({:.0f} s)", in_seconds(phase.took));
+        phase.spreads ? fmt::format("{}{:.2f} s", phase.has_converged ? "" : "not in ", in_seconds(phase.elapsed))
+                      : fmt::format("({:.0f} s)", in_seconds(phase.elapsed));
     const std::string rounds =
-        phase.spreads ? fmt::format("{:.0f}", in_seconds(phase.took) / in_seconds(report.round)) : "";
+        phase.spreads ? fmt::format("{:.0f}", in_seconds(phase.elapsed) / in_seconds(report.round)) : "";
     out +=
         fmt::format("| {} | {} | {} | {:.1f} | {} | {} | {} |\n", phase.label, until, rounds,
                     static_cast<double>(phase.frames) / nodes, byte_size_text(static_cast<double>(phase.bytes) / nodes),
@@ -299,7 +299,7 @@ std::string table_of(const scale_report& report) {
   return out;
 }
 
-std::string picture_of(const std::vector<scale_report>& all) {
+std::string plot_spread(const std::vector<scale_report>& all) {
   std::vector<plot_line> lines;
   for (const scale_report& report : all) {
     for (const scale_phase& phase : report.phases) {
@@ -309,7 +309,7 @@ std::string picture_of(const std::vector<scale_report>& all) {
       lines.push_back(std::move(line));
     }
   }
-  return svg_of({.title = "How news spread in a cluster, in virtual time",
+  return to_svg({.title = "How news spread in a cluster, in virtual time",
                  .x_label = "seconds since it happened",
                  .y_label = "% of nodes informed",
                  .y_max = 100},

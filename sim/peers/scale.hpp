@@ -23,9 +23,9 @@ struct spread_point {
 /// One change, measured until all nodes know it.
 struct scale_phase {
   std::string label;
-  bool spreads{true};        ///< false for an idle period, which lasts `took`
+  bool spreads{true};        ///< false for an idle period, which lasts `elapsed`
   bool has_converged{true};  ///< whether all nodes learned of the change within the time limit
-  duration took{};
+  duration elapsed{};
   std::uint64_t frames{0};  ///< sent by all nodes during the phase
   std::uint64_t bytes{0};
   std::uint64_t bytes_of_busiest{0};  ///< the most bytes sent by one node
@@ -51,8 +51,8 @@ struct scale_report {
 [[nodiscard]] scale_report run_scale(const scale_options& settings);
 
 /// A Markdown table with one row per phase.
-[[nodiscard]] std::string table_of(const scale_report& report);
+[[nodiscard]] std::string markdown_table(const scale_report& report);
 /// Plots how the changes spread, as SVG.
-[[nodiscard]] std::string picture_of(const std::vector<scale_report>& all);
+[[nodiscard]] std::string plot_spread(const std::vector<scale_report>& all);
 
 }  // namespace muster::sim::peers

@@ -32,8 +32,8 @@ TEST(scale_run, of_the_same_seed_gives_the_same_figures) {
 
 TEST(scale_run, is_shown_as_a_table_and_a_picture) {
   const scale_report out = run_scale({.nodes = 20});
-  EXPECT_NE(table_of(out).find("| one registers |"), std::string::npos);
-  EXPECT_NE(picture_of({out}).find("one joins of 20 nodes"), std::string::npos);
+  EXPECT_NE(markdown_table(out).find("| one registers |"), std::string::npos);
+  EXPECT_NE(plot_spread({out}).find("one joins of 20 nodes"), std::string::npos);
 }
 
 }  // namespace

@@ -129,7 +129,8 @@ scenario scenario::of_seed(prng& random, bool is_long) {
       out.quality.delay_min +
       one_of(random, std::array<duration, 4>{microseconds{100}, milliseconds{2}, milliseconds{20}, milliseconds{150}});
   if (random.chance(1, 2)) out.quality.lost_per_thousand = one_of(random, std::array<std::uint32_t, 4>{1, 10, 50, 200});
-  if (random.chance(1, 3)) out.quality.doubled_per_thousand = one_of(random, std::array<std::uint32_t, 3>{5, 50, 200});
+  if (random.chance(1, 3))
+    out.quality.duplicated_per_thousand = one_of(random, std::array<std::uint32_t, 3>{5, 50, 200});
   out.keeps_order = random.chance(2, 5);
   out.ends_noticed_percent = one_of(random, std::array<std::uint32_t, 4>{100, 100, 50, 0});
 
@@ -179,7 +180,7 @@ std::string scenario::describe() const {
       "and {}, window {}, transfers {}, of an origin {}, of all {}, keys {}{}; subscribers {} per key, {} in all; "
       "{} ms",
       nodes, seeds, keeps_order ? "in order" : "out of order", us(quality.delay_max), quality.lost_per_thousand,
-      quality.doubled_per_thousand, ends_noticed_percent, ms(fault_interval), ms(fault_length_max), weights.kill,
+      quality.duplicated_per_thousand, ends_noticed_percent, ms(fault_interval), ms(fault_length_max), weights.kill,
       weights.lose_host, weights.kill_many, weights.leave, weights.pause, weights.suspend, weights.partition,
       weights.cut_link, weights.reset, weights.degrade, weights.clock_jump, weights.move, weights.swap,
       ms(restart_after_max), us(turn_time_max), us(hop_time_max), clock_drift_ppm_max, ms(call_interval), burst_max,

@@ -121,7 +121,7 @@ struct scenario {
     return node_options.gossip.registrations_max < 10'000 || node_options.gossip.keys_max < keys;
   }
   /// Whether watches may end because of `watches_per_node_max`.
-  [[nodiscard]] bool has_few_watches() const noexcept { return node_options.watches_per_node_max < 1000; }
+  [[nodiscard]] bool has_low_watch_limit() const noexcept { return node_options.watches_per_node_max < 1000; }
 };
 
 /// The name of a key. Callers use the numbers from 0 to `scenario::keys` - 1.

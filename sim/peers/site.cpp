@@ -36,7 +36,7 @@ site::site(const scenario& settings, sabotage defect, prng& random, trace& log)
                }},
       restart_after_max_{settings.restart_after_max},
       residents_(settings.nodes + settings.spare_addresses) {
-  net_.between().set_quality(settings.quality);
+  net_.all_links().set_quality(settings.quality);
   for (node_index index = 0; index < settings.nodes; ++index) {
     nodes_.push_back(std::make_unique<node>(index, env_));
     residents_[index] = index;
@@ -62,7 +62,7 @@ void site::swap(node_index first, node_index other) {
 
 void site::start_later(node_index index, duration delay) {
   clock_.after(delay, [this, index] {
-    if (!nodes_[index]->runs()) nodes_[index]->start();
+    if (!nodes_[index]->is_running()) nodes_[index]->start();
   });
 }
 

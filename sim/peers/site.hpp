@@ -8,7 +8,7 @@
 
 #include "muster/base/prng.hpp"
 #include "sim/peers/checker.hpp"
-#include "sim/peers/frames.hpp"
+#include "sim/peers/network.hpp"
 #include "sim/peers/node.hpp"
 #include "sim/peers/scenario.hpp"
 #include "sim/scheduler.hpp"
@@ -18,7 +18,7 @@ namespace muster::sim::peers {
 
 /// The machines of one run, the network between them, and the checker. fault_injector.hpp causes the faults,
 /// workload.hpp makes the calls, and run.hpp controls the run.
-class site final : private frames::receiver {
+class site final : private network::receiver {
  public:
   site(const scenario& settings, sabotage defect, prng& random, trace& log);
   site(const site&) = delete;
@@ -28,16 +28,16 @@ class site final : private frames::receiver {
   [[nodiscard]] const scenario& settings() const noexcept { return settings_; }
   [[nodiscard]] sabotage defect() const noexcept { return env_.defect; }
   [[nodiscard]] scheduler& clock() noexcept { return clock_; }
-  [[nodiscard]] frames& net() noexcept { return net_; }
+  [[nodiscard]] network& net() noexcept { return net_; }
   [[nodiscard]] prng& random() noexcept { return random_; }
   [[nodiscard]] trace& log() noexcept { return log_; }
   [[nodiscard]] checker& checks() noexcept { return checker_; }
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
   [[nodiscard]] node& at(node_index index) { return *nodes_[index]; }
 
-  /// The number of addresses on the network. `resident` returns the machine at an address, if there is one.
+  /// The number of addresses on the network. `machine_at` returns the machine at an address, if there is one.
   [[nodiscard]] std::size_t hosts() const noexcept { return residents_.size(); }
-  [[nodiscard]] std::optional<node_index> resident(node_index host) const { return residents_[host]; }
+  [[nodiscard]] std::optional<node_index> machine_at(node_index host) const { return residents_[host]; }
   /// Moves a machine without a running process to a free address.
   void move(node_index index, node_index to_host);
   /// Swaps the addresses of two machines without running processes.
@@ -60,7 +60,7 @@ class site final : private frames::receiver {
   prng& random_;
   trace& log_;
   scheduler clock_;
-  frames net_;
+  network net_;
   checker checker_;
   environment env_;
   duration restart_after_max_;

@@ -57,7 +57,7 @@ const actor_node& watch_checker::node_of(node_index at, watch_number number) con
   return processes_[at].watches.at(number).target.node;
 }
 
-watch_checker::cause watch_checker::on_terminated(node_index at, watch_number number, standing of_node) {
+watch_checker::cause watch_checker::on_terminated(node_index at, watch_number number, node_state of_node) {
   process& process = processes_[at];
   watch& known = process.watches.at(number);
   const actor_address& target = known.target;
@@ -66,9 +66,9 @@ watch_checker::cause watch_checker::on_terminated(node_index at, watch_number nu
   known.is_open = false;
   ++ends_reported_;
   if (has_stopped(target)) return cause::stopped;
-  if (of_node == standing::gone) return cause::node_gone;
-  if (settings_.has_few_watches()) return cause::other;
-  require(of_node != standing::member, at, "{} is reported as terminated, but it runs and its node is a member",
+  if (of_node == node_state::gone) return cause::node_gone;
+  if (settings_.has_low_watch_limit()) return cause::other;
+  require(of_node != node_state::member, at, "{} is reported as terminated, but it runs and its node is a member",
           target);
   const auto since = process.asked_since.find(target.node);
   require(since != process.asked_since.end() &&

@@ -30,7 +30,7 @@ namespace muster::sim::peers {
 class watch_checker {
  public:
   /// The watching node's view of the watched actor's node.
-  enum class standing : std::uint8_t {
+  enum class node_state : std::uint8_t {
     member,  ///< reachable or not
     gone,    ///< departed in this turn, or known to have departed
     unknown,
@@ -55,7 +55,7 @@ class watch_checker {
 
   [[nodiscard]] watch_number on_watch(node_index at, const actor_address& target);
   void on_unwatch(node_index at, watch_number number);
-  cause on_terminated(node_index at, watch_number number, standing of_node);
+  cause on_terminated(node_index at, watch_number number, node_state of_node);
   /// Called at the end of a node's *turn*, in which the node handles a batch of inputs. By then the node has reported
   /// every `terminated` of the turn.
   void on_turn(node_index at, bool is_member);

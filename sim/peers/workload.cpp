@@ -84,7 +84,7 @@ void workload::stop_actor(node_index at, std::uint64_t actor) {
 
 void workload::tell_random_actor(node_index from) {
   const node_index to = site_.random().below(site_.size());
-  if (from == to || !site_.at(from).runs() || !site_.at(to).runs()) return;
+  if (from == to || !site_.at(from).is_running() || !site_.at(to).is_running()) return;
   if (site_.random().chance(1, 2)) return site_.at(from).tell_by_listing(some_key());
   site_.at(from).tell(site_.at(to).core()->self());
 }
@@ -97,7 +97,7 @@ void workload::watch_random_actor(node_index from) {
     return;
   }
   const node_index to = random.below(site_.size());
-  if (from == to || !site_.at(to).runs()) return;
+  if (from == to || !site_.at(to).is_running()) return;
   known_.push_back(site_.at(to).watchable(random.below(site_.settings().watchable)));
   if (known_.size() > known_max) known_.pop_front();
   site_.at(from).watch(known_.back());

@@ -45,7 +45,7 @@ void checker::handle_receipt(std::size_t actor_number, std::size_t message_numbe
   const instance& receiver = actors_[actor_number];
   if (!receiver.is_alive()) return;
   site_.log.line(site_.clock.now(), receiver.host->name, "handles message {}", message_number);
-  ++site_.achieved;
+  ++site_.work_done;
   sent_message& sent = messages_[message_number];
   if (sent.key != receiver.key) site_.violate("message {} for {} reaches {}", message_number, sent.key, receiver.key);
   if (std::exchange(sent.is_handled, true)) site_.violate("message {} is handled twice", message_number);

@@ -103,7 +103,7 @@ std::vector<std::string_view> sabotage_names() {
   return {"none", "ignores_majority", "stops_clocks", "sends_twice", "drops_messages"};
 }
 
-run_outcome run_seed(std::uint64_t seed, const run_style& style) {
+run_outcome run_seed(std::uint64_t seed, const seed_options& style) {
   return programs::run_cluster(seed, style, [&](programs::site& run) {
     return std::make_unique<senders>(run, static_cast<sabotage>(style.defect));
   });

@@ -118,7 +118,7 @@ class fault_injector {
 
 }  // namespace
 
-run_outcome run_cluster(std::uint64_t seed, const run_style& style,
+run_outcome run_cluster(std::uint64_t seed, const seed_options& style,
                         const std::function<std::unique_ptr<workload>(site&)>& make_workload) {
   site state{.random = prng{seed}, .log = trace{style.trace}};
   state.node_count = 3 + state.random.below(3);
@@ -130,8 +130,8 @@ run_outcome run_cluster(std::uint64_t seed, const run_style& style,
   run_outcome out;
   out.seed = seed;
   out.scenario = fmt::format("{} nodes, {} keep_majority", state.node_count, state.keeps_majority ? "with" : "without");
-  out.achieved = state.achieved;
-  close(out, state.violation, state.clock, state.log);
+  out.work_done = state.work_done;
+  finish_outcome(out, state.violation, state.clock, state.log);
   return out;
 }
 

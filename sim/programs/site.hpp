@@ -42,7 +42,7 @@ struct site {
   std::deque<process> processes{};
   /// The periods from each fault until the cluster has recovered. A graceful restart is not a fault.
   std::vector<std::pair<instant, instant>> faults{};
-  std::uint64_t achieved{0};
+  std::uint64_t work_done{0};
   std::string violation{};  ///< the first broken promise
 
   [[nodiscard]] bool is_fault_free(instant from, instant to) const {

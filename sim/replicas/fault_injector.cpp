@@ -79,7 +79,7 @@ void fault_injector::inject() {
       {frequencies.copy_database, [](fault_injector& self) { self.order_copy(); }},
       {frequencies.restore_backup, [](fault_injector& self) { self.restore_some(); }},
   }};
-  do_one_of(choices, frequencies.total(), cluster_.random(), *this);
+  run_random_action(choices, frequencies.total(), cluster_.random(), *this);
 }
 
 void fault_injector::kill_some() { cluster_.at(any()).kill(); }

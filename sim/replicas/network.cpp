@@ -65,8 +65,8 @@ void network::send(peer_id to, bytes content) {
     return;
   }
   const bool cut = links_.is_cut(used.ends[near.side].node, used.ends[far.side].node);
-  if (cut || links_.loses()) return;
-  if (links_.doubles()) {
+  if (cut || links_.should_drop()) return;
+  if (links_.should_duplicate()) {
     clock_.after(links_.delay(), [this, far, copy = content]() mutable { arrive(far, std::move(copy)); });
   }
   clock_.after(links_.delay(), [this, far, copy = std::move(content)]() mutable { arrive(far, std::move(copy)); });

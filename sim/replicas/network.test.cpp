@@ -79,7 +79,7 @@ TEST(network, streams_keep_the_order_and_datagrams_do_not) {
 }
 
 TEST(network, datagrams_are_lost_and_doubled_at_the_configured_rates) {
-  rig r{network::style::datagrams, {.lost_per_thousand = 300, .doubled_per_thousand = 500}};
+  rig r{network::style::datagrams, {.lost_per_thousand = 300, .duplicated_per_thousand = 500}};
   const peer_id connection = r.net.connect(0, 1);
   for (int i = 0; i < 2000; ++i) r.net.send(connection, {1});
   r.run();

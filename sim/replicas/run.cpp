@@ -38,9 +38,9 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
     }
   }
 
-  close(out, simulation.checks().violation(), simulation.clock(), log);
+  finish_outcome(out, simulation.checks().violation(), simulation.clock(), log);
   out.events_of_kind = simulation.events();
-  out.achieved = simulation.checks().answered();
+  out.work_done = simulation.checks().answered();
   return out;
 }
 

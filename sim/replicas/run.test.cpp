@@ -28,7 +28,7 @@ TEST(simulation, another_seed_gives_another_trace) {
 
 TEST(simulation, commits_many_changes_despite_faults) {
   std::uint64_t answered = 0;
-  for (std::uint64_t seed = 1; seed <= 8; ++seed) answered += run_seed(seed, {}).achieved;
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) answered += run_seed(seed, {}).work_done;
   EXPECT_GT(answered, 500U) << "a simulation in which nothing happens proves nothing";
 }
 

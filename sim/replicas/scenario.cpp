@@ -47,7 +47,7 @@ link_quality draw_quality(prng& random) {
   out.delay_max = out.delay_min + one_of(random, std::array<duration, 4>{microseconds{100}, milliseconds{2},
                                                                          milliseconds{20}, milliseconds{150}});
   if (random.chance(1, 2)) out.lost_per_thousand = one_of(random, std::array<std::uint32_t, 4>{1, 10, 50, 150});
-  if (random.chance(1, 3)) out.doubled_per_thousand = one_of(random, std::array<std::uint32_t, 3>{5, 50, 200});
+  if (random.chance(1, 3)) out.duplicated_per_thousand = one_of(random, std::array<std::uint32_t, 3>{5, 50, 200});
   return out;
 }
 
@@ -131,7 +131,7 @@ std::string scenario::describe() const {
       "proposals {} log {} entries {} B hard {} B, active_slaves_min {}; {} ms",
       nodes, habit == operator_habit::careful ? "careful" : "reckless",
       transport == network::style::datagrams ? "datagrams" : "streams", ms(quality.delay_max),
-      quality.lost_per_thousand, quality.doubled_per_thousand, ends_noticed_percent, frame_bytes_max,
+      quality.lost_per_thousand, quality.duplicated_per_thousand, ends_noticed_percent, frame_bytes_max,
       ms(fault_interval), ms(fault_length_max), weights.kill, weights.kill_all, weights.stop, weights.pause,
       weights.partition, weights.reset_connection, weights.promote, weights.disk_full, weights.disk_broken,
       weights.disk_slow, weights.stage_fails, weights.copy_database, weights.new_endpoints, weights.restore_backup,

@@ -62,7 +62,7 @@ std::uint64_t checker::handle_publication(const process& sender) {
 void checker::handle_receipt(receiver& by, std::uint64_t number) {
   if (by.host->state == process::life::killed) return;
   site_.log.line(site_.clock.now(), by.host->name, "{} handles {}", by.ref, number);
-  ++site_.achieved;
+  ++site_.work_done;
   sent_message& sent = messages_.at(number);
   if (by.is_worker ? !sent.handled_by.empty() : std::ranges::count(sent.handled_by, &by) > 0) {
     site_.violate("message {} is handled twice", number);

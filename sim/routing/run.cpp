@@ -113,7 +113,7 @@ std::vector<std::string_view> sabotage_names() {
           "drops_news", "publishes_twice", "delays_news",     "stays_subscribed"};
 }
 
-run_outcome run_seed(std::uint64_t seed, const run_style& style) {
+run_outcome run_seed(std::uint64_t seed, const seed_options& style) {
   const auto defect = static_cast<sabotage>(style.defect);
   return programs::run_cluster(
       seed, style, [defect](programs::site& run) { return std::make_unique<routing_workload>(run, defect); });

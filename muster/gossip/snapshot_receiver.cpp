@@ -1,4 +1,4 @@
-#include "muster/gossip/assemblies.hpp"
+#include "muster/gossip/snapshot_receiver.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -8,16 +8,16 @@
 
 namespace muster::gossip {
 
-assemblies::taken assemblies::add(const origin_id& from, chunk chunk, instant now) {
+snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chunk chunk, instant now) {
   auto found = assemblies_.find(chunk.origin.node);
   const bool is_new = found == assemblies_.end();
   if (is_new && assemblies_.size() >= options_.transfers_max) return {};
   if (!is_new) {
     const assembly& present = found->second;
-    const bool is_same = present.source == from && present.origin == chunk.origin && present.at == chunk.at &&
+    const bool is_same = present.source == from && present.origin == chunk.origin && present.mark == chunk.mark &&
                          present.count == chunk.count;
-    const bool is_newer = present.source == from && std::pair{present.origin.incarnation, present.at.at} <
-                                                        std::pair{chunk.origin.incarnation, chunk.at.at};
+    const bool is_newer = present.source == from && std::pair{present.origin.incarnation, present.mark.version} <
+                                                        std::pair{chunk.origin.incarnation, chunk.mark.version};
     if (!is_same && !is_newer) return {};
     if (is_newer) assemblies_.erase(found);
   }
@@ -26,7 +26,7 @@ assemblies::taken assemblies::add(const origin_id& from, chunk chunk, instant no
   if (transfer.count == 0) {
     transfer.origin = chunk.origin;
     transfer.source = from;
-    transfer.at = chunk.at;
+    transfer.mark = chunk.mark;
     transfer.count = chunk.count;
     transfer.due = now + options_.transfer_timeout;
     transfer.next_to_ask = chunk.index == 0 ? 1 : 0;
@@ -46,7 +46,7 @@ assemblies::taken assemblies::add(const origin_id& from, chunk chunk, instant no
   transfer.kept += chunk.content.size();
   kept_at->second = std::move(chunk.content);
 
-  taken out;
+  add_result out;
   if (transfer.chunks.size() == transfer.count) {
     out.completed = join(std::move(transfer));
     assemblies_.erase(found);
@@ -54,7 +54,7 @@ assemblies::taken assemblies::add(const origin_id& from, chunk chunk, instant no
   }
   // After the first chunk, request a full window. After each later chunk, request one more.
   const std::size_t wanted = transfer.chunks.size() == 1 ? options_.transfer_window_chunks : 1;
-  want_chunks next{transfer.origin, transfer.at.at, {}};
+  want_chunks next{transfer.origin, transfer.mark.version, {}};
   while (next.indexes.size() < wanted && transfer.next_to_ask < transfer.count) {
     next.indexes.push_back(transfer.next_to_ask++);
   }
@@ -62,11 +62,11 @@ assemblies::taken assemblies::add(const origin_id& from, chunk chunk, instant no
   return out;
 }
 
-assemblies::whole assemblies::join(assembly&& transfer) {
-  whole out{transfer.origin,
-            transfer.at,
-            {},
-            transfer.registrations == transfer.at.count && transfer.checksum == transfer.at.checksum};
+snapshot_receiver::completed_transfer snapshot_receiver::join(assembly&& transfer) {
+  completed_transfer out{transfer.origin,
+                         transfer.mark,
+                         {},
+                         transfer.registrations == transfer.mark.count && transfer.checksum == transfer.mark.checksum};
   out.content.reserve(transfer.kept);
   for (auto& [index, content] : transfer.chunks) {
     std::ranges::move(content, std::back_inserter(out.content));
@@ -74,11 +74,12 @@ assemblies::whole assemblies::join(assembly&& transfer) {
   return out;
 }
 
-void assemblies::drop_from(const origin_id& source) {
+void snapshot_receiver::drop_from(const origin_id& source) {
   std::erase_if(assemblies_, [&](const auto& entry) { return entry.second.source == source; });
 }
 
-std::vector<assemblies::request> assemblies::ask_again(instant now, std::vector<given_up>& lost) {
+std::vector<snapshot_receiver::request> snapshot_receiver::retry_stalled(instant now,
+                                                                         std::vector<failed_transfer>& lost) {
   std::vector<request> out;
   for (auto i = assemblies_.begin(); i != assemblies_.end();) {
     assembly& transfer = i->second;
@@ -92,7 +93,7 @@ std::vector<assemblies::request> assemblies::ask_again(instant now, std::vector<
       continue;
     }
     transfer.due = now + options_.transfer_timeout;
-    want_chunks missing{transfer.origin, transfer.at.at, {}};
+    want_chunks missing{transfer.origin, transfer.mark.version, {}};
     for (std::uint32_t index = 0; index < transfer.count && missing.indexes.size() < options_.transfer_window_chunks;
          ++index) {
       if (!transfer.chunks.contains(index)) {
@@ -106,7 +107,7 @@ std::vector<assemblies::request> assemblies::ask_again(instant now, std::vector<
   return out;
 }
 
-instant assemblies::next_deadline() const {
+instant snapshot_receiver::next_deadline() const {
   instant out = instant_never;
   for (const auto& [node, entry] : assemblies_) {
     out = std::min(out, entry.due);

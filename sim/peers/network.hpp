@@ -15,7 +15,7 @@ namespace muster::sim::peers {
 
 /// The cluster's network, with the guarantees of `cluster::transport`. Frames are delayed, lost, duplicated and
 /// reordered. Broken and refused connections are reported late or never.
-class frames {
+class network {
  public:
   /// Receives the frames and connection events that arrive at running processes.
   class receiver {
@@ -34,7 +34,7 @@ class frames {
     std::uint32_t ends_noticed_percent{100};  ///< how often a broken or refused connection is reported
   };
 
-  frames(const options& settings, scheduler& clock, prng& random, receiver& to)
+  network(const options& settings, scheduler& clock, prng& random, receiver& to)
       : options_{settings},
         clock_{clock},
         random_{random},
@@ -42,7 +42,7 @@ class frames {
         links_{settings.nodes, random},
         machines_(settings.nodes) {}
 
-  [[nodiscard]] links& between() noexcept { return links_; }
+  [[nodiscard]] links& all_links() noexcept { return links_; }
 
   void process_started(node_index at);
   /// If the host is down too, peers see silence instead of broken and refused connections.

@@ -17,9 +17,9 @@ namespace muster::gossip {
 /// that made them. This class keeps a snapshot of them, so that all chunks have the same version even if the
 /// registrations change meanwhile. One snapshot serves all receivers. A snapshot shares its strings with the
 /// `origin_table`, so a registration costs 32 bytes here.
-class frozen_origins {
+class snapshot_sender {
  public:
-  explicit frozen_origins(const options& options) noexcept : options_{options} {}
+  explicit snapshot_sender(const options& options) noexcept : options_{options} {}
 
   /// Returns the first chunk of a snapshot. An existing snapshot is reused if it has version `at_least` or later and
   /// the table's log still has all operations since the snapshot. (The receiver would drop an older snapshot.) At
@@ -35,21 +35,21 @@ class frozen_origins {
   [[nodiscard]] std::size_t size() const noexcept { return frozen_.size(); }
 
  private:
-  struct frozen {
+  struct stored_snapshot {
     origin_id origin;
-    mark at;
+    gossip::mark mark;
     std::vector<registration> all;
     std::vector<std::size_t> starts;  ///< the index in `all` at which each chunk starts
-    instant used;
+    instant last_used;
   };
 
-  [[nodiscard]] static chunk cut(const frozen& from, std::uint32_t index);
+  [[nodiscard]] static chunk cut(const stored_snapshot& from, std::uint32_t index);
 
   const options& options_;
-  std::vector<frozen> frozen_;
+  std::vector<stored_snapshot> frozen_;
 };
 
 /// Estimates the encoded size of all registrations of the origin. Stops counting once it exceeds `enough`.
-[[nodiscard]] std::size_t bytes_of_whole(const origin_table& table, const origin_record& origin, std::size_t enough);
+[[nodiscard]] std::size_t snapshot_bytes(const origin_table& table, const origin_record& origin, std::size_t enough);
 
 }  // namespace muster::gossip

@@ -1,15 +1,15 @@
-#include "sim/peers/frames.hpp"
+#include "sim/peers/network.hpp"
 
 #include <algorithm>
 
 namespace muster::sim::peers {
 
-void frames::process_started(node_index at) {
+void network::process_started(node_index at) {
   machines_[at].life = ++lives_given_;
   machines_[at].answers = true;
 }
 
-void frames::process_ended(node_index at, bool host_answers) {
+void network::process_ended(node_index at, bool host_answers) {
   machine& here = machines_[at];
   here.life = 0;
   here.answers = host_answers;
@@ -19,8 +19,8 @@ void frames::process_ended(node_index at, bool host_answers) {
   }
 }
 
-void frames::send(node_index from, node_index to, cluster::channel on, cluster::shared_frame frame) {
-  if (links_.is_cut(from, to) || links_.loses()) return;
+void network::send(node_index from, node_index to, cluster::channel on, cluster::shared_frame frame) {
+  if (links_.is_cut(from, to) || links_.should_drop()) return;
   const std::uint64_t life = options_.keeps_order ? machines_[to].life : 0;
   if (options_.keeps_order) {
     instant& last = last_arrivals_[{from, to, on}];
@@ -28,13 +28,13 @@ void frames::send(node_index from, node_index to, cluster::channel on, cluster::
     clock_.at(last, [this, from, to, life, sent = std::move(frame)] { arrive(from, to, life, sent); });
     return;
   }
-  if (links_.doubles()) {
+  if (links_.should_duplicate()) {
     clock_.after(links_.delay(), [this, from, to, life, sent = frame] { arrive(from, to, life, sent); });
   }
   clock_.after(links_.delay(), [this, from, to, life, sent = std::move(frame)] { arrive(from, to, life, sent); });
 }
 
-void frames::arrive(node_index from, node_index to, std::uint64_t life, const cluster::shared_frame& frame) {
+void network::arrive(node_index from, node_index to, std::uint64_t life, const cluster::shared_frame& frame) {
   machine& there = machines_[to];
   if (there.life == 0) {
     if (there.answers) tell_refused(from, to);
@@ -45,12 +45,12 @@ void frames::arrive(node_index from, node_index to, std::uint64_t life, const cl
   receiver_.deliver(to, frame);
 }
 
-void frames::break_connection(node_index from, node_index to) {
+void network::break_connection(node_index from, node_index to) {
   tell_lost(from, to);
   tell_lost(to, from);
 }
 
-void frames::tell_lost(node_index observer, node_index peer) {
+void network::tell_lost(node_index observer, node_index peer) {
   if (!random_.chance(options_.ends_noticed_percent, 100)) return;
   clock_.after(links_.delay(), [this, observer, peer, life = machines_[observer].life] {
     if (life == 0 || life != machines_[observer].life || links_.is_cut(peer, observer)) return;
@@ -58,7 +58,7 @@ void frames::tell_lost(node_index observer, node_index peer) {
   });
 }
 
-void frames::tell_refused(node_index observer, node_index by) {
+void network::tell_refused(node_index observer, node_index by) {
   if (!random_.chance(options_.ends_noticed_percent, 100)) return;
   clock_.after(links_.delay(), [this, observer, by, life = machines_[observer].life] {
     if (life == 0 || life != machines_[observer].life || links_.is_cut(by, observer)) return;

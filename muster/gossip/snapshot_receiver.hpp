@@ -16,28 +16,28 @@ namespace muster::gossip {
 /// The receiving end of chunked transfers. A transfer carries all registrations of one *origin*, the node incarnation
 /// that made them. They become visible only when all chunks have arrived. All chunks of a transfer must come from one
 /// member, because another member may split the registrations differently.
-class assemblies {
+class snapshot_receiver {
  public:
-  explicit assemblies(const options& options) noexcept : options_{options} {}
+  explicit snapshot_receiver(const options& options) noexcept : options_{options} {}
 
-  /// A completed transfer. `agrees` says whether the received registrations have the count and checksum that `at`
-  /// states.
-  struct whole {
+  /// A completed transfer. `matches_mark` says whether the received registrations have the count and checksum that
+  /// `mark` states.
+  struct completed_transfer {
     origin_id origin;
-    mark at;
+    gossip::mark mark;
     std::vector<registration> content;  ///< at most registrations_per_origin_max + 1
-    bool agrees{true};
+    bool matches_mark{true};
   };
   /// Chunks to ask a member for.
   struct request {
     origin_id to;
     want_chunks message;
   };
-  struct taken {
-    std::optional<whole> completed;
+  struct add_result {
+    std::optional<completed_transfer> completed;
     std::optional<request> next;
   };
-  struct given_up {
+  struct failed_transfer {
     origin_id origin;
     origin_id source;
   };
@@ -45,7 +45,7 @@ class assemblies {
   /// Adds a chunk. The caller has checked that it wants this version of the origin's registrations. The chunk starts a
   /// new transfer if none is running for this origin and fewer than `transfers_max` are running in all, or if the
   /// sender of the running transfer sends a newer version. Chunks of any other transfer are ignored.
-  [[nodiscard]] taken add(const origin_id& from, chunk chunk, instant now);
+  [[nodiscard]] add_result add(const origin_id& from, chunk chunk, instant now);
 
   [[nodiscard]] bool is_receiving(const node_id& node) const { return assemblies_.contains(node); }
   void drop(const node_id& node) { assemblies_.erase(node); }
@@ -54,7 +54,7 @@ class assemblies {
   [[nodiscard]] std::size_t size() const noexcept { return assemblies_.size(); }
 
   /// Repeats the requests of stalled transfers. Transfers that are out of retries are appended to `lost`.
-  [[nodiscard]] std::vector<request> ask_again(instant now, std::vector<given_up>& lost);
+  [[nodiscard]] std::vector<request> retry_stalled(instant now, std::vector<failed_transfer>& lost);
   [[nodiscard]] instant next_deadline() const;
 
  private:
@@ -63,7 +63,7 @@ class assemblies {
   struct assembly {
     origin_id origin;
     origin_id source;
-    mark at;
+    gossip::mark mark;
     std::uint32_t count{0};
     std::map<std::uint32_t, std::vector<registration>> chunks;
     std::uint32_t next_to_ask{0};
@@ -74,7 +74,7 @@ class assemblies {
     unsigned retries{0};
   };
 
-  [[nodiscard]] static whole join(assembly&& transfer);
+  [[nodiscard]] static completed_transfer join(assembly&& transfer);
 
   const options& options_;
   std::map<node_id, assembly> assemblies_;

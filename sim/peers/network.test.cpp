@@ -1,4 +1,4 @@
-#include "sim/peers/frames.hpp"
+#include "sim/peers/network.hpp"
 
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@ using cluster::channel;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-class recorder final : public frames::receiver {
+class recorder final : public network::receiver {
  public:
   void deliver(node_index at, const cluster::shared_frame& frame) override { arrived.emplace_back(at, frame->at(0)); }
   void connection_lost(node_index at, node_index to) override { lost.emplace_back(at, to); }
@@ -27,7 +27,7 @@ class recorder final : public frames::receiver {
 struct rig {
   explicit rig(bool keeps_order, link_quality quality = {})
       : net{{.nodes = 3, .keeps_order = keeps_order}, clock, random, seen} {
-    net.between().set_quality(quality);
+    net.all_links().set_quality(quality);
     for (node_index i = 0; i < 3; ++i) net.process_started(i);
   }
   void send(node_index from, node_index to, std::uint8_t content) {
@@ -42,7 +42,7 @@ struct rig {
   scheduler clock;
   prng random{3};
   recorder seen;
-  frames net;
+  network net;
 };
 
 constexpr link_quality widely_varying_delay{.delay_min = milliseconds{1}, .delay_max = milliseconds{100}};
@@ -70,7 +70,7 @@ TEST(frames, reach_a_restarted_process_only_without_keeps_order) {
 
 TEST(frames, do_not_cross_a_cut_link) {
   rig r{false};
-  r.net.between().set_cut(0, 1, true);
+  r.net.all_links().set_cut(0, 1, true);
   r.send(0, 1, 1);
   r.send(1, 0, 2);
   r.run();
