@@ -152,8 +152,8 @@ void console::handle(const stats_taken& stats) {
   cluster["frames_sent"] = stats.cluster.frames_sent;
   cluster["bytes_sent"] = stats.cluster.bytes_sent;
   cluster["dropped"] = stats.cluster.oversized + stats.cluster.malformed + stats.cluster.other_cluster +
-                       stats.cluster.impersonated + stats.cluster.from_strangers;
-  cluster["come_backs"] = stats.cluster.come_backs;
+                       stats.cluster.impersonated + stats.cluster.from_non_members;
+  cluster["come_backs"] = stats.cluster.rejoins;
   const auto counted = options_->services.counters();
   json::object counts;
   counts["registered"] = counted.registered;
@@ -441,7 +441,7 @@ void console::run(std::size_t line, const show_members&) {
 
 void console::run(std::size_t, const show_stats&) {
   options_->node->inspect([to = self_->self()](const cluster::node_core& node) {
-    to.tell(stats_taken{.cluster = node.counted(),
+    to.tell(stats_taken{.cluster = node.counters(),
                         .members = node.members()->members.size(),
                         .registrations_known = node.registrations().registration_count()});
   });

@@ -71,7 +71,7 @@ struct counting_cluster {
   [[nodiscard]] std::uint64_t message_frames() const {
     std::uint64_t sum = 0;
     for (const muster_node& member : nodes) {
-      member.node()->inspect([&](const cluster::node_core& core) { sum += core.counted().actors.sent; }).get();
+      member.node()->inspect([&](const cluster::node_core& core) { sum += core.counters().actors.sent; }).get();
     }
     return sum;
   }

@@ -80,7 +80,7 @@ traffic muster_node::sent() const {
   if (!parts_->node) return {};
   std::promise<traffic> counted;
   parts_->node->inspect([&](const cluster::node_core& core) {
-    const auto all = core.counted();
+    const auto all = core.counters();
     counted.set_value(
         {.frames_sent = all.frames_sent, .bytes_sent = all.bytes_sent, .gossip_bytes_sent = all.gossip_bytes_sent});
   });

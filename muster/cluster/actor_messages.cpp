@@ -54,7 +54,7 @@ struct body_writer {
   void operator()(const undelivered& message) const {
     write(into, message.to);
     into.string(message.name);
-    into.u8(static_cast<std::uint8_t>(message.why));
+    into.u8(static_cast<std::uint8_t>(message.reason));
   }
   void operator()(const stop_request& message) const {
     write(into, message.target);
@@ -78,7 +78,7 @@ Message read_body(byte_reader& from) {
   } else if constexpr (std::is_same_v<Message, undelivered>) {
     out.to = read_key(from);
     out.name = read_name(from);
-    out.why = read_enum(from, delivery_failure::undecodable);
+    out.reason = read_enum(from, delivery_failure::undecodable);
   } else {
     out.target = read_key(from);
     if constexpr (std::is_same_v<Message, stop_request>) {

@@ -39,7 +39,7 @@ struct tell {
 struct undelivered {
   actor_key to;
   std::string name;
-  delivery_failure why{};
+  delivery_failure reason{};
   friend bool operator==(const undelivered&, const undelivered&) = default;
 };
 

@@ -44,21 +44,21 @@ class chaos {
   }
 
   void expect_equal(std::uint64_t seed) {
-    EXPECT_TRUE(c_.run_until([&] { return c_.all_met() && c_.all_equal(); }, minutes{3})) << "seed " << seed;
+    EXPECT_TRUE(c_.run_until([&] { return c_.all_joined() && c_.all_equal(); }, minutes{3})) << "seed " << seed;
     // Exactly the registrations of the running processes must be visible.
     std::multiset<std::string> truth;
     for (const auto& [name, keys] : registered_) {
       if (c_.is_running(name)) truth.insert(keys.begin(), keys.end());
     }
     for (const auto& name : c_.running()) {
-      EXPECT_EQ(c_.sees(name).reachable_keys(), truth) << name << ", seed " << seed;
+      EXPECT_EQ(c_.view_of(name).reachable_keys(), truth) << name << ", seed " << seed;
     }
     // Nodes may still hold different version numbers for a node that has no registrations, until they next compare
     // their hashes.
     c_.run(seconds{20});
-    const auto root = c_.look("A", [](const node_core& n) { return n.registrations().root_hash(); });
+    const auto root = c_.inspect("A", [](const node_core& n) { return n.registrations().root_hash(); });
     for (const auto& name : c_.running()) {
-      EXPECT_EQ(c_.look(name, [](const node_core& n) { return n.registrations().root_hash(); }), root);
+      EXPECT_EQ(c_.inspect(name, [](const node_core& n) { return n.registrations().root_hash(); }), root);
     }
   }
 
@@ -157,12 +157,12 @@ class chaos {
   }
 
   void watch(const std::string& watcher, const std::string& home) {
-    const probe<word> target{c_.system(home)};
+    const probe<test_message> target{c_.system(home)};
     targets_[home].push_back(target.ref().path());
     const auto made =
         std::make_shared<expected_watch>(expected_watch{watcher, incarnations_[watcher], target.ref().address()});
     watches_.push_back(made);
-    const auto there = c_.far(watcher, target.ref());
+    const auto there = c_.remote_ref_to(watcher, target.ref());
     c_.system(watcher)
         .spawn<std::variant<int, terminated>>(spawn_options{},
                                               [made, there](actor_context<std::variant<int, terminated>>& self,

@@ -20,7 +20,7 @@ bool early_frames::hold(const frame_view& frame, instant now) {
   entry entry{.from = {std::string{frame.header.name}, node_incarnation{frame.header.incarnation}},
               .layer = frame.header.layer,
               .payload = {frame.payload.begin(), frame.payload.end()},
-              .until = now + wait_max};
+              .deadline = now + wait_max};
   if (bytes_ + size_of(entry) > bytes_max) return false;
   bytes_ += size_of(entry);
   waiting_.push_back(std::move(entry));
@@ -40,7 +40,7 @@ std::vector<early_frames::entry> early_frames::take(const actor_node& node) {
 
 std::size_t early_frames::expire(instant now) {
   std::size_t dropped = 0;
-  while (!waiting_.empty() && waiting_.front().until <= now) {
+  while (!waiting_.empty() && waiting_.front().deadline <= now) {
     bytes_ -= size_of(waiting_.front());
     waiting_.pop_front();
     ++dropped;

@@ -20,7 +20,7 @@ class early_frames {
     actor_node from;
     channel layer{};
     bytes payload;
-    instant until{};
+    instant deadline{};
   };
 
   /// Stores a copy of the frame. Returns false if there is no room.
@@ -30,7 +30,7 @@ class early_frames {
   /// Drops the frames that have waited too long, and returns their number.
   std::size_t expire(instant now);
   [[nodiscard]] instant next_deadline() const noexcept {
-    return waiting_.empty() ? instant_never : waiting_.front().until;
+    return waiting_.empty() ? instant_never : waiting_.front().deadline;
   }
 
  private:

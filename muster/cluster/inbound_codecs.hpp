@@ -40,7 +40,7 @@ class inbound_codecs {
 
   /// Sets a fallback for names that were not added. The callback runs in the cluster node's actor, and returns an empty
   /// function for an unknown name.
-  void look_up_others(std::function<decoder(std::string_view name)> callback) { others_ = std::move(callback); }
+  void set_fallback(std::function<decoder(std::string_view name)> callback) { others_ = std::move(callback); }
 
   [[nodiscard]] std::optional<delivery_failure> deliver(const actor_system& system, const actor_address& to,
                                                         std::string_view name, byte_view content) const;

@@ -48,9 +48,9 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
   EXPECT_LE(turns, 2U) << "the whole flood takes more than " << 2 * frames / 64 << " turns";
   EXPECT_EQ(answers, 1U);
   c.run(seconds{1});
-  const auto counted = c.look("A", [](const node_core& n) { return n.counted(); });
+  const auto counted = c.inspect("A", [](const node_core& n) { return n.counters(); });
   EXPECT_GE(counted.frames_received, 2 * frames) << "no frame of the flood is lost";
-  EXPECT_TRUE(c.all_met());
+  EXPECT_TRUE(c.all_joined());
 }
 
 TEST(node, does_not_drop_incoming_frames_silently) {
@@ -72,7 +72,7 @@ TEST(node, does_not_drop_a_frame_of_the_largest_allowed_size_while_the_queue_is_
   c.settings.arrived_bytes_max = c.settings.frame_bytes_max;
   c.start_all(2);
   const auto b = c.at("B").handle->self();
-  const auto received = [&] { return c.look("A", [](const node_core& n) { return n.counted().bytes_received; }); };
+  const auto received = [&] { return c.inspect("A", [](const node_core& n) { return n.counters().bytes_received; }); };
   const auto before = received();
   const bytes content(c.settings.frame_bytes_max - 1024);
   const bytes payload = encode({.to = c.at("A").handle->self().incarnation.value(),
@@ -88,8 +88,8 @@ TEST(node, does_not_drop_a_frame_of_the_largest_allowed_size_while_the_queue_is_
 
 TEST(node, does_not_drop_a_large_membership_frame_while_the_urgent_queue_is_empty) {
   test_cluster c;
-  c.settings.frame_bytes_max = frame_bytes_least;
-  c.settings.arrived_bytes_max = frame_bytes_least;
+  c.settings.frame_bytes_max = frame_limit_min;
+  c.settings.arrived_bytes_max = frame_limit_min;
   c.start_all(1);
   c.run(seconds{1});
   // The frame is larger than the urgent queue's share. It is malformed, so the node counts it when it arrives.
@@ -97,7 +97,7 @@ TEST(node, does_not_drop_a_large_membership_frame_while_the_urgent_queue_is_empt
   frame.at(1) = static_cast<std::uint8_t>(channel::membership);
   c.network.inject("at-A", frame, "B");
   c.run(seconds{1});
-  EXPECT_EQ(c.look("A", [](const node_core& n) { return n.counted().malformed; }), 1U);
+  EXPECT_EQ(c.inspect("A", [](const node_core& n) { return n.counters().malformed; }), 1U);
   EXPECT_TRUE(c.at("A").log.values("frames_dropped", "count").empty());
 }
 

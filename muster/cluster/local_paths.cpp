@@ -12,17 +12,17 @@ bool is_path_answer(const actor_key& target) { return target.path.starts_with(an
 
 actor_incarnation local_paths::occupant(const std::string& path) const {
   const auto found = kernel_->find(path);
-  return found ? found->incarnation() : vacant;
+  return found ? found->incarnation() : no_actor;
 }
 
-actor_incarnation local_paths::answer(const std::string& path) const { return is_leaving_ ? vacant : occupant(path); }
+actor_incarnation local_paths::answer(const std::string& path) const { return is_leaving_ ? no_actor : occupant(path); }
 
 void local_paths::handle_leaving() {
   is_leaving_ = true;
   for (const auto& [path, entry] : paths_) recheck_(path);
 }
 
-bool local_paths::is_about_path(const actor_key& target) {
+bool local_paths::is_path_watch(const actor_key& target) {
   return is_path_answer(target) || target.incarnation == any_incarnation.value();
 }
 
@@ -46,7 +46,7 @@ std::vector<actor_key> local_paths::take_ended(const std::string& path) {
   std::vector<actor_key> outdated;
   for (const auto& [target, first_occupant] : entry->second.targets) {
     const bool holds = is_path_answer(target) ? answer(path).value() == target.incarnation
-                                              : first_occupant != vacant && occupant(path) == first_occupant;
+                                              : first_occupant != no_actor && occupant(path) == first_occupant;
     if (!holds) outdated.push_back(target);
   }
   for (const actor_key& target : outdated) set_watched(target, false);

@@ -25,12 +25,12 @@ class local_paths {
   local_paths(std::shared_ptr<actor_kernel::kernel_state> kernel, std::function<void(const std::string& path)> recheck)
       : kernel_{std::move(kernel)}, recheck_{std::move(recheck)} {}
 
-  /// The incarnation of the actor at this path, or `vacant` if there is none. It is sent in a `path_answer`.
+  /// The incarnation of the actor at this path, or `no_actor` if there is none. It is sent in a `path_answer`.
   [[nodiscard]] actor_incarnation answer(const std::string& path) const;
-  /// This node is leaving the cluster. From now on, `answer` returns `vacant` for every path.
+  /// This node is leaving the cluster. From now on, `answer` returns `no_actor` for every path.
   void handle_leaving();
 
-  [[nodiscard]] static bool is_about_path(const actor_key& target);
+  [[nodiscard]] static bool is_path_watch(const actor_key& target);
   void set_watched(const actor_key& target, bool is_watched);
   /// Removes and returns the watched targets of this path that have ended.
   [[nodiscard]] std::vector<actor_key> take_ended(const std::string& path);

@@ -44,7 +44,7 @@ void node::unsubscribe(const actor_ref<member_news>& subscriber) const {
 }
 
 void node::add_tenant(actor_ref<tenant_news> tenant) const {
-  (void)state()->tell(node_input::new_tenant{std::move(tenant)});
+  (void)state()->tell(node_input::add_tenant{std::move(tenant)});
 }
 
 void node::leave(std::function<void()> when_left) const {
@@ -81,18 +81,18 @@ std::future<void> tell_function(const node_state& state, std::function<void(Of&)
 }  // namespace
 
 std::future<void> node::post(std::function<void(registrations&)> callback) const {
-  return tell_function<node_input::run_here>(*state(), std::move(callback));
+  return tell_function<node_input::run_callback>(*state(), std::move(callback));
 }
 
 void node::change(std::function<void(registrations&)> callback) const {
-  (void)state()->tell(node_input::own_changes{std::move(callback)});
+  (void)state()->tell(node_input::change_registrations{std::move(callback)});
 }
 
 std::future<void> node::inspect(std::function<void(const node_core&)> callback) const {
   return tell_function<node_input::inspect>(*state(), std::move(callback));
 }
 
-const gossip::options& node::bounds() const noexcept { return state()->bounds; }
+const gossip::options& node::bounds() const noexcept { return state()->gossip_options; }
 
 duration node::gossip_interval() const noexcept {
   return duration{state()->gossip_interval.load(std::memory_order_relaxed)};
@@ -100,7 +100,7 @@ duration node::gossip_interval() const noexcept {
 
 result<void> node::set_gossip_interval(duration interval) const {
   const auto ms = [](duration time) { return std::chrono::duration_cast<std::chrono::milliseconds>(time).count(); };
-  const duration given = state()->bounds.gossip_interval;
+  const duration given = state()->gossip_options.gossip_interval;
   if (given != interval && given != gossip::options{}.gossip_interval) {
     return fail(errc::conflict,
                 "a gossip interval of {} ms was requested, but the node '{}' was given {} ms when it joined: set the "
@@ -115,7 +115,7 @@ result<void> node::set_gossip_interval(duration interval) const {
                 "cluster.removed-horizon, or 1s if that is longer)",
                 to_duration_text(interval), to_duration_text(state()->gossip_interval_max));
   }
-  gossip::options checked = state()->bounds;
+  gossip::options checked = state()->gossip_options;
   checked.gossip_interval = interval;
   if (auto valid = checked.check(); !valid) return valid;
   state()->gossip_interval.store(interval.count(), std::memory_order_relaxed);
@@ -155,15 +155,15 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
     return fail(errc::invalid_argument, "the node of '{}' was called '{}' and cannot join again as '{}'", system.name(),
                 system.node().name, options.name);
   }
-  if (former) options.membership.former_size = former->size_to_remember;
+  if (former) options.membership.former_size = former->former_size;
   auto state = std::make_shared<node_state>();
-  state->over = dependencies.over;
+  state->transport = dependencies.over;
   state->frame_bytes_max = options.frame_bytes_max;
   state->waiting_bytes_max = options.waiting_bytes_max;
   state->arrived_bytes_max = options.arrived_bytes_max;
   state->gossip_interval_max = std::max(gossip::options{}.gossip_interval, options.membership.removed_horizon / 12);
   state->urgent_frame_bytes_max = options.membership.message_bytes_max + frame_overhead_bytes_max;
-  auto address = dependencies.over->start(std::make_shared<frame_inlet>(state));
+  auto address = dependencies.over->start(std::make_shared<frame_receiver>(state));
   if (!address) return fail(std::move(address).error());
   state->address = *std::move(address);
 
@@ -176,15 +176,15 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
     return fail(std::move(core).error());
   }
   parts.core = *std::move(core);
-  state->bounds = parts.core->gossip_options();
-  state->gossip_interval.store(state->bounds.gossip_interval.count(), std::memory_order_relaxed);
+  state->gossip_options = parts.core->gossip_options();
+  state->gossip_interval.store(state->gossip_options.gossip_interval.count(), std::memory_order_relaxed);
   // Tell the actor system its node's name and incarnation before the node actor first runs.
   const auto members = parts.core->members();
   const actor_node before = system.node();
   system.set_node(members->self);
   state->members.with([&](auto& present) { present = members; });
 
-  if (former) former->followers.with([&](node_followers& left) { parts.followers = std::exchange(left, {}); });
+  if (former) former->listeners.with([&](node_listeners& left) { parts.listeners = std::exchange(left, {}); });
   auto made = system.try_spawn_system<node_actor>({.name = std::string{node_name}, .is_brief = true}, std::ref(system),
                                                   state, std::move(dependencies.codecs), std::move(parts));
   if (!made) {
@@ -202,7 +202,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
     handle = std::make_shared<node>(state);
   }
   state->handle = handle;
-  if (former) (void)state->tell(node_input::adopt_followers{});
+  if (former) (void)state->tell(node_input::adopt_listeners{});
   return handle;
 }
 

@@ -34,8 +34,8 @@ TEST_P(cluster_of, forms_one_cluster_when_all_nodes_start_together_with_the_same
   for (std::size_t i = 0; i < GetParam(); ++i) all.push_back(test_cluster::name_of(i));
   for (const auto& name : all) c.start(name, all);
   for (const auto& name : all) c.add(name, "key of " + name);
-  EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal(); }, seconds{20}));
-  EXPECT_EQ(c.sees("A").all.size(), GetParam());
+  EXPECT_TRUE(c.run_until([&] { return c.all_joined() && c.all_equal(); }, seconds{20}));
+  EXPECT_EQ(c.view_of("A").all.size(), GetParam());
 }
 
 TEST(node, registration_from_before_joining_survives) {
@@ -55,8 +55,8 @@ TEST(node, that_is_killed_becomes_unreachable_immediately_and_is_removed_later) 
   c.kill("C");
   EXPECT_TRUE(c.run_until([&] { return c.everywhere("api", 0); }, milliseconds{100}))
       << "connections to it break and new ones are refused";
-  EXPECT_EQ(c.sees("A").all.size(), 1U) << "it is not removed yet";
-  EXPECT_TRUE(c.run_until([&] { return c.sees("A").all.empty() && c.sees("B").all.empty(); },
+  EXPECT_EQ(c.view_of("A").all.size(), 1U) << "it is not removed yet";
+  EXPECT_TRUE(c.run_until([&] { return c.view_of("A").all.empty() && c.view_of("B").all.empty(); },
                           c.settings.membership.removal_timeout + seconds{5}));
   c.run(milliseconds{1});
   EXPECT_EQ(c.at("A").count(kind::removed, "C"), 1U);
@@ -68,7 +68,7 @@ TEST(node, that_stops_responding_is_detected_by_probes) {
   c.add("C", "api");
   ASSERT_TRUE(c.run_until([&] { return c.everywhere("api", 1); }, seconds{1}));
   c.split({"C"});
-  EXPECT_TRUE(c.run_until([&] { return c.sees("A").reachable_keys().empty(); }, seconds{3}));
+  EXPECT_TRUE(c.run_until([&] { return c.view_of("A").reachable_keys().empty(); }, seconds{3}));
 }
 
 TEST(node, closes_its_connections_to_a_member_that_becomes_unreachable) {
@@ -95,10 +95,10 @@ TEST(node, restarted_at_the_same_address_is_a_new_member_without_stale_registrat
   c.start("C", {"A"});
   c.add("C", "new");
   EXPECT_GT(c.at("C").handle->self().incarnation, before.incarnation);
-  EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.everywhere("new", 1); }, seconds{1}));
+  EXPECT_TRUE(c.run_until([&] { return c.all_joined() && c.everywhere("new", 1); }, seconds{1}));
   EXPECT_TRUE(c.run_until([&] { return c.all_equal(); }, seconds{1}));
   for (const std::string name : {"A", "B", "C"}) {
-    EXPECT_EQ(c.sees(name).all.size(), 1U) << name << " has no registration of the previous incarnation";
+    EXPECT_EQ(c.view_of(name).all.size(), 1U) << name << " has no registration of the previous incarnation";
   }
 }
 
@@ -113,62 +113,64 @@ TEST(node, short_partition_heals_and_nothing_is_lost) {
   c.add("E", "right");
   c.remove("A", "before");
   c.run(seconds{1});
-  EXPECT_EQ(c.sees("B").reachable_keys().count("left"), 1U) << "both sides keep serving";
-  EXPECT_EQ(c.sees("D").reachable_keys().count("right"), 1U);
+  EXPECT_EQ(c.view_of("B").reachable_keys().count("left"), 1U) << "both sides keep serving";
+  EXPECT_EQ(c.view_of("D").reachable_keys().count("right"), 1U);
   c.network.heal_all();
-  EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal(); }, seconds{30}));
+  EXPECT_TRUE(c.run_until([&] { return c.all_joined() && c.all_equal(); }, seconds{30}));
   EXPECT_TRUE(c.everywhere("left", 1) && c.everywhere("right", 1) && c.everywhere("before", 0));
-  EXPECT_EQ(c.look("A", [](const node_core& n) { return n.counted().come_backs; }), 0U);
+  EXPECT_EQ(c.inspect("A", [](const node_core& n) { return n.counters().rejoins; }), 0U);
 }
 
 TEST(node, long_partition_heals_with_equal_registrations) {
   test_cluster c;
   c.start_all(5);
   for (const auto& name : c.running()) c.add(name, "of " + name);
-  ASSERT_TRUE(c.run_until([&] { return c.sees("A").all.size() == 5; }, seconds{1}));
+  ASSERT_TRUE(c.run_until([&] { return c.view_of("A").all.size() == 5; }, seconds{1}));
   c.split({"A", "B"});
   c.run(c.settings.membership.removal_timeout + seconds{10});
-  EXPECT_EQ(c.sees("A").all.size(), 2U) << "the other side was removed";
-  EXPECT_EQ(c.sees("C").all.size(), 3U);
+  EXPECT_EQ(c.view_of("A").all.size(), 2U) << "the other side was removed";
+  EXPECT_EQ(c.view_of("C").all.size(), 3U);
   c.network.heal_all();
-  EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal() && c.sees("A").all.size() == 5; }, minutes{1}));
-  EXPECT_EQ(c.sees("C").all.size(), 5U);
+  EXPECT_TRUE(
+      c.run_until([&] { return c.all_joined() && c.all_equal() && c.view_of("A").all.size() == 5; }, minutes{1}));
+  EXPECT_EQ(c.view_of("C").all.size(), 5U);
 }
 
 TEST(node, that_rejoins_from_a_minority_does_not_force_the_majority_to_rejoin) {
   test_cluster c;
   c.start_all(5);
-  ASSERT_TRUE(c.run_until([&] { return c.all_met(); }, seconds{5}));
+  ASSERT_TRUE(c.run_until([&] { return c.all_joined(); }, seconds{5}));
   c.split({"E"});
   c.run(c.settings.membership.removal_timeout + seconds{10});
   c.network.heal_all();
-  ASSERT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal(); }, minutes{1}));
+  ASSERT_TRUE(c.run_until([&] { return c.all_joined() && c.all_equal(); }, minutes{1}));
   c.run(seconds{30});
-  EXPECT_TRUE(c.all_met());
+  EXPECT_TRUE(c.all_joined());
   for (const auto* const name : {"A", "B", "C", "D"}) {
-    EXPECT_EQ(c.look(name, [](const node_core& n) { return n.counted().come_backs; }), 0U) << name;
+    EXPECT_EQ(c.inspect(name, [](const node_core& n) { return n.counters().rejoins; }), 0U) << name;
   }
-  EXPECT_EQ(c.look("E", [](const node_core& n) { return n.counted().come_backs; }), 1U);
+  EXPECT_EQ(c.inspect("E", [](const node_core& n) { return n.counters().rejoins; }), 1U);
 }
 
 TEST(node, cut_off_again_right_after_rejoining_does_not_force_the_others_to_rejoin) {
   test_cluster c;
   c.start_all(4);
   for (const auto& name : c.running()) c.add(name, "of " + name);
-  ASSERT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal(); }, seconds{5}));
-  const auto come_backs = [&](const std::string& name) {
-    return c.look(name, [](const node_core& n) { return n.counted().come_backs; });
+  ASSERT_TRUE(c.run_until([&] { return c.all_joined() && c.all_equal(); }, seconds{5}));
+  const auto rejoins = [&](const std::string& name) {
+    return c.inspect(name, [](const node_core& n) { return n.counters().rejoins; });
   };
   c.split({"D"});
   c.run(c.settings.membership.removal_timeout + seconds{10});
   c.network.heal_all();
-  ASSERT_TRUE(c.run_until([&] { return come_backs("D") == 1; }, minutes{1}));
+  ASSERT_TRUE(c.run_until([&] { return rejoins("D") == 1; }, minutes{1}));
   c.split({"D"});
   c.run(c.settings.reunion_timeout + c.settings.membership.removal_timeout + seconds{10});
-  EXPECT_EQ(c.sees("D").all.size(), 1U) << "D has dropped the peers that it did not meet again";
+  EXPECT_EQ(c.view_of("D").all.size(), 1U) << "D has dropped the peers that it did not meet again";
   c.network.heal_all();
-  EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal() && c.sees("D").all.size() == 4; }, minutes{1}));
-  for (const auto* const name : {"A", "B", "C"}) EXPECT_EQ(come_backs(name), 0U) << name;
+  EXPECT_TRUE(
+      c.run_until([&] { return c.all_joined() && c.all_equal() && c.view_of("D").all.size() == 4; }, minutes{1}));
+  for (const auto* const name : {"A", "B", "C"}) EXPECT_EQ(rejoins(name), 0U) << name;
 }
 
 TEST(node, removed_while_alive_rejoins_with_its_registrations) {
@@ -180,11 +182,11 @@ TEST(node, removed_while_alive_rejoins_with_its_registrations) {
   c.split({"C"});
   c.run(c.settings.membership.removal_timeout + seconds{10});
   c.network.heal_all();
-  EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.everywhere("api", 1) && c.all_equal(); }, minutes{1}));
+  EXPECT_TRUE(c.run_until([&] { return c.all_joined() && c.everywhere("api", 1) && c.all_equal(); }, minutes{1}));
   EXPECT_GT(c.at("C").handle->self().incarnation, before.incarnation);
   EXPECT_EQ(c.system("C").node(), c.at("C").handle->self()) << "the actor system uses the new incarnation too";
-  EXPECT_EQ(c.sees("C").renamed.back(), c.at("C").handle->self());
-  EXPECT_EQ(c.sees("A").all.size(), 1U);
+  EXPECT_EQ(c.view_of("C").renamed.back(), c.at("C").handle->self());
+  EXPECT_EQ(c.view_of("A").all.size(), 1U);
 }
 
 TEST(node, cut_off_for_longer_than_removals_are_remembered_is_a_member_again) {
@@ -196,7 +198,7 @@ TEST(node, cut_off_for_longer_than_removals_are_remembered_is_a_member_again) {
   c.split({"C"});
   c.run(c.settings.membership.removal_timeout + minutes{2});
   c.network.heal_all();
-  EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.everywhere("api", 1) && c.all_equal(); }, minutes{2}));
+  EXPECT_TRUE(c.run_until([&] { return c.all_joined() && c.everywhere("api", 1) && c.all_equal(); }, minutes{2}));
 }
 
 TEST(node, reunites_with_a_peer_after_mutual_removal_despite_message_loss) {
@@ -213,12 +215,13 @@ TEST(node, reunites_with_a_peer_after_mutual_removal_despite_message_loss) {
     c.kill("C");
     c.kill("D");
     c.run(c.settings.membership.removal_timeout + seconds{5});
-    EXPECT_EQ(c.sees("A").all.size(), 1U);
+    EXPECT_EQ(c.view_of("A").all.size(), 1U);
     c.network.link_faults.lost_percent = 40;
     c.network.heal_all();
     c.run(seconds{20});
     c.network.link_faults.lost_percent = 0;
-    EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal() && c.sees("A").all.size() == 2; }, minutes{1}))
+    EXPECT_TRUE(
+        c.run_until([&] { return c.all_joined() && c.all_equal() && c.view_of("A").all.size() == 2; }, minutes{1}))
         << "seed " << seed;
   }
 }
@@ -231,7 +234,7 @@ TEST(node, rejoins_when_a_member_refuses_its_incarnation) {
   const auto before = c.at("C").handle->self();
   c.refuse("C", "A");
   EXPECT_TRUE(
-      c.run_until([&] { return c.at("C").handle->self() != before && c.all_met() && c.all_equal(); }, seconds{5}));
+      c.run_until([&] { return c.at("C").handle->self() != before && c.all_joined() && c.all_equal(); }, seconds{5}));
   EXPECT_TRUE(c.everywhere("api", 1));
 }
 
@@ -252,7 +255,7 @@ TEST(node, that_rejoined_ignores_stale_news_of_an_earlier_incarnation_of_a_peer)
   ASSERT_TRUE(c.run_until([&] { return c.at("A").last_phase == phase::joined; }, seconds{1}));
   c.run(milliseconds{200});
   c.network.heal_all();
-  EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal(); }, seconds{30}));
+  EXPECT_TRUE(c.run_until([&] { return c.all_joined() && c.all_equal(); }, seconds{30}));
   EXPECT_TRUE(std::ranges::none_of(c.at("A").events, [&](const member_event& event) {
     return event.node == next && event.kind == member_event_kind::removed;
   })) << "B's news of the earlier incarnation is stale";
@@ -293,7 +296,7 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_when_the_higher_o
       c.run_until([&, a = alive] { return history.contains(a); }, c.settings.membership.removal_timeout + seconds{4}));
   EXPECT_EQ(history.at(unmet), kind::removed);
   EXPECT_EQ(history.at(alive), kind::up);
-  EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal() && c.everywhere("api", 1); }, seconds{5}));
+  EXPECT_TRUE(c.run_until([&] { return c.all_joined() && c.all_equal() && c.everywhere("api", 1); }, seconds{5}));
 }
 
 TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_even_while_it_is_unreachable) {
@@ -307,7 +310,7 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_even_while_it_is_
   EXPECT_EQ(history.at(unmet), kind::removed);
   EXPECT_EQ(history.at(alive), kind::unreachable);
   c.network.heal_all();
-  EXPECT_TRUE(c.run_until([&] { return c.all_met() && c.all_equal() && c.everywhere("api", 1); }, minutes{1}));
+  EXPECT_TRUE(c.run_until([&] { return c.all_joined() && c.all_equal() && c.everywhere("api", 1); }, minutes{1}));
 }
 
 // Sequence numbers start again with a node's new incarnation. If a message went out under the new incarnation with an
@@ -316,8 +319,8 @@ TEST(node, that_sends_while_rejoining_loses_no_later_message) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     test_cluster c{seed};
     c.start_all(2);
-    const muster::testing::probe<word> receiver{c.system("B")};
-    const auto there = c.far("A", receiver.ref());
+    const muster::testing::probe<test_message> receiver{c.system("B")};
+    const auto there = c.remote_ref_to("A", receiver.ref());
     for (int i = 0; i < 5; ++i) there.tell({"early"});
     ASSERT_TRUE(c.run_until([&] { return receiver.messages().size() == 5; }, seconds{1}));
     // With these delays, the next message may arrive after B has learned of A's new incarnation.
@@ -325,11 +328,11 @@ TEST(node, that_sends_while_rejoining_loses_no_later_message) {
     const auto before = c.at("A").handle->self();
     there.tell({"meanwhile"});
     c.refuse("A", "B");
-    ASSERT_TRUE(c.run_until([&] { return c.at("A").handle->self() != before && c.all_met(); }, seconds{5}));
+    ASSERT_TRUE(c.run_until([&] { return c.at("A").handle->self() != before && c.all_joined(); }, seconds{5}));
     for (int i = 0; i < 20; ++i) there.tell({std::to_string(i)});
     c.run(seconds{5});
     std::vector<std::string> later;
-    for (const word& message : receiver.messages()) {
+    for (const test_message& message : receiver.messages()) {
       if (message.text != "early" && message.text != "meanwhile") later.push_back(message.text);
     }
     ASSERT_EQ(later.size(), 20U) << "seed " << seed;
@@ -350,7 +353,7 @@ TEST(node, sends_a_subscriber_the_members_and_each_change_until_it_unsubscribes)
   EXPECT_TRUE(told[0].events.empty());
   EXPECT_EQ(told[0].now->members.size(), 2U);
   c.start("C", {"A"});
-  ASSERT_TRUE(c.run_until([&] { return c.all_met(); }, seconds{5}));
+  ASSERT_TRUE(c.run_until([&] { return c.all_joined(); }, seconds{5}));
   c.run(milliseconds{1});
   told = subscriber.take();
   ASSERT_EQ(told.size(), 1U);
@@ -374,8 +377,9 @@ TEST(node, that_leaves_is_gone_everywhere_without_a_timeout) {
   EXPECT_TRUE(c.run_until([&] { return left; }, c.settings.membership.leave_timeout + milliseconds{100}));
   EXPECT_TRUE(c.run_until([&] { return c.at("D").last_phase == phase::ended; }, milliseconds{1}));
   EXPECT_TRUE(c.at("D").why_ended.empty());
-  EXPECT_TRUE(c.run_until([&] { return c.sees("A").all.empty() && c.sees("B").all.empty() && c.sees("C").all.empty(); },
-                          seconds{1}));
+  EXPECT_TRUE(c.run_until(
+      [&] { return c.view_of("A").all.empty() && c.view_of("B").all.empty() && c.view_of("C").all.empty(); },
+      seconds{1}));
   EXPECT_EQ(c.at("A").count(kind::left, "D"), 1U);
   bool again = false;
   c.at("D").handle->leave([&] { again = true; });
@@ -386,8 +390,8 @@ TEST(node, that_leaves_is_gone_everywhere_without_a_timeout) {
 TEST(node, leaves_after_the_drain_timeout_though_a_peer_keeps_sending_to_a_kept_ref) {
   test_cluster c;
   c.start_all(2);
-  const muster::testing::probe<word> receiver{c.system("B")};
-  const auto kept = c.far("A", receiver.ref());
+  const muster::testing::probe<test_message> receiver{c.system("B")};
+  const auto kept = c.remote_ref_to("A", receiver.ref());
   c.add("B", "api");
   ASSERT_TRUE(c.run_until([&] { return c.everywhere("api", 1); }, seconds{1}));
   const duration interval = c.settings.drain_quiet / 4;
@@ -465,30 +469,30 @@ TEST(node, sends_a_late_observer_all_registrations_in_one_notification) {
   c.start_all(2);
   c.add("A", "one");
   c.add("B", "two");
-  ASSERT_TRUE(c.run_until([&] { return c.sees("A").all.size() == 2; }, seconds{1}));
+  ASSERT_TRUE(c.run_until([&] { return c.view_of("A").all.size() == 2; }, seconds{1}));
   const auto late = std::make_shared<mirror>();
   c.at("A").handle->post([&](registrations& all) { all.observe(late); });
   c.run(milliseconds{1});
-  EXPECT_EQ(late->all, c.sees("A").all);
-  EXPECT_EQ(late->news, 1U);
+  EXPECT_EQ(late->all, c.view_of("A").all);
+  EXPECT_EQ(late->update_count, 1U);
   c.at("A").handle->post([&](registrations& all) { all.stop_observing(*late); });
   c.add("A", "three");
   c.run(milliseconds{1});
-  EXPECT_EQ(late->news, 1U);
+  EXPECT_EQ(late->update_count, 1U);
 }
 
 TEST(node, reports_the_changes_of_one_turn_in_one_notification) {
   test_cluster c;
   c.start_all(2);
   c.run(seconds{1});
-  const auto before = c.sees("B").news;
+  const auto before = c.view_of("B").update_count;
   c.at("A").handle->post([](registrations& all) {
     for (std::uint64_t i = 0; i < 100; ++i) {
       EXPECT_TRUE(all.add("many", {gossip::shared_text{"/user/x"}, i + 1, gossip::shared_text{"test"}}));
     }
   });
-  EXPECT_TRUE(c.run_until([&] { return c.sees("B").all.size() == 100; }, milliseconds{10}));
-  EXPECT_EQ(c.sees("B").news, before + 1);
+  EXPECT_TRUE(c.run_until([&] { return c.view_of("B").all.size() == 100; }, milliseconds{10}));
+  EXPECT_EQ(c.view_of("B").update_count, before + 1);
 }
 
 TEST(node, logs_a_sender_of_bad_frames_once_and_keeps_running) {
@@ -500,12 +504,12 @@ TEST(node, logs_a_sender_of_bad_frames_once_and_keeps_running) {
     c.network.inject("at-A", bytes{}, "B");
     c.run(milliseconds{1});
   }
-  const auto counted = c.look("A", [](const node_core& n) { return n.counted(); });
+  const auto counted = c.inspect("A", [](const node_core& n) { return n.counters(); });
   EXPECT_EQ(counted.malformed, 20U);
   EXPECT_EQ(counted.oversized, 10U);
   EXPECT_EQ(c.at("A").log.values("offence_in_cluster", "offence"),
             (std::vector<std::string>{"malformed_frame", "oversized_frame"}));
-  EXPECT_TRUE(c.all_met());
+  EXPECT_TRUE(c.all_joined());
 }
 
 TEST(node, drops_frames_that_impersonate_a_member) {
@@ -517,7 +521,7 @@ TEST(node, drops_frames_that_impersonate_a_member) {
       .layer = channel::gossip, .cluster = key, .name = b.name, .incarnation = b.incarnation.value()};
   c.network.inject("at-A", encode_frame(as_b, bytes{1, 1}), "C");
   c.run(milliseconds{10});
-  EXPECT_EQ(c.look("A", [](const node_core& n) { return n.counted().impersonated; }), 1U);
+  EXPECT_EQ(c.inspect("A", [](const node_core& n) { return n.counters().impersonated; }), 1U);
   EXPECT_EQ(c.at("A").log.values("offence_in_cluster", "offender"), std::vector<std::string>{"C"});
 }
 
@@ -533,7 +537,7 @@ TEST(node, accepts_gossip_and_messages_only_from_members) {
                            .incarnation = earlier.incarnation.value() - 1};
   c.network.inject("at-A", encode_frame(ghost, bytes{1}));
   c.run(seconds{3});  // a frame from an unknown sender is held for a while before it is dropped
-  EXPECT_EQ(c.look("A", [](const node_core& n) { return n.counted().from_strangers; }), 2U);
+  EXPECT_EQ(c.inspect("A", [](const node_core& n) { return n.counters().from_non_members; }), 2U);
 }
 
 TEST(node, of_another_cluster_is_refused_and_logged) {
@@ -554,7 +558,7 @@ TEST(node, idles_at_the_same_cost_however_much_is_registered) {
     test_cluster c;
     c.start_all(3);
     for (std::size_t i = 0; i < registered; ++i) c.add("A", fmt::format("key {}", i));
-    EXPECT_TRUE(c.run_until([&] { return c.sees("C").all.size() == registered; }, seconds{10}));
+    EXPECT_TRUE(c.run_until([&] { return c.view_of("C").all.size() == registered; }, seconds{10}));
     c.run(seconds{30});
     const auto before = c.network.sent_bytes;
     c.run(seconds{30});

@@ -49,10 +49,10 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
       codecs_{std::move(codecs)},
       random_{std::move(parts.random)},
       core_{std::move(parts.core)},
-      tenancy_{*core_, system_.kernel()->executor()},
+      tenant_group_{*core_, system_.kernel()->executor()},
       paths_{system_.kernel(),
              [shared = state_](const std::string& path) { (void)shared->tell(node_input::recheck_path{path}); }},
-      inherited_{std::move(parts.followers)} {}
+      inherited_{std::move(parts.listeners)} {}
 
 template <typename Function>
 bool node_actor::guard(context& self, std::string_view doing, Function&& function) const noexcept {
@@ -75,11 +75,11 @@ bool node_actor::guard(context& self, std::string_view doing, Function&& functio
 
 void node_actor::on_start(context& self) { settle(self); }
 
-void node_actor::handle(context& self, node_input::adopt_followers&) {
+void node_actor::handle(context& self, node_input::adopt_listeners&) {
   settle(self);
   for (auto& subscriber : std::exchange(inherited_.subscribers, {})) subscribe(self, subscriber);
   for (auto& observer : std::exchange(inherited_.observers, {})) add_observer(self, observer, true);
-  for (auto& tenant : std::exchange(inherited_.tenants, {})) tenancy_.add(std::move(tenant));
+  for (auto& tenant : std::exchange(inherited_.tenants, {})) tenant_group_.add(std::move(tenant));
 }
 
 void node_actor::receive(context& self, node_message message) {
@@ -91,7 +91,7 @@ void node_actor::receive(context& self, node_message message) {
 }
 
 void node_actor::on_stop(context& self) {
-  tenancy_.end();
+  tenant_group_.end();
   finish_drain(self);
   // Announce the leave once, without waiting. Peers that miss it find out through failure detection.
   if (state_->is_shutting_down) {
@@ -107,8 +107,8 @@ void node_actor::on_stop(context& self) {
   // Followers that this node has not adopted yet go to the next node too.
   std::ranges::move(observers_, std::back_inserter(inherited_.observers));
   std::ranges::move(subscribers_, std::back_inserter(inherited_.subscribers));
-  std::ranges::copy(tenancy_.tenants(), std::back_inserter(inherited_.tenants));
-  state_->followers.with([&](node_followers& left) { left = std::move(inherited_); });
+  std::ranges::copy(tenant_group_.tenants(), std::back_inserter(inherited_.tenants));
+  state_->listeners.with([&](node_listeners& left) { left = std::move(inherited_); });
   stop_transport(self);
 }
 
@@ -122,14 +122,14 @@ void node_actor::handle_urgent(context& self) {
   }
   if (is_due) core_->handle_tick(self.now());
   settle(self);
-  tenancy_.renew_lease();
+  tenant_group_.renew_lease();
 }
 
 void node_actor::handle(context& self, const node_input::membership_received& input) {
   core_->handle_frame(input.frame, input.authenticated_name, self.now());
 }
 
-void node_actor::handle(context& self, const node_input::connection_broke& input) {
+void node_actor::handle(context& self, const node_input::connection_failed& input) {
   if (input.was_refused) {
     core_->handle_connection_refused(input.address, self.now());
   } else {
@@ -159,7 +159,7 @@ void node_actor::handle(context&, node_input::remote_tell& input) {
     std::size_t& unsent = unsent_bytes_[to->address];
     const std::size_t size =
         input.content.size() + tell_overhead_bytes_max(input.to.path, input.name) + frame_overhead_bytes_max;
-    if (!state_->over->has_room(to->address, channel::actors, unsent + size)) {
+    if (!state_->transport->has_room(to->address, channel::actors, unsent + size)) {
       lose({input.to, dead_letter_reason::mailbox_full});
       return;
     }
@@ -186,7 +186,7 @@ void node_actor::handle(context& self, node_input::recheck_path& input) {
   for (const actor_key& target : paths_.take_ended(input.path)) core_->handle_local_ended(target, self.now());
 }
 
-void node_actor::handle(context& self, node_input::run_here& input) {
+void node_actor::handle(context& self, node_input::run_callback& input) {
   if (is_withdrawing_) return waiting_to_run_.push_back(std::move(input.callback));
   (void)guard(self, "a posted function", [&] { input.callback(*this); });
   if (is_withdrawing_) self.self().tell(node_input::withdraw_more{});
@@ -202,14 +202,14 @@ void node_actor::handle(context& self, node_input::withdraw_more&) {
   if (is_withdrawing_) self.self().tell(node_input::withdraw_more{});
 }
 
-void node_actor::handle(context&, node_input::own_changes& input) {
+void node_actor::handle(context&, node_input::change_registrations& input) {
   if (is_withdrawing_) return waiting_to_run_.push_back(std::move(input.callback));
   input.callback(*this);
 }
 
 void node_actor::handle(context& self, node_input::inspect& input) {
   settle(self);
-  (void)guard(self, "an inspecting function", [&] { input.to(*core_); });
+  (void)guard(self, "an inspecting function", [&] { input.callback(*core_); });
 }
 
 void node_actor::handle(context& self, node_input::subscription& input) {
@@ -229,19 +229,19 @@ void node_actor::handle(context& self, node_input::gossip_interval& input) {
   core_->set_gossip_interval(input.interval, self.now());
 }
 
-void node_actor::handle(context& self, node_input::new_tenant& input) {
+void node_actor::handle(context& self, node_input::add_tenant& input) {
   settle(self);
-  tenancy_.add(std::move(input.tenant));
+  tenant_group_.add(std::move(input.tenant));
 }
 
 void node_actor::handle(context& self, node_input::drain& input) {
-  when_quiet_.push_back(std::move(input.then));
-  if (!tenancy_.delays_leave()) return handle(self, node_input::handed_over{});
-  tenancy_.hand_over([own = self.self()] { own.tell(node_input::handed_over{}); });
+  when_quiet_.push_back(std::move(input.on_done));
+  if (!tenant_group_.delays_leave()) return handle(self, node_input::handed_over{});
+  tenant_group_.hand_over([own = self.self()] { own.tell(node_input::handed_over{}); });
 }
 
 void node_actor::handle(context& self, const node_input::handed_over&) {
-  tenancy_.end();
+  tenant_group_.end();
   core_->handle_drain(self.now());
   paths_.handle_leaving();
   if (!is_withdrawing_) withdraw_own();
@@ -289,17 +289,17 @@ void node_actor::take(context& self, ready effects) {
     members_ = core_->members();
     update_routes(*members_);
   }
-  tenancy_.handle_effects(effects);
+  tenant_group_.handle_effects(effects);
   for (const member_event& event : effects.events) {
     // The transport must know a new member's name before anything is sent to it.
     if (event.kind == member_event_kind::up) {
-      state_->over->expect(event.address, event.node.name);
-      if (core_->is_small_cluster()) state_->over->connect(event.address, channel::actors);
+      state_->transport->expect(event.address, event.node.name);
+      if (core_->is_small_cluster()) state_->transport->connect(event.address, channel::actors);
     } else if (event.kind == member_event_kind::left || event.kind == member_event_kind::removed) {
-      state_->over->expect(event.address, {});
+      state_->transport->expect(event.address, {});
     }
     // Use a fresh connection if the member returns.
-    if (event.kind == member_event_kind::unreachable) state_->over->disconnect(event.address);
+    if (event.kind == member_event_kind::unreachable) state_->transport->disconnect(event.address);
   }
   send(effects.frames);
   for (const delivery& delivery : effects.deliveries) {
@@ -319,7 +319,7 @@ void node_actor::take(context& self, ready effects) {
   for (const death_watch& watcher : effects.terminated) {
     watcher.terminated();
   }
-  for (const lost_letter& letter : effects.lost_letters) {
+  for (const lost_message& letter : effects.lost_messages) {
     lose(letter);
   }
   for (const event& event : effects.log) {
@@ -332,7 +332,7 @@ void node_actor::take(context& self, ready effects) {
 void node_actor::send(const std::vector<outgoing>& frames) {
   unsent_bytes_.clear();
   for (const outgoing& message : frames) {
-    if (state_->over->send(message.address, message.on, message.content) == send_outcome::refused &&
+    if (state_->transport->send(message.address, message.channel, message.content) == send_outcome::refused &&
         message.recipient) {
       core_->handle_refused(*message.recipient);
     }
@@ -364,7 +364,7 @@ void node_actor::answer_path_question(const delivery& question) {
 }
 
 void node_actor::set_watched(context& self, const local_watch& request) {
-  if (local_paths::is_about_path(request.target)) return paths_.set_watched(request.target, request.is_wanted);
+  if (local_paths::is_path_watch(request.target)) return paths_.set_watched(request.target, request.is_wanted);
   const auto target =
       system_.resolve({core_->self(), request.target.path, actor_incarnation{request.target.incarnation}});
   if (!target) return;
@@ -377,7 +377,7 @@ void node_actor::set_watched(context& self, const local_watch& request) {
 
 void node_actor::publish(context& self, ready& effects) {
   if (effects.members_changed) {
-    if (!members_->why_ended.empty()) state_->size_to_remember = core_->membership_status().size_to_remember;
+    if (!members_->why_ended.empty()) state_->former_size = core_->membership_status().size_to_remember;
     state_->members.with([&](auto& present) { present = members_; });
   }
   if (!effects.news.empty()) {
@@ -414,7 +414,7 @@ void node_actor::finish_drain(context& self) {
 }
 
 void node_actor::stop_transport(context& self) {
-  state_->over->stop();
+  state_->transport->stop();
   for (const auto& callback : std::exchange(when_left_, {})) {
     (void)guard(self, "the leave callback", callback);
   }
@@ -460,8 +460,8 @@ void node_actor::update_routes(const member_snapshot& now) {
   });
 }
 
-void node_actor::lose(const lost_letter& letter) const {
-  if (tenancy_.handle_lost(letter)) return;
+void node_actor::lose(const lost_message& letter) const {
+  if (tenant_group_.handle_lost(letter)) return;
   // This internal notice tells an asking actor that no answer will come. A node of an older version of Muster rejects
   // the notice. Do not report that as a dead letter.
   if (letter.name == actor_kernel::unanswered_name) return;
@@ -469,7 +469,7 @@ void node_actor::lose(const lost_letter& letter) const {
   if (letter.name == path_question::message_name || letter.name == path_answer::message_name) return;
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), letter.to}};
   const actor_kernel::message_type type{interned_name(letter.name), {}};
-  system_.dead_letters().publish(actor_kernel::refs::any(to), type, letter.why);
+  system_.dead_letters().publish(actor_kernel::refs::any(to), type, letter.reason);
 }
 
 void node_actor::report_dropped_frames(context& self) {

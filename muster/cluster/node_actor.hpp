@@ -19,7 +19,7 @@
 #include "muster/cluster/node_messages.hpp"
 #include "muster/cluster/node_state.hpp"
 #include "muster/cluster/registrations.hpp"
-#include "muster/cluster/tenancy.hpp"
+#include "muster/cluster/tenant_group.hpp"
 
 namespace muster::cluster {
 
@@ -27,7 +27,7 @@ namespace muster::cluster {
 struct node_parts {
   std::unique_ptr<prng> random;
   std::unique_ptr<node_core> core;
-  node_followers followers{};  ///< from the previous node, if this actor system joins a cluster again
+  node_listeners listeners{};  ///< from the previous node, if this actor system joins a cluster again
 };
 
 /// The actor /system/cluster/node, which owns and drives a `node_core`. It polls the core's effects only after it has
@@ -53,17 +53,17 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::remote_stop& input);
   void handle(context& self, node_input::local_ended& input);
   void handle(context& self, node_input::recheck_path& input);
-  void handle(context& self, node_input::run_here& input);
-  void handle(context& self, node_input::own_changes& input);
+  void handle(context& self, node_input::run_callback& input);
+  void handle(context& self, node_input::change_registrations& input);
   void handle(context& self, node_input::withdraw_more& input);
   void handle(context& self, node_input::inspect& input);
   void handle(context& self, node_input::subscription& input);
   void handle(context& self, node_input::gossip_interval& input);
-  void handle(context& self, node_input::new_tenant& input);
+  void handle(context& self, node_input::add_tenant& input);
   void handle(context& self, node_input::drain& input);
   void handle(context& self, const node_input::handed_over& input);
   void handle(context& self, node_input::leave& input);
-  void handle(context& self, node_input::adopt_followers& input);
+  void handle(context& self, node_input::adopt_listeners& input);
   void handle(context& self, node_input::core_ended& input);
   void handle(context& self, node_input::tick& input);
 
@@ -71,7 +71,7 @@ class node_actor final : public actor<node_message>, private registrations {
   /// pings and timeouts.
   void handle_urgent(context& self);
   void handle(context& self, const node_input::membership_received& input);
-  void handle(context& self, const node_input::connection_broke& input);
+  void handle(context& self, const node_input::connection_failed& input);
 
   /// Calls user code. If that throws, logs the exception and returns false.
   template <typename Function>
@@ -94,7 +94,7 @@ class node_actor final : public actor<node_message>, private registrations {
   void add_observer(context& self, const std::shared_ptr<registration_observer>& observer, bool has_followed);
   void subscribe(context& self, const actor_ref<member_news>& subscriber);
   void update_routes(const member_snapshot& now);
-  void lose(const lost_letter& letter) const;
+  void lose(const lost_message& letter) const;
   /// Logs how many incoming frames were dropped since the last report. Does nothing if that report is recent.
   void report_dropped_frames(context& self);
   void arm(context& self);
@@ -120,12 +120,12 @@ class node_actor final : public actor<node_message>, private registrations {
   const std::shared_ptr<const inbound_codecs> codecs_;
   const std::unique_ptr<prng> random_;
   const std::unique_ptr<node_core> core_;
-  tenancy tenancy_;
+  tenant_group tenant_group_;
   local_paths paths_;
 
   std::vector<std::shared_ptr<registration_observer>> observers_;
   std::vector<std::shared_ptr<registration_observer>> new_observers_;  // added to `observers_` at the end of the turn
-  node_followers inherited_;                                           // from the previous node, until adopted
+  node_listeners inherited_;                                           // from the previous node, until adopted
   std::vector<actor_ref<member_news>> subscribers_;
   std::vector<std::function<void()>> when_quiet_;
   std::vector<std::function<void()>> when_left_;

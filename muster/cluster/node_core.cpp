@@ -33,7 +33,7 @@ node_core::node_core(options options, std::string address, std::uint64_t wall_cl
       self_{options_.name, node_incarnation{membership::make_incarnation(wall_clock_ms, random).value()}},
       actors_{options_, self_, [this](const actor_node& node) -> std::optional<bool> {
                 if (peers_.find(node) == nullptr) return std::nullopt;
-                return peers_.is_reachable(node.name) && !peers_.is_old(node.name);
+                return peers_.is_reachable(node.name) && !peers_.is_stale(node.name);
               }} {}
 
 result<void> node_core::begin(instant now) {
@@ -120,7 +120,7 @@ const known_node* node_core::sender_of(const frame_view& frame, instant now) {
   const bool may_become_member =
       (found == nullptr || found->node.incarnation.value() < sender_incarnation) && frame.header.name != self_.name &&
       !participant_->is_removed(frame.header.name, membership::incarnation{sender_incarnation});
-  if (!may_become_member || !early_.hold(frame, now)) ++counted_.from_strangers;
+  if (!may_become_member || !early_.hold(frame, now)) ++counted_.from_non_members;
   return nullptr;
 }
 
@@ -166,7 +166,7 @@ void node_core::handle_frame_lost(std::string_view address, byte_view frame) {
   // If the receiver is no longer a member, its name is unknown, so use its address instead.
   const membership::member_ptr there = phase_ == phase::ended ? nullptr : participant_->find_at(address);
   const actor_node node{there ? there->name : std::string{address}, node_incarnation{envelope->to}};
-  out_.lost_letters.push_back(
+  out_.lost_messages.push_back(
       {{node, lost->to.path, actor_incarnation{lost->to.incarnation}}, dead_letter_reason::unreachable, lost->name});
 }
 
@@ -192,7 +192,7 @@ void node_core::handle_drain(instant now) {
   // Before it leaves, this node waits for messages that peers may still send to its actors. If peers cannot find any of
   // these actors through listings or path routers, it waits only for its own last messages to arrive.
   const bool has_registrations = !peers_.empty() && gossip_->remove_oldest(0) > 0;
-  const bool can_be_found = has_registrations || actors_.is_watched_below(answer_prefix);
+  const bool can_be_found = has_registrations || actors_.is_prefix_watched(answer_prefix);
   drain_.emplace(options_.drain_quiet, options_.drain_timeout, now, can_be_found ? now : last_sent_);
   set_phase(phase::leaving);
   close(fmt::format("this node is leaving the cluster '{}'", options_.cluster), false);
@@ -219,14 +219,14 @@ void node_core::handle_tick(instant now) {
   if (gossip_->next_deadline() <= now) gossip_->handle_tick(now);
   actors_.handle_tick(now);
   expire_old(now);
-  counted_.from_strangers += early_.expire(now);
+  counted_.from_non_members += early_.expire(now);
 }
 
 instant node_core::next_deadline() const {
   if (phase_ == phase::ended) return instant_never;
   const instant quiet = drain_ && !is_quiet_reported_ ? drain_->deadline() : instant_never;
-  return std::min({participant_->next_deadline(), gossip_->next_deadline(), actors_.next_deadline(), peers_.next_old(),
-                   early_.next_deadline(), quiet});
+  return std::min({participant_->next_deadline(), gossip_->next_deadline(), actors_.next_deadline(),
+                   peers_.next_stale_deadline(), early_.next_deadline(), quiet});
 }
 
 // --- from this node's actors ---
@@ -255,7 +255,7 @@ void node_core::handle_undelivered(const delivery& delivery, delivery_failure wh
 }
 
 void node_core::handle_refused(const actor_address& recipient) {
-  out_.lost_letters.push_back({recipient, dead_letter_reason::mailbox_full});
+  out_.lost_messages.push_back({recipient, dead_letter_reason::mailbox_full});
 }
 
 // --- reads ---
@@ -273,7 +273,7 @@ std::shared_ptr<const member_snapshot> node_core::members() const {
   out->why_ended = why_ended_;
   out->serves = serves_;
   out->members.reserve(peers_.size() + 1);
-  peers_.each([&](const known_node& peer) {
+  peers_.for_each([&](const known_node& peer) {
     auto [meta, roles] = unpack_roles(peer.member->meta);
     out->members.push_back(
         {peer.node, peer.address(), std::move(meta), peers_.is_reachable(peer.node.name), std::move(roles)});
@@ -283,9 +283,9 @@ std::shared_ptr<const member_snapshot> node_core::members() const {
   return out;
 }
 
-node_counters node_core::counted() const {
+node_counters node_core::counters() const {
   node_counters out = counted_;
-  out.actors = actors_.counted();
+  out.actors = actors_.counters();
   return out;
 }
 

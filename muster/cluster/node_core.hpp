@@ -35,10 +35,10 @@ struct node_counters {
   std::uint64_t oversized{0};
   std::uint64_t malformed{0};
   std::uint64_t other_cluster{0};
-  std::uint64_t impersonated{0};    ///< the sender's name differs from its certificate
-  std::uint64_t from_strangers{0};  ///< gossip and actor frames from non-members
-  std::uint64_t come_backs{0};      ///< rejoins under a new incarnation
-  remote_actors::counters actors;
+  std::uint64_t impersonated{0};      ///< the sender's name differs from its certificate
+  std::uint64_t from_non_members{0};  ///< gossip and actor frames from non-members
+  std::uint64_t rejoins{0};           ///< rejoins under a new incarnation
+  remote_actors::message_counters actors;
 };
 
 /// A cluster node: membership, gossip and remote actors under one identity. A sans-IO object owned by one strand.
@@ -145,9 +145,9 @@ class node_core {
   /// The time until which this node has a quorum. A quorum is more than `seed_count() / 2` votes for this node,
   /// including its own. A member votes for this node, for a limited time, by answering its ping without calling it
   /// unreachable.
-  [[nodiscard]] instant has_quorum_until() const { return participant_->supported_until(seed_count() / 2); }
+  [[nodiscard]] instant quorum_expiry() const { return participant_->supported_until(seed_count() / 2); }
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
-  [[nodiscard]] node_counters counted() const;
+  [[nodiscard]] node_counters counters() const;
   [[nodiscard]] membership::status membership_status() const { return participant_->status(); }
   [[nodiscard]] const remote_actors& actors() const noexcept { return actors_; }
 

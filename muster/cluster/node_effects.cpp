@@ -34,7 +34,7 @@ void node_core::ask_to_confirm(instant now) {
   // This node has withdrawn all its registrations, and sends the peers a gossip greeting, which they answer. The
   // greeting follows the withdrawals on the same connection, so an answer shows that the withdrawals have arrived.
   std::set<actor_node> asked;
-  peers_.each([&](const known_node& peer) {
+  peers_.for_each([&](const known_node& peer) {
     const bool may_send = is_small_cluster() || actors_.has_conversation(peer.node);
     if (!may_send || !peers_.is_reachable(peer.node.name)) return;
     gossip_->greet(peer.origin);
@@ -131,7 +131,7 @@ bool node_core::take_gossip(instant now) {
   refused_above_ = std::max(refused_above_, refused.above.value());
   std::vector<std::string> seeds;
   constexpr std::size_t seeds_max = 8;
-  peers_.each([&](const known_node& peer) {
+  peers_.for_each([&](const known_node& peer) {
     if (seeds.size() < seeds_max && peers_.is_reachable(peer.node.name)) seeds.push_back(peer.address());
   });
   const known_node* const known = peers_.find(refused.reporter.node.view());
@@ -158,8 +158,8 @@ void node_core::take_actors(instant now) {
   std::ranges::move(effects.watches, std::back_inserter(out_.watches));
   std::ranges::move(effects.stops, std::back_inserter(out_.stops));
   std::ranges::move(effects.terminated, std::back_inserter(out_.terminated));
-  std::ranges::move(effects.lost_letters, std::back_inserter(out_.lost_letters));
-  for (const auto& node : effects.over_bound) {
+  std::ranges::move(effects.lost_messages, std::back_inserter(out_.lost_messages));
+  for (const auto& node : effects.at_watch_limit) {
     log_offence("too_many_watches", node.name,
                 fmt::format("the limit of {} watches between it and this node is reached (watches_per_node_max); "
                             "further watches end at once",
@@ -199,7 +199,7 @@ void node_core::set_up(const membership::member_ptr& member, instant now) {
     present = nullptr;
   }
   if (present != nullptr) {
-    peers_.set_met(member->name);
+    peers_.clear_stale(member->name);
     set_reachable(*present, true, now);
   } else {
     peers_.add(options_.known_nodes == nullptr ? make_known_node(member) : options_.known_nodes->share(member));
@@ -246,7 +246,7 @@ void node_core::set_serves(bool serves) {
   members_changed_ = true;
   out_.news.serves = serves;
   silenced_.clear();  // membership reports the silenced members again when this node has the majority again
-  peers_.each([&](const known_node& peer) { report_reachability(peer.node); });
+  peers_.for_each([&](const known_node& peer) { report_reachability(peer.node); });
   out_.log.push_back(event{serves ? severity::info : severity::warning, serves ? "majority_found" : "majority_lost"}
                          .with("node", self_.name)
                          .with("cluster", options_.cluster));
@@ -287,11 +287,11 @@ known_node_ptr node_core::take_out(std::string_view name, member_event_kind kind
 }
 
 void node_core::expire_old(instant now) {
-  for (const std::string& name : peers_.due_old(now)) {
+  for (const std::string& name : peers_.overdue_stale(now)) {
     if (peers_.is_reachable(name)) {
       set_reachable(*peers_.find(name), false, now);
       silence(peers_.find(name)->node);
-      peers_.set_old(name, now + options_.membership.removal_timeout);
+      peers_.set_stale(name, now + options_.membership.removal_timeout);
     } else {
       // The cluster has not removed the member. This node has rejoined, and just has not met the member since then. The
       // same incarnation may still return.
@@ -331,9 +331,9 @@ void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std:
     end(fmt::format("this node could not rejoin the cluster: {}", taken.error().message), now);
     return;
   }
-  ++counted_.come_backs;
+  ++counted_.rejoins;
   set_serves(true);  // the new `participant_` may set it to false before `poll_ready` returns
-  actors_.end_waiting(now);
+  actors_.flush_inboxes(now);
   take_actors(now);  // pending messages were numbered for the old incarnation, so send them before it changes
   self_.incarnation = node_incarnation{next.value()};
   out_.renamed = self_;
@@ -341,10 +341,10 @@ void node_core::rejoin(std::uint64_t above, std::vector<std::string> seeds, std:
   actors_.handle_renamed(self_);
   // The peers are probably still members. Keep them for a while, so that the restarted membership protocol can find
   // them again.
-  peers_.each([&](const known_node& peer) {
+  peers_.for_each([&](const known_node& peer) {
     const bool is_reachable = peers_.is_reachable(peer.node.name);
-    peers_.set_old(peer.node.name,
-                   now + (is_reachable ? options_.reunion_timeout : options_.membership.removal_timeout));
+    peers_.set_stale(peer.node.name,
+                     now + (is_reachable ? options_.reunion_timeout : options_.membership.removal_timeout));
   });
   set_phase(drain_ ? phase::leaving : phase::joining);
   out_.log.push_back(event{severity::warning, "came_back_as_new_member"}

@@ -50,7 +50,7 @@ struct frame_received {
   static constexpr bool dies_with_actor = true;
   bytes frame;
   std::string authenticated_name;
-  counted_bytes waits;
+  counted_bytes queued_bytes;
 };
 /// A small frame of gossip.
 struct gossip_received {
@@ -58,9 +58,9 @@ struct gossip_received {
   static constexpr bool teller_may_handle = true;
   bytes frame;
   std::string authenticated_name;
-  counted_bytes waits;
+  counted_bytes queued_bytes;
 };
-struct connection_broke {
+struct connection_failed {
   static constexpr bool dies_with_actor = true;
   std::string address;
   bool was_refused{false};
@@ -76,7 +76,7 @@ struct membership_received {
   bytes frame;
   std::string authenticated_name;
 };
-using urgent = std::variant<membership_received, connection_broke>;
+using urgent = std::variant<membership_received, connection_failed>;
 /// Wakes the node to handle its urgent inputs.
 struct wake_up {
   static constexpr bool dies_with_actor = true;
@@ -85,7 +85,7 @@ struct remote_tell {
   actor_address to;
   std::string name;
   bytes content;
-  counted_bytes waits;
+  counted_bytes queued_bytes;
 };
 struct remote_watch {
   death_watch watcher;
@@ -105,11 +105,11 @@ struct recheck_path {
   std::string path;
 };
 /// Runs a function that was passed to `node::post`.
-struct run_here {
+struct run_callback {
   std::function<void(registrations&)> callback;
 };
-/// Like `run_here`, but calls no user code.
-struct own_changes {
+/// Like `run_callback`, but calls no user code.
+struct change_registrations {
   static constexpr bool teller_may_handle = true;
   std::function<void(registrations&)> callback;
 };
@@ -118,13 +118,13 @@ struct withdraw_more {
   static constexpr bool dies_with_actor = true;
 };
 struct inspect {
-  std::function<void(const node_core&)> to;
+  std::function<void(const node_core&)> callback;
 };
 struct subscription {
   actor_ref<member_news> subscriber;
   bool is_wanted{true};
 };
-struct new_tenant {
+struct add_tenant {
   actor_ref<tenant_news> tenant;
 };
 /// The node wants to leave, and the tenants (see tenant.hpp) have handed over their work. The drain period can start.
@@ -134,17 +134,17 @@ struct handed_over {
 struct gossip_interval {
   duration interval{};
 };
-/// Starts the drain period, in which a node that is about to leave waits for its last messages. `then` is called when
-/// it ends.
+/// Starts the drain period, in which a node that is about to leave waits for its last messages. `on_done` is called
+/// when it ends.
 struct drain {
-  std::function<void()> then;
+  std::function<void()> on_done;
 };
 struct leave {
   std::function<void()> when_left;
 };
 /// Takes over the subscribers, observers and tenants of the system's previous node. They may react through the node's
 /// handle, so this message is sent only once the handle refers to the new node.
-struct adopt_followers {
+struct adopt_listeners {
   static constexpr bool dies_with_actor = true;
 };
 /// The `node_core` has left the cluster. Stops the transport and runs the leave callbacks.
@@ -160,9 +160,9 @@ struct tick {
 using node_message =
     std::variant<node_input::frame_received, node_input::gossip_received, node_input::frame_lost, node_input::wake_up,
                  node_input::remote_tell, node_input::remote_watch, node_input::remote_stop, node_input::local_ended,
-                 node_input::recheck_path, node_input::run_here, node_input::own_changes, node_input::withdraw_more,
-                 node_input::inspect, node_input::subscription, node_input::gossip_interval, node_input::drain,
-                 node_input::leave, node_input::adopt_followers, node_input::core_ended, node_input::tick,
-                 node_input::new_tenant, node_input::handed_over>;
+                 node_input::recheck_path, node_input::run_callback, node_input::change_registrations,
+                 node_input::withdraw_more, node_input::inspect, node_input::subscription, node_input::gossip_interval,
+                 node_input::drain, node_input::leave, node_input::adopt_listeners, node_input::core_ended,
+                 node_input::tick, node_input::add_tenant, node_input::handed_over>;
 
 }  // namespace muster::cluster

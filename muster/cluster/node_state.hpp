@@ -24,7 +24,7 @@ class node;
 
 /// A node's observers, subscribers and tenants (the actors that run singletons and entities; see tenant.hpp). If the
 /// actor system joins a cluster again, its new node takes them over.
-struct node_followers {
+struct node_listeners {
   std::vector<std::shared_ptr<registration_observer>> observers;
   std::vector<actor_ref<member_news>> subscribers;
   std::vector<actor_ref<tenant_news>> tenants;
@@ -41,8 +41,8 @@ struct node_state {
   };
 
   std::string address;
-  std::shared_ptr<transport> over;
-  gossip::options bounds;                         ///< the gossip options at the time of joining
+  std::shared_ptr<cluster::transport> transport;
+  gossip::options gossip_options;                 ///< the gossip options at the time of joining
   std::atomic<duration::rep> gossip_interval{0};  ///< the current value
   duration gossip_interval_max{0};                ///< the limit for `node::set_gossip_interval`
   std::size_t frame_bytes_max{0};
@@ -62,12 +62,12 @@ struct node_state {
   actor_kernel::guarded<actor_ref<node_message>> actor;  ///< null before the node has begun and after it has stopped
   actor_kernel::guarded<std::shared_ptr<const member_snapshot>> members;
   actor_kernel::guarded<std::unordered_map<std::string, peer_route>> routes;
-  actor_kernel::guarded<node_followers> followers;  ///< stored here when the node stops
+  actor_kernel::guarded<node_listeners> listeners;  ///< stored here when the node stops
   std::weak_ptr<node> handle;                       ///< written before other threads can see it
   const std::shared_ptr<std::atomic<std::size_t>> arrived_bytes{std::make_shared<std::atomic<std::size_t>>(0)};
   /// Set if this node was forced to leave: the size of the cluster. If the actor system joins again, its new node gets
   /// this value as `membership::options::former_size`.
-  std::atomic<std::size_t> size_to_remember{0};
+  std::atomic<std::size_t> former_size{0};
   /// How many incoming frames were dropped for lack of room since this count was last logged.
   std::atomic<std::uint64_t> dropped_frames{0};
   std::atomic<bool> is_shutting_down{false};  ///< the actor system has begun its shutdown

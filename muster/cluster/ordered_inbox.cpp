@@ -4,7 +4,7 @@
 
 namespace muster::cluster {
 
-void ordered_inbox::take(std::uint64_t sequence, actor_message message, std::size_t frame_bytes, instant now,
+void ordered_inbox::push(std::uint64_t sequence, actor_message message, std::size_t frame_bytes, instant now,
                          std::vector<actor_message>& out) {
   if (sequence < expected_ || waiting_.contains(sequence)) {
     ++counted_.duplicates;
@@ -53,7 +53,7 @@ void ordered_inbox::hand_out_next(std::vector<actor_message>& out) {
 }
 
 void ordered_inbox::skip_gap(std::vector<actor_message>& out) {
-  counted_.given_up += waiting_.begin()->first - expected_;
+  counted_.skipped += waiting_.begin()->first - expected_;
   expected_ = waiting_.begin()->first;
   hand_out_next(out);
 }

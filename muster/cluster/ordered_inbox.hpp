@@ -18,13 +18,13 @@ class ordered_inbox {
   explicit ordered_inbox(const options& options) noexcept : options_{options} {}
 
   /// Totals since the last `reset`.
-  struct counters {
+  struct inbox_counters {
     std::uint64_t duplicates{0};  ///< duplicates, and arrivals after their gap was skipped
-    std::uint64_t given_up{0};    ///< skipped sequence numbers
+    std::uint64_t skipped{0};     ///< skipped sequence numbers
   };
 
   /// Adds a message, and appends the messages that are now in order to `out`.
-  void take(std::uint64_t sequence, actor_message message, std::size_t frame_bytes, instant now,
+  void push(std::uint64_t sequence, actor_message message, std::size_t frame_bytes, instant now,
             std::vector<actor_message>& out);
   void handle_tick(instant now, std::vector<actor_message>& out);
   /// The sender has ended. Appends all waiting messages to `out`.
@@ -34,7 +34,7 @@ class ordered_inbox {
   [[nodiscard]] instant next_deadline() const noexcept {
     return waiting_.empty() ? instant_never : waiting_.begin()->second.arrived_at + options_.gap_timeout;
   }
-  [[nodiscard]] const counters& counted() const noexcept { return counted_; }
+  [[nodiscard]] const inbox_counters& counters() const noexcept { return counted_; }
 
  private:
   struct early {
@@ -50,7 +50,7 @@ class ordered_inbox {
   std::uint64_t expected_{1};
   std::map<std::uint64_t, early> waiting_;
   std::size_t waiting_bytes_{0};
-  counters counted_;
+  inbox_counters counted_;
 };
 
 }  // namespace muster::cluster

@@ -22,9 +22,9 @@ struct path_question {
 struct path_answer {
   static constexpr std::string_view message_name = "muster.path.answer";
   static constexpr bool dies_with_actor = true;
-  actor_address address;  ///< the incarnation is `vacant` if no actor lives at the path, or if the node is leaving
+  actor_address address;  ///< the incarnation is `no_actor` if no actor lives at the path, or if the node is leaving
 };
-inline constexpr actor_incarnation vacant{0};
+inline constexpr actor_incarnation no_actor{0};
 
 /// To learn when a `path_answer` becomes outdated, watch its address with this prefix before the path. The watch ends
 /// as soon as the node would give a different answer.

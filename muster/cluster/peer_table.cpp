@@ -43,7 +43,7 @@ known_node_ptr peer_table::take(std::string_view name) {
   known_node_ptr out = *found;
   all_.erase(found);
   set_reachable(out->node.name, true);
-  set_met(out->node.name);
+  clear_stale(out->node.name);
   return out;
 }
 
@@ -55,21 +55,21 @@ void peer_table::set_reachable(std::string_view name, bool is_reachable) {
   }
 }
 
-void peer_table::set_met(std::string_view name) {
-  if (const auto found = old_until_.find(name); found != old_until_.end()) old_until_.erase(found);
+void peer_table::clear_stale(std::string_view name) {
+  if (const auto found = stale_until_.find(name); found != stale_until_.end()) stale_until_.erase(found);
 }
 
-instant peer_table::next_old() const {
+instant peer_table::next_stale_deadline() const {
   instant out = instant_never;
-  for (const auto& [name, until] : old_until_) {
+  for (const auto& [name, until] : stale_until_) {
     out = std::min(out, until);
   }
   return out;
 }
 
-std::vector<std::string> peer_table::due_old(instant now) const {
+std::vector<std::string> peer_table::overdue_stale(instant now) const {
   std::vector<std::string> out;
-  for (const auto& [name, until] : old_until_) {
+  for (const auto& [name, until] : stale_until_) {
     if (until <= now) out.push_back(name);
   }
   return out;

@@ -49,8 +49,8 @@ class known_node_pool {
 
 [[nodiscard]] known_node_ptr make_known_node(const membership::member_ptr& member);
 
-/// The other members of the cluster, by name. A healthy peer costs 9 bytes in an index; unreachable and old peers (see
-/// `is_old`) have an additional entry. Internal to this folder.
+/// The other members of the cluster, by name. A healthy peer costs 9 bytes in an index; unreachable and stale peers
+/// (see `is_stale`) have an additional entry. Internal to this folder.
 class peer_table {
  public:
   [[nodiscard]] const known_node* find(std::string_view name) const;
@@ -69,19 +69,19 @@ class peer_table {
   [[nodiscard]] bool is_reachable(std::string_view name) const { return !unreachable_.contains(name); }
   void set_reachable(std::string_view name, bool is_reachable);
 
-  /// An *old* peer was known before this node rejoined the cluster, and the membership protocol has not reported it as
+  /// A *stale* peer was known before this node rejoined the cluster, and the membership protocol has not reported it as
   /// up since. It has a deadline, at which it becomes unreachable; at a second deadline it is removed.
-  [[nodiscard]] bool is_old(std::string_view name) const { return old_until_.contains(name); }
-  void set_old(std::string_view name, instant until) { old_until_.insert_or_assign(std::string{name}, until); }
-  void set_met(std::string_view name);
-  /// The earliest deadline of an old peer, or `instant_never`.
-  [[nodiscard]] instant next_old() const;
-  /// The names of the old peers whose deadline has passed.
-  [[nodiscard]] std::vector<std::string> due_old(instant now) const;
+  [[nodiscard]] bool is_stale(std::string_view name) const { return stale_until_.contains(name); }
+  void set_stale(std::string_view name, instant until) { stale_until_.insert_or_assign(std::string{name}, until); }
+  void clear_stale(std::string_view name);
+  /// The earliest deadline of a stale peer, or `instant_never`.
+  [[nodiscard]] instant next_stale_deadline() const;
+  /// The names of the stale peers whose deadline has passed.
+  [[nodiscard]] std::vector<std::string> overdue_stale(instant now) const;
 
   /// Visits all peers. The order is unspecified, but the same in every run.
   template <typename Visit>
-  void each(Visit&& visit) const {
+  void for_each(Visit&& visit) const {
     for (const known_node_ptr& peer : all_) visit(*peer);
   }
 
@@ -109,7 +109,7 @@ class peer_table {
 
   boost::unordered_flat_set<known_node_ptr, by_name_hash, by_name_equal> all_;
   std::set<std::string, std::less<>> unreachable_;
-  std::map<std::string, instant, std::less<>> old_until_;
+  std::map<std::string, instant, std::less<>> stale_until_;
 };
 
 }  // namespace muster::cluster

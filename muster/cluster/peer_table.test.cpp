@@ -28,25 +28,25 @@ TEST(peer_table, clears_the_state_of_a_removed_peer) {
   peer_table all;
   all.add(make_known_node(member_of("a", 7)));
   all.set_reachable("a", false);
-  all.set_old("a", instant{seconds{3}});
+  all.set_stale("a", instant{seconds{3}});
   EXPECT_EQ(all.take("a")->node.name, "a");
   EXPECT_TRUE(all.empty());
   all.add(make_known_node(member_of("a", 8)));
   EXPECT_TRUE(all.is_reachable("a"));
-  EXPECT_FALSE(all.is_old("a"));
-  EXPECT_EQ(all.next_old(), instant_never);
+  EXPECT_FALSE(all.is_stale("a"));
+  EXPECT_EQ(all.next_stale_deadline(), instant_never);
 }
 
 TEST(peer_table, lists_the_peers_from_before_a_rejoin_that_were_not_met_again_by_their_deadline) {
   peer_table all;
   for (const auto* const name : {"a", "b", "c"}) all.add(make_known_node(member_of(name, 1)));
-  all.set_old("a", instant{seconds{3}});
-  all.set_old("b", instant{seconds{5}});
-  all.set_old("c", instant{seconds{2}});
-  all.set_met("c");
-  EXPECT_EQ(all.next_old(), instant{seconds{3}});
-  EXPECT_EQ(all.due_old(instant{seconds{4}}), (std::vector<std::string>{"a"}));
-  EXPECT_EQ(all.due_old(instant{seconds{5}}), (std::vector<std::string>{"a", "b"}));
+  all.set_stale("a", instant{seconds{3}});
+  all.set_stale("b", instant{seconds{5}});
+  all.set_stale("c", instant{seconds{2}});
+  all.clear_stale("c");
+  EXPECT_EQ(all.next_stale_deadline(), instant{seconds{3}});
+  EXPECT_EQ(all.overdue_stale(instant{seconds{4}}), (std::vector<std::string>{"a"}));
+  EXPECT_EQ(all.overdue_stale(instant{seconds{5}}), (std::vector<std::string>{"a", "b"}));
 }
 
 TEST(known_node_pool, shares_one_object_per_member) {

@@ -19,7 +19,7 @@ namespace muster::cluster {
 /// A frame to hand to the transport.
 struct outgoing {
   std::string address;
-  channel on{};
+  cluster::channel channel{};
   shared_frame content;
   /// The receiving actor, if the frame carries an actor's message. If the transport refuses the frame, pass this
   /// value to `node_core::handle_refused`.
@@ -46,9 +46,9 @@ struct local_watch {
 };
 
 /// An outgoing actor message that was not delivered.
-struct lost_letter {
+struct lost_message {
   actor_address to;
-  dead_letter_reason why{};
+  dead_letter_reason reason{};
   std::string name{};  ///< the message's name; empty if unknown
 };
 
@@ -62,7 +62,7 @@ struct ready {
   std::vector<local_watch> watches;
   std::vector<local_stop> stops;
   std::vector<death_watch> terminated;  ///< each is reported exactly once
-  std::vector<lost_letter> lost_letters;
+  std::vector<lost_message> lost_messages;
   registration_news news;
   std::vector<member_event> events;
   /// The result of `node_core::members()` has changed. That call takes time linear in the number of members.
@@ -73,7 +73,7 @@ struct ready {
 
   [[nodiscard]] bool empty() const noexcept {
     return !renamed && frames.empty() && deliveries.empty() && watches.empty() && stops.empty() && terminated.empty() &&
-           lost_letters.empty() && news.empty() && events.empty() && !members_changed && log.empty() && !is_quiet;
+           lost_messages.empty() && news.empty() && events.empty() && !members_changed && log.empty() && !is_quiet;
   }
 };
 

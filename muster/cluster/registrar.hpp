@@ -22,17 +22,17 @@ class registrar {
  public:
   /// The node's actor calls this for a registration that it has refused. A thread that calls `tell` on a receptionist
   /// may run the node's actor inside that call, so the callback must not take a lock that such a thread may hold.
-  using refusal = std::function<void(const gossip::registration& registration, const error& why)>;
+  using refusal_handler = std::function<void(const gossip::registration& registration, const error& why)>;
 
-  explicit registrar(std::shared_ptr<node> node, refusal on_refused = {})
-      : node_{std::move(node)}, on_refused_{std::make_shared<const refusal>(std::move(on_refused))} {}
+  explicit registrar(std::shared_ptr<node> node, refusal_handler on_refused = {})
+      : node_{std::move(node)}, on_refused_{std::make_shared<const refusal_handler>(std::move(on_refused))} {}
 
   /// The registration must be new. Fails with `limit_exceeded` or `invalid_argument`, and then changes nothing.
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry);
   /// The registration must have been added. Does nothing if the node has refused it.
   void remove(const gossip::shared_text& key, const gossip::entry& entry);
   /// Call this when the node has joined again and has no registrations.
-  void forget() {
+  void reset() {
     count_ = std::make_shared<std::atomic<std::int64_t>>(0);
     waiting_.clear();
   }
@@ -46,7 +46,7 @@ class registrar {
   };
 
   std::shared_ptr<node> node_;
-  std::shared_ptr<const refusal> on_refused_;
+  std::shared_ptr<const refusal_handler> on_refused_;
   /// The number of registrations. The node's actor subtracts those that it refuses.
   std::shared_ptr<std::atomic<std::int64_t>> count_{std::make_shared<std::atomic<std::int64_t>>(0)};
   std::vector<step> waiting_;

@@ -13,16 +13,16 @@ TEST(registrar, commits_changes_as_one_batch) {
   c.start_all(2);
   c.run(seconds{1});
   registrar own{c.at("A").handle};
-  const auto before = c.sees("B").news;
+  const auto before = c.view_of("B").update_count;
   EXPECT_TRUE(own.add(text("one"), entry_at("/user/a")));
   EXPECT_TRUE(own.add(text("two"), entry_at("/user/b")));
   own.remove(text("one"), entry_at("/user/a"));
   c.run(milliseconds{10});
-  EXPECT_EQ(c.sees("B").news, before) << "nothing is sent before the commit";
+  EXPECT_EQ(c.view_of("B").update_count, before) << "nothing is sent before the commit";
   own.commit();
   own.commit();
   EXPECT_TRUE(c.run_until([&] { return c.everywhere("two", 1); }, milliseconds{10}));
-  EXPECT_EQ(c.sees("B").news, before + 1);
+  EXPECT_EQ(c.view_of("B").update_count, before + 1);
   EXPECT_TRUE(c.everywhere("one", 0));
 }
 

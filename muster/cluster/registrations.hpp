@@ -25,12 +25,12 @@ struct registration_news {
   };
   struct reachability {
     actor_node node;
-    reach now{reach::reachable};
+    reach state{reach::reachable};
   };
 
   /// This node accepts no more registrations.
   struct closing {
-    std::string why;         ///< the reason, as a sentence
+    std::string reason;      ///< the reason, as a sentence
     bool is_failure{false};  ///< the node was forced to leave, so its existing registrations are invalid
   };
 

@@ -64,9 +64,9 @@ void remote_actors::handle_node_removed(const actor_node& node, instant now) {
   terminate_awaited_before({node.name, node_incarnation{node.incarnation.value() + 1}});
   const auto with = conversations_.find(node);
   if (with == conversations_.end()) return;
-  end_waiting(with, now);
-  counted_.duplicates += with->second.inbox.counted().duplicates;
-  counted_.given_up += with->second.inbox.counted().given_up;
+  flush_inboxes(with, now);
+  counted_.duplicates += with->second.inbox.counters().duplicates;
+  counted_.skipped += with->second.inbox.counters().skipped;
   end_watches(node, with->second);
   conversations_.erase(with);
 }
@@ -93,13 +93,13 @@ void remote_actors::end_watches(const actor_node& node, conversation& peer_state
   drop_watched_by(node, peer_state);
 }
 
-void remote_actors::end_waiting(instant now) {
+void remote_actors::flush_inboxes(instant now) {
   for (auto with = conversations_.begin(); with != conversations_.end(); ++with) {
-    end_waiting(with, now);
+    flush_inboxes(with, now);
   }
 }
 
-void remote_actors::end_waiting(conversations::iterator peer, instant now) {
+void remote_actors::flush_inboxes(conversations::iterator peer, instant now) {
   std::vector<actor_message> due;
   peer->second.inbox.handle_end(due);
   for (actor_message& message : due) {
@@ -112,8 +112,8 @@ void remote_actors::handle_renamed(actor_node self) {
   for (auto& [peer, with] : conversations_) {
     drop_watched_by(peer, with);
     with.sent = 0;
-    counted_.duplicates += with.inbox.counted().duplicates;
-    counted_.given_up += with.inbox.counted().given_up;
+    counted_.duplicates += with.inbox.counters().duplicates;
+    counted_.skipped += with.inbox.counters().skipped;
     with.inbox.reset();
     std::erase_if(with.watches, [](const auto& entry) { return !entry.second.is_wanted; });
     with.unconfirmed.clear();
@@ -131,7 +131,7 @@ void remote_actors::handle_renamed(actor_node self) {
 bool remote_actors::tell(const actor_address& to, std::string_view name, bytes content) {
   const auto with = conversation_with(to.node);
   if (with == conversations_.end()) {
-    out_.lost_letters.push_back({to, dead_letter_reason::unreachable, std::string{name}});
+    out_.lost_messages.push_back({to, dead_letter_reason::unreachable, std::string{name}});
     return false;
   }
   ++counted_.sent;
@@ -154,7 +154,7 @@ void remote_actors::watch(const death_watch& watcher, bool is_known_gone, instan
   wake_at(waiting->second.until);
   auto& watchers = waiting->second.watchers;
   if (watchers.size() >= options_.watches_per_node_max) {
-    out_.over_bound.push_back(target.node);
+    out_.at_watch_limit.push_back(target.node);
     out_.terminated.push_back(watcher);
   } else if (std::ranges::find(watchers, watcher) == watchers.end()) {
     watchers.push_back(watcher);
@@ -222,7 +222,7 @@ result<void> remote_actors::handle_payload(const actor_node& from, byte_view pay
     return {};
   }
   std::vector<actor_message> due;
-  with->second.inbox.take(envelope->sequence, std::move(envelope->message), payload.size(), now, due);
+  with->second.inbox.push(envelope->sequence, std::move(envelope->message), payload.size(), now, due);
   wake_at(with->second.inbox.next_deadline());
   for (actor_message& message : due) {
     take(with, message, now);
@@ -252,11 +252,11 @@ void remote_actors::handle_tick(instant now) {
   });
 }
 
-remote_actors::counters remote_actors::counted() const {
-  counters out = counted_;
+remote_actors::message_counters remote_actors::counters() const {
+  message_counters out = counted_;
   for (const auto& [peer, with] : conversations_) {
-    out.duplicates += with.inbox.counted().duplicates;
-    out.given_up += with.inbox.counted().given_up;
+    out.duplicates += with.inbox.counters().duplicates;
+    out.skipped += with.inbox.counters().skipped;
   }
   return out;
 }
@@ -277,7 +277,7 @@ std::size_t remote_actors::watched_count() const {
   return out;
 }
 
-bool remote_actors::is_watched_below(std::string_view prefix) const {
+bool remote_actors::is_prefix_watched(std::string_view prefix) const {
   const auto first = local_.lower_bound({std::string{prefix}, 0});
   return first != local_.end() && first->first.path.starts_with(prefix);
 }
@@ -300,9 +300,9 @@ void remote_actors::handle(conversations::iterator from, cluster::tell& message,
 }
 
 void remote_actors::handle(conversations::iterator from, undelivered& message, instant) {
-  out_.lost_letters.push_back(
+  out_.lost_messages.push_back(
       {actor_address{from->first, std::move(message.to.path), actor_incarnation{message.to.incarnation}},
-       reason_of(message.why), std::move(message.name)});
+       reason_of(message.reason), std::move(message.name)});
 }
 
 void remote_actors::handle(conversations::iterator from, cluster::watch& message, instant now) {
@@ -318,7 +318,7 @@ void remote_actors::handle(conversations::iterator from, cluster::watch& message
   }
   if (with.watched_by.size() >= options_.watches_per_node_max) {
     ++counted_.watches_refused;
-    out_.over_bound.push_back(from->first);
+    out_.at_watch_limit.push_back(from->first);
     send(from, watch_refused{message.target, message.round});
     return;
   }
@@ -344,7 +344,7 @@ void remote_actors::handle(conversations::iterator from, watching& message, inst
 
 void remote_actors::handle(conversations::iterator from, watch_refused& message, instant) {
   if (find_asked(from->second, message.target, message.round) == nullptr) return;
-  out_.over_bound.push_back(from->first);
+  out_.at_watch_limit.push_back(from->first);
   terminate_watch(from->second, message.target);
 }
 
@@ -393,7 +393,7 @@ void remote_actors::add_watch(conversations::iterator peer, const death_watch& w
   if (known == watches.end()) {
     if (watches.size() >= options_.watches_per_node_max) {
       ++counted_.watches_refused;
-      out_.over_bound.push_back(peer->first);
+      out_.at_watch_limit.push_back(peer->first);
       out_.terminated.push_back(watcher);
       return;
     }

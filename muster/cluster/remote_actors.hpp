@@ -34,13 +34,13 @@ class remote_actors {
     bytes payload;
     std::optional<actor_address> recipient{};
   };
-  struct counters {
+  struct message_counters {
     std::uint64_t sent{0};
     std::uint64_t delivered{0};    ///< handed over to this node's actors
     std::uint64_t undelivered{0};  ///< addressed to a stopped actor or a full mailbox, unhandled, or undecodable
     std::uint64_t misdirected{0};  ///< meant for another incarnation of this node, or sent by a non-member
     std::uint64_t duplicates{0};
-    std::uint64_t given_up{0};
+    std::uint64_t skipped{0};
     std::uint64_t watches_refused{0};
   };
   struct effects {
@@ -49,14 +49,14 @@ class remote_actors {
     std::vector<local_watch> watches;
     std::vector<local_stop> stops;
     std::vector<death_watch> terminated;
-    std::vector<lost_letter> lost_letters;
-    std::vector<actor_node> over_bound;  ///< nodes that have reached the limit of watches
+    std::vector<lost_message> lost_messages;
+    std::vector<actor_node> at_watch_limit;  ///< nodes that have reached the limit of watches
   };
 
   /// Whether a member is reachable. Empty for a non-member.
-  using reach_lookup = std::function<std::optional<bool>(const actor_node&)>;
+  using reachability_lookup = std::function<std::optional<bool>(const actor_node&)>;
 
-  remote_actors(const options& options, actor_node self, reach_lookup reach)
+  remote_actors(const options& options, actor_node self, reachability_lookup reach)
       : options_{options}, self_{std::move(self)}, reach_{std::move(reach)} {}
 
   // --- nodes, as node_core knows them ---
@@ -72,8 +72,8 @@ class remote_actors {
   void handle_alone();
   /// Delivers all received messages that are waiting for an earlier, missing message. It is called before this node
   /// gets a new incarnation, for which the peers number their messages from the start.
-  void end_waiting(instant now);
-  /// This node has a new incarnation, so peers have forgotten its watches. Call `end_waiting` first.
+  void flush_inboxes(instant now);
+  /// This node has a new incarnation, so peers have forgotten its watches. Call `flush_inboxes` first.
   void handle_renamed(actor_node self);
 
   // --- from this node's actors ---
@@ -94,7 +94,7 @@ class remote_actors {
   [[nodiscard]] instant next_deadline() const noexcept { return earliest_; }
 
   [[nodiscard]] effects take_effects() { return std::exchange(out_, {}); }
-  [[nodiscard]] counters counted() const;
+  [[nodiscard]] message_counters counters() const;
   /// Whether the actors of this node and of `node` have exchanged a message or a watch.
   [[nodiscard]] bool has_conversation(const actor_node& node) const { return conversations_.contains(node); }
   /// The number of remote actors that this node watches.
@@ -102,7 +102,7 @@ class remote_actors {
   /// The number of (local actor, watching node) pairs.
   [[nodiscard]] std::size_t watched_count() const;
   /// Whether another node watches a local path with this prefix.
-  [[nodiscard]] bool is_watched_below(std::string_view prefix) const;
+  [[nodiscard]] bool is_prefix_watched(std::string_view prefix) const;
 
  private:
   struct watched {
@@ -135,7 +135,7 @@ class remote_actors {
   [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
   void send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient = {});
   void take(conversations::iterator from, actor_message& message, instant now);
-  void end_waiting(conversations::iterator peer, instant now);
+  void flush_inboxes(conversations::iterator peer, instant now);
   void handle(conversations::iterator from, cluster::tell& message, instant now);
   void handle(conversations::iterator from, undelivered& message, instant now);
   void handle(conversations::iterator from, cluster::watch& message, instant now);
@@ -170,13 +170,13 @@ class remote_actors {
 
   const options& options_;
   actor_node self_;
-  reach_lookup reach_;
+  reachability_lookup reach_;
   conversations conversations_;
   std::map<actor_node, awaited> awaited_;            ///< watches that wait for an unknown node
   std::map<actor_key, std::set<actor_node>> local_;  ///< the watching nodes of each local actor
   instant earliest_{instant_never};                  // a lower bound on the next deadline
   effects out_;
-  counters counted_;
+  message_counters counted_;
 };
 
 }  // namespace muster::cluster

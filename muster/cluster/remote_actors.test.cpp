@@ -43,8 +43,8 @@ std::size_t dead_letters(test_cluster& c, const std::string& on, dead_letter_rea
 TEST(remote_tell, arrives_in_order_and_once_though_the_network_reorders_and_duplicates) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> receiver{c.system("B")};
-  const auto there = c.far("A", receiver.ref());
+  const probe<test_message> receiver{c.system("B")};
+  const auto there = c.remote_ref_to("A", receiver.ref());
   c.network.link_faults = {.lost_percent = 0, .doubled_percent = 30, .delay_max = milliseconds{20}, .in_order = false};
   constexpr std::size_t count = 1000;
   for (std::size_t i = 0; i < count; ++i) {
@@ -59,8 +59,9 @@ TEST(remote_tell, arrives_in_order_and_once_though_the_network_reorders_and_dupl
   }
 }
 
-actor_ref<word> worker_of_b(test_cluster& c) {
-  return *remote_ref<word, word_codec>(c.system("A"), {c.system("B").node(), "/user/worker", any_incarnation});
+actor_ref<test_message> worker_of_b(test_cluster& c) {
+  return *remote_ref<test_message, test_message_codec>(c.system("A"),
+                                                       {c.system("B").node(), "/user/worker", any_incarnation});
 }
 
 TEST(any_incarnation, reaches_the_actor_that_lives_at_the_path_on_arrival) {
@@ -70,7 +71,7 @@ TEST(any_incarnation, reaches_the_actor_that_lives_at_the_path_on_arrival) {
     worker_of_b(c).tell({"too early"});
     c.run(seconds{1});
     EXPECT_EQ(dead_letters(c, "A", dead_letter_reason::stopped), life);
-    const probe<word> worker{c.system("B"), {.name = "worker"}};
+    const probe<test_message> worker{c.system("B"), {.name = "worker"}};
     worker_of_b(c).tell({"in time"});
     c.run(seconds{1});
     EXPECT_EQ(worker.messages().size(), 1U);
@@ -86,9 +87,9 @@ TEST(any_incarnation, watch_ends_when_the_actor_stops_or_immediately_if_the_path
   c.run(seconds{1});
   EXPECT_EQ(observer.heard().size(), 1U);
 
-  const probe<word> worker{c.system("B"), {.name = "worker"}};
+  const probe<test_message> worker{c.system("B"), {.name = "worker"}};
   observer.watch(worker_of_b(c));
-  observer.watch(c.far("A", worker.ref()));
+  observer.watch(c.remote_ref_to("A", worker.ref()));
   c.run(seconds{1});
   EXPECT_EQ(observer.heard().size(), 1U);
   c.system("B").stop(worker.ref());
@@ -99,8 +100,8 @@ TEST(any_incarnation, watch_ends_when_the_actor_stops_or_immediately_if_the_path
 TEST(remote_tell, keeps_its_order_when_frames_are_lost) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> receiver{c.system("B")};
-  const auto there = c.far("A", receiver.ref());
+  const probe<test_message> receiver{c.system("B")};
+  const auto there = c.remote_ref_to("A", receiver.ref());
   c.network.link_faults = {.lost_percent = 10, .doubled_percent = 10, .delay_max = milliseconds{5}, .in_order = false};
   for (std::size_t i = 0; i < 500; ++i) {
     there.tell({std::to_string(i)});
@@ -108,7 +109,7 @@ TEST(remote_tell, keeps_its_order_when_frames_are_lost) {
   }
   c.run(seconds{2});
   std::optional<int> last;
-  for (const word& message : receiver.messages()) {
+  for (const test_message& message : receiver.messages()) {
     const int number = std::stoi(message.text);
     ASSERT_TRUE(!last || number > *last);
     last = number;
@@ -121,8 +122,8 @@ TEST(remote_tell, arrives_though_the_previous_message_was_lost_and_the_sender_is
   test_cluster c;
   c.settings.gap_timeout = seconds{10};
   c.start_all(2);
-  const probe<word> receiver{c.system("B")};
-  const auto there = c.far("A", receiver.ref());
+  const probe<test_message> receiver{c.system("B")};
+  const auto there = c.remote_ref_to("A", receiver.ref());
   c.network.link_faults.lost_percent = 100;
   there.tell({"lost"});
   c.run(milliseconds{1});
@@ -140,12 +141,13 @@ TEST(remote_tell, is_answered_through_the_reply_address_in_the_message) {
   test_cluster c;
   c.start_all(2);
   auto& b = c.system("B");
-  const auto server = b.spawn<word>(
-      "server", [&b](const word& asked) { remote_ref<word, word_codec>(b, asked.reply_to)->tell({asked.text + "!"}); });
-  auto answer = c.system("A").ask<word>(
-      c.far("A", server),
-      [](const actor_ref<word>& to) {
-        return word{"hello", to.address()};
+  const auto server = b.spawn<test_message>("server", [&b](const test_message& asked) {
+    remote_ref<test_message, test_message_codec>(b, asked.reply_to)->tell({asked.text + "!"});
+  });
+  auto answer = c.system("A").ask<test_message>(
+      c.remote_ref_to("A", server),
+      [](const actor_ref<test_message>& to) {
+        return test_message{"hello", to.address()};
       },
       seconds{5});
   ASSERT_TRUE(c.run_until([&] { return answer.wait_for(seconds{0}) == std::future_status::ready; }, seconds{1}));
@@ -155,8 +157,8 @@ TEST(remote_tell, is_answered_through_the_reply_address_in_the_message) {
 TEST(remote_tell, to_a_stopped_actor_is_a_dead_letter_at_the_sender) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> receiver{c.system("B")};
-  const auto there = c.far("A", receiver.ref());
+  const probe<test_message> receiver{c.system("B")};
+  const auto there = c.remote_ref_to("A", receiver.ref());
   c.system("B").stop(receiver.ref());
   probe<dead_letter> letters{c.system("A")};
   c.system("A").dead_letters().subscribe(letters.ref());
@@ -166,7 +168,7 @@ TEST(remote_tell, to_a_stopped_actor_is_a_dead_letter_at_the_sender) {
   EXPECT_EQ(dead_letters(c, "A", dead_letter_reason::stopped), 1U);
   ASSERT_EQ(letters.messages().size(), 1U);
   EXPECT_EQ(letters.messages()[0].type, "test.word");
-  EXPECT_EQ(c.look("B", [](const node_core& n) { return n.counted().actors.undelivered; }), 1U);
+  EXPECT_EQ(c.inspect("B", [](const node_core& n) { return n.counters().actors.undelivered; }), 1U);
 }
 
 struct unheard_of {
@@ -176,22 +178,22 @@ struct unheard_of_codec {
   static std::string_view name(const unheard_of&) { return unheard_of::message_name; }
   static void write(const unheard_of&, byte_writer&) {}
 };
-/// Writes bytes that `word_codec` cannot read.
+/// Writes bytes that `test_message_codec` cannot read.
 struct garbled_codec {
-  static std::string_view name(const word&) { return word::message_name; }
-  static void write(const word&, byte_writer& into) { into.size(1'000'000); }
+  static std::string_view name(const test_message&) { return test_message::message_name; }
+  static void write(const test_message&, byte_writer& into) { into.size(1'000'000); }
 };
 
 TEST(remote_tell, of_an_undecodable_or_unaccepted_message_is_a_dead_letter) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> receiver{c.system("B")};
+  const probe<test_message> receiver{c.system("B")};
   const probe<int> other{c.system("B")};
   const auto to = receiver.ref().address();
   remote_ref<unheard_of, unheard_of_codec>(c.system("A"), to)->tell({});
-  remote_ref<word, garbled_codec>(c.system("A"), to)->tell({"x"});
-  remote_ref<word, word_codec>(c.system("A"), other.ref().address())->tell({"an int is wanted"});
-  c.far("A", receiver.ref()).tell({"fine"});
+  remote_ref<test_message, garbled_codec>(c.system("A"), to)->tell({"x"});
+  remote_ref<test_message, test_message_codec>(c.system("A"), other.ref().address())->tell({"an int is wanted"});
+  c.remote_ref_to("A", receiver.ref()).tell({"fine"});
   c.run(milliseconds{10});
   ASSERT_EQ(receiver.messages().size(), 1U);
   EXPECT_EQ(receiver.messages()[0].text, "fine");
@@ -201,14 +203,14 @@ TEST(remote_tell, of_an_undecodable_or_unaccepted_message_is_a_dead_letter) {
 TEST(remote_tell, to_a_non_member_fails_immediately) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> receiver{c.system("B")};
+  const probe<test_message> receiver{c.system("B")};
   auto address = receiver.ref().address();
   address.node.incarnation = node_incarnation{address.node.incarnation.value() - 1};
-  const auto ghost = *remote_ref<word, word_codec>(c.system("A"), address);
+  const auto ghost = *remote_ref<test_message, test_message_codec>(c.system("A"), address);
   EXPECT_EQ(ghost.try_tell({"anybody?"}).error().code, errc::unavailable);
   c.leave("A");
   c.run(seconds{3});
-  EXPECT_EQ(c.far("A", receiver.ref()).try_tell({"bye"}).error().code, errc::unavailable);
+  EXPECT_EQ(c.remote_ref_to("A", receiver.ref()).try_tell({"bye"}).error().code, errc::unavailable);
 }
 
 TEST(remote_tell, is_limited_by_the_bytes_queued_for_the_target_node) {
@@ -216,9 +218,9 @@ TEST(remote_tell, is_limited_by_the_bytes_queued_for_the_target_node) {
   c.settings.frame_bytes_max = 64 * 1024;
   c.settings.waiting_bytes_max = 256 * 1024;
   c.start_all(3);
-  const probe<word> receiver{c.system("B")};
-  const probe<word> elsewhere{c.system("C")};
-  const auto there = c.far("A", receiver.ref());
+  const probe<test_message> receiver{c.system("B")};
+  const probe<test_message> elsewhere{c.system("C")};
+  const auto there = c.remote_ref_to("A", receiver.ref());
   const auto too_long = there.try_tell({std::string(100'000, 'x')});
   EXPECT_EQ(too_long.error().code, errc::limit_exceeded);
   EXPECT_NE(too_long.error().message.find("too large to send"), std::string::npos) << "a retry would not help";
@@ -228,7 +230,7 @@ TEST(remote_tell, is_limited_by_the_bytes_queued_for_the_target_node) {
   while (taken < 100 && there.try_tell({std::string(10'000, 'x')})) ++taken;
   EXPECT_GE(taken, 20U);
   EXPECT_LE(taken, 26U);
-  EXPECT_TRUE(c.far("A", elsewhere.ref()).try_tell({"another node is not held up"}));
+  EXPECT_TRUE(c.remote_ref_to("A", elsewhere.ref()).try_tell({"another node is not held up"}));
   c.run(seconds{1});
   EXPECT_EQ(receiver.messages().size(), taken);
   EXPECT_TRUE(there.try_tell({"there is room again"}));
@@ -237,8 +239,8 @@ TEST(remote_tell, is_limited_by_the_bytes_queued_for_the_target_node) {
 TEST(remote_tell, is_limited_by_the_bytes_in_flight_in_the_transport) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> receiver{c.system("B")};
-  const auto there = c.far("A", receiver.ref());
+  const probe<test_message> receiver{c.system("B")};
+  const auto there = c.remote_ref_to("A", receiver.ref());
   c.network.in_flight_bytes_max = 30'000;
   c.network.link_faults.delay_min = c.network.link_faults.delay_max = milliseconds{50};
   for (int i = 0; i < 10; ++i) there.tell({std::string(10'000, 'x')});
@@ -255,14 +257,14 @@ TEST(remote_tell, whose_frame_the_transport_drops_is_a_dead_letter_at_the_sender
   std::vector<bytes> dropped;
   test_cluster c;
   c.start_all(2);
-  const probe<word> receiver{c.system("B")};
+  const probe<test_message> receiver{c.system("B")};
   const probe<dead_letter> letters{c.system("A")};
   c.system("A").dead_letters().subscribe(letters.ref());
   c.split({"B"});
   c.network.on_send = [&](const std::string& from, const std::string&, channel, const bytes& frame) {
     if (from == test_cluster::address_of("A")) dropped.push_back(frame);
   };
-  c.far("A", receiver.ref()).tell({"lost"});
+  c.remote_ref_to("A", receiver.ref()).tell({"lost"});
   c.add("A", "api");  // a lost gossip frame is not a dead letter
   c.run(milliseconds{10});
   ASSERT_TRUE(letters.messages().empty()) << "the transport has not reported the loss yet";
@@ -280,13 +282,13 @@ TEST(remote_tell, whose_frame_the_transport_drops_is_a_dead_letter_at_the_sender
 TEST(remote_stop, stops_only_user_actors) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> receiver{c.system("B")};
-  const auto there = c.far("A", receiver.ref());
+  const probe<test_message> receiver{c.system("B")};
+  const auto there = c.remote_ref_to("A", receiver.ref());
   c.system("A").stop(there);
   c.run(milliseconds{10});
   EXPECT_TRUE(receiver.ref().is_stopped());
   const auto node_of_b = c.system("B").find("/system/cluster/node");
-  c.system("A").stop(c.far("A", node_of_b));
+  c.system("A").stop(c.remote_ref_to("A", node_of_b));
   c.run(milliseconds{10});
   EXPECT_FALSE(node_of_b.is_stopped());
 }
@@ -295,21 +297,22 @@ TEST(remote_watch, reports_a_stop_once_and_after_all_messages_from_the_actor) {
   test_cluster c;
   c.start_all(2);
   std::vector<std::string> heard;
-  using talk = std::variant<word, watch_command, terminated>;
+  using talk = std::variant<test_message, watch_command, terminated>;
   const auto listener = c.system("A").spawn<talk>("ear", [&](actor_context<talk>& self, const talk& message) {
     if (const auto* begin = std::get_if<watch_command>(&message)) self.watch(begin->target);
-    if (const auto* said = std::get_if<word>(&message)) heard.push_back(said->text);
+    if (const auto* said = std::get_if<test_message>(&message)) heard.push_back(said->text);
     if (std::holds_alternative<terminated>(message)) heard.push_back("terminated");
   });
-  const auto back = *remote_ref<word, word_codec>(c.system("B"), listener.address());
-  const auto speaker = c.system("B").spawn<word>("speaker", [&](actor_context<word>& self, const word& incoming) {
-    back.tell({incoming.text});
-    if (incoming.text == "last") self.stop();
-  });
-  listener.tell(watch_command{c.far("A", speaker)});
+  const auto back = *remote_ref<test_message, test_message_codec>(c.system("B"), listener.address());
+  const auto speaker = c.system("B").spawn<test_message>(
+      "speaker", [&](actor_context<test_message>& self, const test_message& incoming) {
+        back.tell({incoming.text});
+        if (incoming.text == "last") self.stop();
+      });
+  listener.tell(watch_command{c.remote_ref_to("A", speaker)});
   c.run(milliseconds{10});
   c.network.link_faults = {.delay_max = milliseconds{10}, .in_order = false};
-  for (const auto* text : {"one", "two", "last"}) c.far("A", speaker).tell({text});
+  for (const auto* text : {"one", "two", "last"}) c.remote_ref_to("A", speaker).tell({text});
   c.run(seconds{5});
   EXPECT_EQ(heard, (std::vector<std::string>{"one", "two", "last", "terminated"}));
 }
@@ -317,8 +320,8 @@ TEST(remote_watch, reports_a_stop_once_and_after_all_messages_from_the_actor) {
 TEST(remote_watch, of_a_stopped_actor_ends_immediately) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> target{c.system("B")};
-  const auto there = c.far("A", target.ref());
+  const probe<test_message> target{c.system("B")};
+  const auto there = c.remote_ref_to("A", target.ref());
   c.system("B").stop(target.ref());
   const watcher w{c.system("A")};
   c.run(milliseconds{1});
@@ -333,10 +336,10 @@ TEST(remote_watch, of_a_stopped_actor_ends_immediately) {
 TEST(remote_watch, ends_when_the_crashed_node_is_removed) {
   test_cluster c;
   c.start_all(3);
-  const probe<word> target{c.system("B")};
+  const probe<test_message> target{c.system("B")};
   const watcher w{c.system("A")};
   const watcher also{c.system("A")};
-  const auto there = c.far("A", target.ref());
+  const auto there = c.remote_ref_to("A", target.ref());
   w.watch(there);
   also.watch(there);
   c.run(seconds{1});
@@ -353,9 +356,9 @@ TEST(remote_watch, ends_when_the_crashed_node_is_removed) {
 TEST(remote_watch, ends_as_soon_as_a_new_incarnation_of_the_node_joins) {
   test_cluster c;
   c.start_all(3);
-  const probe<word> target{c.system("B")};
+  const probe<test_message> target{c.system("B")};
   const watcher w{c.system("A")};
-  w.watch(c.far("A", target.ref()));
+  w.watch(c.remote_ref_to("A", target.ref()));
   c.run(seconds{1});
   c.kill("B", true);
   c.start("B", {"A"});
@@ -365,12 +368,12 @@ TEST(remote_watch, ends_as_soon_as_a_new_incarnation_of_the_node_joins) {
 TEST(remote_watch, ends_when_either_node_leaves) {
   test_cluster c;
   c.start_all(3);
-  const probe<word> target{c.system("B")};
+  const probe<test_message> target{c.system("B")};
   const watcher w{c.system("A")};
-  w.watch(c.far("A", target.ref()));
-  const probe<word> other{c.system("A")};
+  w.watch(c.remote_ref_to("A", target.ref()));
+  const probe<test_message> other{c.system("A")};
   const watcher there{c.system("B")};
-  there.watch(c.far("B", other.ref()));
+  there.watch(c.remote_ref_to("B", other.ref()));
   c.run(seconds{1});
   c.leave("B");
   EXPECT_TRUE(c.run_until([&] { return w.heard().size() == 1; }, c.settings.membership.leave_timeout + seconds{1}));
@@ -381,9 +384,9 @@ TEST(remote_watch, ends_when_either_node_leaves) {
 TEST(remote_watch, survives_a_short_partition) {
   test_cluster c;
   c.start_all(3);
-  const probe<word> target{c.system("B")};
+  const probe<test_message> target{c.system("B")};
   const watcher w{c.system("A")};
-  w.watch(c.far("A", target.ref()));
+  w.watch(c.remote_ref_to("A", target.ref()));
   c.run(seconds{1});
   c.split({"B"});
   c.run(seconds{5});
@@ -400,16 +403,16 @@ TEST(remote_watch, survives_a_short_partition) {
 TEST(remote_watch, that_was_cancelled_reports_nothing_and_leaves_no_state) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> target{c.system("B")};
+  const probe<test_message> target{c.system("B")};
   const watcher w{c.system("A")};
-  const auto there = c.far("A", target.ref());
+  const auto there = c.remote_ref_to("A", target.ref());
   w.watch(there);
   c.run(seconds{1});
-  EXPECT_EQ(c.look("B", [](const node_core& n) { return n.actors().watched_count(); }), 1U);
+  EXPECT_EQ(c.inspect("B", [](const node_core& n) { return n.actors().watched_count(); }), 1U);
   w.unwatch(there);
   c.run(seconds{1});
-  EXPECT_EQ(c.look("A", [](const node_core& n) { return n.actors().watch_count(); }), 0U);
-  EXPECT_EQ(c.look("B", [](const node_core& n) { return n.actors().watched_count(); }), 0U);
+  EXPECT_EQ(c.inspect("A", [](const node_core& n) { return n.actors().watch_count(); }), 0U);
+  EXPECT_EQ(c.inspect("B", [](const node_core& n) { return n.actors().watched_count(); }), 0U);
   c.system("B").stop(target.ref());
   c.run(seconds{5});
   EXPECT_TRUE(w.heard().empty());
@@ -419,11 +422,11 @@ TEST(remote_watch, over_the_limit_ends_immediately_and_is_logged) {
   test_cluster c;
   c.settings.watches_per_node_max = 3;
   c.start_all(2);
-  std::vector<probe<word>> targets;
+  std::vector<probe<test_message>> targets;
   const watcher w{c.system("A")};
   for (int i = 0; i < 5; ++i) {
     targets.emplace_back(c.system("B"));
-    w.watch(c.far("A", targets.back().ref()));
+    w.watch(c.remote_ref_to("A", targets.back().ref()));
   }
   c.run(seconds{1});
   EXPECT_EQ(w.heard().size(), 2U);
@@ -434,8 +437,8 @@ TEST(remote_watch, of_an_actor_on_an_unknown_node_times_out) {
   test_cluster c;
   c.start_all(2);
   const watcher w{c.system("A")};
-  w.watch(
-      *remote_ref<word, word_codec>(c.system("A"), {{"Nobody", node_incarnation{5}}, "/user/x", actor_incarnation{1}}));
+  w.watch(*remote_ref<test_message, test_message_codec>(
+      c.system("A"), {{"Nobody", node_incarnation{5}}, "/user/x", actor_incarnation{1}}));
   c.run(c.settings.unknown_node_timeout - seconds{1});
   EXPECT_TRUE(w.heard().empty()) << "news of the node may be on its way";
   c.run(seconds{2});
@@ -446,8 +449,8 @@ TEST(remote_watch, of_an_actor_on_an_unknown_node_ends_when_the_watching_node_le
   test_cluster c;
   c.start_all(2);
   const watcher w{c.system("A")};
-  w.watch(
-      *remote_ref<word, word_codec>(c.system("A"), {{"Nobody", node_incarnation{5}}, "/user/x", actor_incarnation{1}}));
+  w.watch(*remote_ref<test_message, test_message_codec>(
+      c.system("A"), {{"Nobody", node_incarnation{5}}, "/user/x", actor_incarnation{1}}));
   c.run(seconds{1});
   c.leave("A");
   ASSERT_TRUE(c.run_until([&] { return c.at("A").last_phase == phase::ended; }, seconds{5}));
@@ -460,9 +463,9 @@ TEST(remote_watch, of_an_actor_on_an_unknown_node_ends_when_the_watching_node_le
 TEST(remote_watch, ends_if_the_watching_node_rejoins_and_does_not_find_the_other_node_again) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> target{c.system("B")};
+  const probe<test_message> target{c.system("B")};
   const watcher before{c.system("A")};
-  before.watch(c.far("A", target.ref()));
+  before.watch(c.remote_ref_to("A", target.ref()));
   c.run(seconds{1});
   // A rejoins while isolated, so it does not find B again. A then reports B as removed, although the cluster has never
   // removed B.
@@ -473,7 +476,7 @@ TEST(remote_watch, ends_if_the_watching_node_rejoins_and_does_not_find_the_other
   c.run(milliseconds{10});
   EXPECT_EQ(before.heard().size(), 1U);
   const watcher after{c.system("A")};
-  after.watch(c.far("A", target.ref()));
+  after.watch(c.remote_ref_to("A", target.ref()));
   c.run(c.settings.unknown_node_timeout + seconds{1});
   EXPECT_EQ(after.heard().size(), 1U) << "a watch on a dropped node must time out";
 }
@@ -493,15 +496,15 @@ void run_briefly_and_heal(test_cluster& c) {
 TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> target{c.system("B")};
+  const probe<test_message> target{c.system("B")};
   const watcher before{c.system("A")};
   const watcher after{c.system("A")};
   drop_frame(c, 3);
-  before.watch(c.far("A", target.ref()));
+  before.watch(c.remote_ref_to("A", target.ref()));
   run_briefly_and_heal(c);
-  before.unwatch(c.far("A", target.ref()));
+  before.unwatch(c.remote_ref_to("A", target.ref()));
   run_briefly_and_heal(c);
-  after.watch(c.far("A", target.ref()));
+  after.watch(c.remote_ref_to("A", target.ref()));
   run_briefly_and_heal(c);
   c.run(seconds{2});
   c.system("B").stop(target.ref());
@@ -513,20 +516,20 @@ TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
 TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   test_cluster c;
   c.start_all(2);
-  const probe<word> target{c.system("B")};
+  const probe<test_message> target{c.system("B")};
   const watcher w{c.system("A")};
-  w.watch(c.far("A", target.ref()));
+  w.watch(c.remote_ref_to("A", target.ref()));
   c.run(seconds{1});
   drop_frame(c, 3);
-  w.unwatch(c.far("A", target.ref()));
+  w.unwatch(c.remote_ref_to("A", target.ref()));
   run_briefly_and_heal(c);
-  w.watch(c.far("A", target.ref()));
+  w.watch(c.remote_ref_to("A", target.ref()));
   run_briefly_and_heal(c);
-  w.unwatch(c.far("A", target.ref()));
+  w.unwatch(c.remote_ref_to("A", target.ref()));
   run_briefly_and_heal(c);
   c.run(seconds{2});
   const auto remembered = [&](const std::string& name) {
-    return c.look(name, [](const node_core& n) { return n.actors().watch_count() + n.actors().watched_count(); });
+    return c.inspect(name, [](const node_core& n) { return n.actors().watch_count() + n.actors().watched_count(); });
   };
   EXPECT_EQ(remembered("A"), 0U);
   EXPECT_EQ(remembered("B"), 0U) << "B missed the last unwatch";
@@ -536,14 +539,14 @@ TEST(remote_watch, yields_exactly_one_terminated_despite_message_loss) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     test_cluster c{seed};
     c.start_all(2);
-    std::vector<probe<word>> targets;
+    std::vector<probe<test_message>> targets;
     const watcher w{c.system("A")};
     c.network.link_faults = {
         .lost_percent = 20, .doubled_percent = 20, .delay_max = milliseconds{30}, .in_order = false};
     std::vector<any_ref> expected;
     for (int i = 0; i < 20; ++i) {
       targets.emplace_back(c.system("B"));
-      const auto there = c.far("A", targets.back().ref());
+      const auto there = c.remote_ref_to("A", targets.back().ref());
       w.watch(there);
       if (i % 3 == 0) w.unwatch(there);
       if (i % 3 != 0) expected.push_back(there);
@@ -559,7 +562,7 @@ TEST(remote_watch, yields_exactly_one_terminated_despite_message_loss) {
     std::ranges::sort(heard);
     std::ranges::sort(expected);
     EXPECT_EQ(heard, expected) << "seed " << seed;
-    EXPECT_EQ(c.look("B", [](const node_core& n) { return n.actors().watched_count(); }), 0U) << "seed " << seed;
+    EXPECT_EQ(c.inspect("B", [](const node_core& n) { return n.actors().watched_count(); }), 0U) << "seed " << seed;
   }
 }
 

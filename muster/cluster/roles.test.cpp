@@ -12,7 +12,7 @@ TEST(roles, are_visible_to_all_members_and_do_not_change_the_metadata_of_the_nod
   c.settings.meta = {1, 2};
   c.settings.roles = {"web", "worker"};
   const actor_node b = c.start("B", {"A"}).handle->self();
-  ASSERT_TRUE(c.run_until([&] { return c.all_met(); }, seconds{5}));
+  ASSERT_TRUE(c.run_until([&] { return c.all_joined(); }, seconds{5}));
   for (const std::string& name : c.running()) {
     const auto snapshot = c.at(name).handle->members();
     EXPECT_EQ(snapshot->find(b)->meta, c.settings.meta);

@@ -45,7 +45,7 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
         name, to, size, state_->frame_bytes_max);
   }
   if (peer->waiting_bytes->load(std::memory_order_relaxed) + size > state_->waiting_bytes_max ||
-      !state_->over->has_room(peer->address, channel::actors, size)) {
+      !state_->transport->has_room(peer->address, channel::actors, size)) {
     return fail(errc::limit_exceeded, "the send queue for the node '{}' is full; try again later", to.node.name);
   }
   if (!state_->tell(node_input::remote_tell{to, std::string{name}, std::move(content), {peer->waiting_bytes, size}})) {
@@ -94,7 +94,7 @@ std::vector<node_input::urgent> node_state::take_urgent() {
   return urgent.with([](urgent_inputs& waiting) { return std::exchange(waiting, {}).all; });
 }
 
-void frame_inlet::handle_frame(bytes frame, std::string_view authenticated_name) {
+void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_name) {
   const std::size_t size = frame.size();
   const bool is_membership = size > 1 && frame[1] == static_cast<std::uint8_t>(channel::membership);
   bool is_taken = false;
@@ -103,35 +103,35 @@ void frame_inlet::handle_frame(bytes frame, std::string_view authenticated_name)
                                    size + urgent_overhead_bytes);
   } else if (has_room(*state_, size)) {
     is_taken = true;
-    counted_bytes waits{state_->arrived_bytes, size};
+    counted_bytes queued_bytes{state_->arrived_bytes, size};
     std::string name{authenticated_name};
     // This thread may handle a `gossip_received` directly, but it would not handle the pending urgent inputs. They must
     // come first, because one of them may introduce this sender. So while any are pending, send `frame_received`, which
     // a thread of the pool handles.
     if (size > 1 && size <= small_gossip_bytes && frame[1] == static_cast<std::uint8_t>(channel::gossip) &&
         !state_->has_urgent.load(std::memory_order_acquire)) {
-      (void)state_->tell(node_input::gossip_received{std::move(frame), std::move(name), std::move(waits)});
+      (void)state_->tell(node_input::gossip_received{std::move(frame), std::move(name), std::move(queued_bytes)});
     } else {
-      (void)state_->tell(node_input::frame_received{std::move(frame), std::move(name), std::move(waits)});
+      (void)state_->tell(node_input::frame_received{std::move(frame), std::move(name), std::move(queued_bytes)});
     }
   }
   if (!is_taken) state_->dropped_frames.fetch_add(1, std::memory_order_relaxed);
 }
 
-void frame_inlet::handle_connection_lost(std::string_view address) { handle_break(address, false); }
+void frame_receiver::handle_connection_lost(std::string_view address) { handle_break(address, false); }
 
-void frame_inlet::handle_connection_refused(std::string_view address) { handle_break(address, true); }
+void frame_receiver::handle_connection_refused(std::string_view address) { handle_break(address, true); }
 
-void frame_inlet::handle_frame_lost(std::string_view address, const shared_frame& frame) {
+void frame_receiver::handle_frame_lost(std::string_view address, const shared_frame& frame) {
   // Report only actor frames. Membership and gossip recover from lost frames on their own.
   if (frame->size() > 1 && (*frame)[1] == static_cast<std::uint8_t>(channel::actors)) {
     (void)state_->tell(node_input::frame_lost{std::string{address}, frame});
   }
 }
 
-void frame_inlet::handle_break(std::string_view address, bool was_refused) {
+void frame_receiver::handle_break(std::string_view address, bool was_refused) {
   // If there is no room, the regular probes detect the failure.
-  (void)state_->tell_urgent(node_input::connection_broke{std::string{address}, was_refused},
+  (void)state_->tell_urgent(node_input::connection_failed{std::string{address}, was_refused},
                             address.size() + urgent_overhead_bytes);
 }
 

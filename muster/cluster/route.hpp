@@ -28,9 +28,9 @@ class route final : public remote_route {
 };
 
 /// Passes the transport's input to the node. Internal to this folder.
-class frame_inlet final : public transport_receiver {
+class frame_receiver final : public transport_receiver {
  public:
-  explicit frame_inlet(std::shared_ptr<node_state> state) noexcept : state_{std::move(state)} {}
+  explicit frame_receiver(std::shared_ptr<node_state> state) noexcept : state_{std::move(state)} {}
 
   void handle_frame(bytes frame, std::string_view authenticated_name) override;
   void handle_connection_lost(std::string_view address) override;

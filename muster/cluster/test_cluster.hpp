@@ -36,20 +36,20 @@ using std::chrono::minutes;
 using std::chrono::seconds;
 
 /// A message between the actors of the tests.
-struct word {
+struct test_message {
   static constexpr std::string_view message_name = "test.word";
   std::string text;
   actor_address reply_to{};
 };
 
-struct word_codec {
-  static std::string_view name(const word&) { return word::message_name; }
-  static void write(const word& message, byte_writer& into) {
+struct test_message_codec {
+  static std::string_view name(const test_message&) { return test_message::message_name; }
+  static void write(const test_message& message, byte_writer& into) {
     into.string(message.text);
     write_address(into, message.reply_to);
   }
-  static std::optional<word> read(const actor_system&, byte_reader& from) {
-    word out;
+  static std::optional<test_message> read(const actor_system&, byte_reader& from) {
+    test_message out;
     out.text = from.string();
     out.reply_to = read_address(from);
     return out;
@@ -59,25 +59,25 @@ struct word_codec {
 /// Keeps a copy of the registrations that a node reports, and checks that each reported change fits that copy.
 class mirror final : public registration_observer {
  public:
-  using seen = std::tuple<std::string, actor_node, std::string, std::uint64_t>;  // key, origin, path, actor
+  using row = std::tuple<std::string, actor_node, std::string, std::uint64_t>;  // key, origin, path, actor
 
   void handle_news(const registration_news& update) override {
-    ++news;
+    ++update_count;
     for (const auto& change : update.changes) {
-      seen item{std::string{change.key.view()}, to_node(change.origin), std::string{change.entry.path.view()},
-                change.entry.incarnation};
+      row item{std::string{change.key.view()}, to_node(change.origin), std::string{change.entry.path.view()},
+               change.entry.incarnation};
       const bool fits = change.vanished ? all.erase(item) == 1 : all.insert(item).second;
       EXPECT_TRUE(fits) << fmt::format("{} at {} {} twice", change.key, change.origin,
                                        change.vanished ? "vanishes" : "appears");
     }
     for (const auto& node_entry : update.nodes) {
-      if (node_entry.now == registration_news::reach::unreachable) {
+      if (node_entry.state == registration_news::reach::unreachable) {
         unreachable.insert(node_entry.node);
       } else {
         unreachable.erase(node_entry.node);
       }
-      if (node_entry.now == registration_news::reach::gone) {
-        EXPECT_TRUE(std::ranges::none_of(all, [&](const seen& item) { return std::get<1>(item) == node_entry.node; }))
+      if (node_entry.state == registration_news::reach::gone) {
+        EXPECT_TRUE(std::ranges::none_of(all, [&](const row& item) { return std::get<1>(item) == node_entry.node; }))
             << "the registrations of " << node_entry.node.name << " must be removed with the node";
       }
     }
@@ -93,10 +93,10 @@ class mirror final : public registration_observer {
     return out;
   }
 
-  std::set<seen> all;
+  std::set<row> all;
   std::set<actor_node> unreachable;
   std::vector<actor_node> renamed;
-  std::size_t news{0};
+  std::size_t update_count{0};
 };
 
 /// Runs several actor systems as nodes on one network in virtual time, and checks every notification of their observers
@@ -108,7 +108,7 @@ class test_cluster {
     muster::testing::recording_log log;
     std::unique_ptr<actor_system> system;
     std::shared_ptr<node> handle;
-    std::shared_ptr<mirror> sees{std::make_shared<mirror>()};
+    std::shared_ptr<mirror> view{std::make_shared<mirror>()};
     std::vector<member_event> events;
     std::map<actor_node, member_event_kind> history;
     phase last_phase{phase::joining};
@@ -123,7 +123,7 @@ class test_cluster {
   explicit test_cluster(std::uint64_t seed = 1)
       : random_{seed}, executor{std::make_shared<muster::testing::manual_executor>(seed)}, network{executor, seed} {
     const auto words = std::make_shared<inbound_codecs>();
-    words->add<word, word_codec>();
+    words->add<test_message, test_message_codec>();
     codecs = words;
     settings.cluster = "shop";
     settings.membership.removal_timeout = seconds{10};
@@ -145,7 +145,7 @@ class test_cluster {
     process.system = std::make_unique<actor_system>(
         name, actor_system_options{.runs_on = executor, .log = &process.log, .shutdown_timeout = seconds{10}});
     process.handle = join_as(process, seeds);
-    process.handle->post([sees = process.sees](registrations& all) { all.observe(sees); });
+    process.handle->post([view = process.view](registrations& all) { all.observe(view); });
     const auto listener = process.system->spawn<member_news>("listener", [&process](const member_news& news) {
       process.last_phase = news.now->phase;
       process.why_ended = news.now->why_ended;
@@ -166,13 +166,13 @@ class test_cluster {
   /// Starts processes A, B, ... with A as the seed, and waits until they have met.
   void start_all(std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) start(name_of(i), {name_of(0)});
-    EXPECT_TRUE(run_until([&] { return all_met(); }, seconds{20}));
+    EXPECT_TRUE(run_until([&] { return all_joined(); }, seconds{20}));
   }
   [[nodiscard]] static std::string name_of(std::size_t i) { return std::string(1, static_cast<char>('A' + i)); }
 
   [[nodiscard]] process& at(const std::string& name) { return *nodes_.at(name); }
   [[nodiscard]] actor_system& system(const std::string& name) { return *nodes_.at(name)->system; }
-  [[nodiscard]] mirror& sees(const std::string& name) { return *nodes_.at(name)->sees; }
+  [[nodiscard]] mirror& view_of(const std::string& name) { return *nodes_.at(name)->view; }
   [[nodiscard]] bool is_running(const std::string& name) const { return nodes_.contains(name); }
   [[nodiscard]] std::vector<std::string> running() const {
     std::vector<std::string> out;
@@ -222,7 +222,7 @@ class test_cluster {
 
   /// Calls `see` with the node's `node_core`, inside the node's actor, and returns the result.
   template <typename Look>
-  auto look(const std::string& name, Look&& see) {
+  auto inspect(const std::string& name, Look&& see) {
     std::optional<decltype(see(std::declval<const node_core&>()))> out;
     at(name).handle->inspect([&](const node_core& core) { out = see(core); });
     EXPECT_TRUE(run_until([&] { return out.has_value(); }, seconds{1}));
@@ -230,7 +230,7 @@ class test_cluster {
   }
 
   /// Whether every node lists exactly the running incarnations, all as reachable.
-  [[nodiscard]] bool all_met() const {
+  [[nodiscard]] bool all_joined() const {
     std::set<actor_node> alive;
     for (const auto& [name, node_entry] : nodes_) alive.insert(node_entry->handle->self());
     return std::ranges::all_of(nodes_, [&](const auto& entry) {
@@ -244,13 +244,13 @@ class test_cluster {
   [[nodiscard]] bool all_equal() const {
     std::set<actor_node> alive;
     for (const auto& [name, node_entry] : nodes_) alive.insert(node_entry->handle->self());
-    const auto& first = nodes_.begin()->second->sees->all;
-    return std::ranges::all_of(nodes_, [&](const auto& entry) { return entry.second->sees->all == first; }) &&
+    const auto& first = nodes_.begin()->second->view->all;
+    return std::ranges::all_of(nodes_, [&](const auto& entry) { return entry.second->view->all == first; }) &&
            std::ranges::all_of(first, [&](const auto& item) { return alive.contains(std::get<1>(item)); });
   }
   [[nodiscard]] bool everywhere(const std::string& key, std::size_t count) const {
     return std::ranges::all_of(
-        nodes_, [&](const auto& entry) { return entry.second->sees->reachable_keys().count(key) == count; });
+        nodes_, [&](const auto& entry) { return entry.second->view->reachable_keys().count(key) == count; });
   }
 
   /// Makes node `by` tell node `observer` that it refuses the current incarnation of `observer` (`gossip::forgotten`).
@@ -265,8 +265,8 @@ class test_cluster {
                    by);
   }
 
-  [[nodiscard]] actor_ref<word> far(const std::string& from, const any_ref& to) {
-    return *remote_ref<word, word_codec>(system(from), to.address());
+  [[nodiscard]] actor_ref<test_message> remote_ref_to(const std::string& from, const any_ref& to) {
+    return *remote_ref<test_message, test_message_codec>(system(from), to.address());
   }
 
   [[nodiscard]] prng& random() noexcept { return random_; }

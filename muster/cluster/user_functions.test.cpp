@@ -50,8 +50,8 @@ TEST(a_codec, that_throws_loses_only_that_message) {
   });
   c.codecs = codecs;
   c.start_all(3);
-  const muster::testing::probe<word> receiver{c.system("A")};
-  c.far("B", receiver.ref()).tell({"hello"});
+  const muster::testing::probe<test_message> receiver{c.system("A")};
+  c.remote_ref_to("B", receiver.ref()).tell({"hello"});
   const auto lost = [&] { return c.system("B").dead_letters().count(dead_letter_reason::unhandled); };
   EXPECT_TRUE(c.run_until([&] { return lost() == 1; }, seconds{1})) << "the sender gets a dead letter";
   expect_alive(c);

@@ -120,7 +120,7 @@ TEST(actor_message, rejects_fields_that_are_out_of_bounds) {
 class ordered : public ::testing::Test {
  protected:
   void take(std::uint64_t sequence, std::size_t size = 10) {
-    inbox_.take(sequence, watch{{"/user/x", sequence}, 1}, size, now_, out_);
+    inbox_.push(sequence, watch{{"/user/x", sequence}, 1}, size, now_, out_);
   }
   void pass(duration time) {
     now_ += time;
@@ -158,7 +158,7 @@ TEST_F(ordered, duplicates_are_dropped) {
   take(2);
   take(2);
   EXPECT_EQ(order(), (numbers{1, 2, 3}));
-  EXPECT_EQ(inbox_.counted().duplicates, 3U);
+  EXPECT_EQ(inbox_.counters().duplicates, 3U);
 }
 
 TEST_F(ordered, a_gap_times_out_and_its_late_message_is_dropped) {
@@ -169,7 +169,7 @@ TEST_F(ordered, a_gap_times_out_and_its_late_message_is_dropped) {
   take(1);
   take(3);
   EXPECT_EQ(order(), (numbers{2, 3}));
-  EXPECT_EQ(inbox_.counted().given_up, 1U);
+  EXPECT_EQ(inbox_.counters().skipped, 1U);
 }
 
 TEST_F(ordered, waiting_messages_are_delivered_when_the_sender_ends) {
@@ -177,7 +177,7 @@ TEST_F(ordered, waiting_messages_are_delivered_when_the_sender_ends) {
   take(4);
   inbox_.handle_end(out_);
   EXPECT_EQ(order(), (numbers{2, 4}));
-  EXPECT_EQ(inbox_.counted().given_up, 2U);
+  EXPECT_EQ(inbox_.counters().skipped, 2U);
   EXPECT_EQ(inbox_.next_deadline(), instant_never);
 }
 

@@ -218,7 +218,7 @@ TEST_F(two_nodes, drop_malformed_messages_and_notify_the_sender) {
   ASSERT_TRUE(run_until([&] { return a_.dead(dead_letter_reason::unhandled) == 3; }))
       << "this actor does not accept parcels";
   std::uint64_t undelivered = 0;
-  b_.node->inspect([&](const cluster::node_core& core) { undelivered = core.actors().counted().undelivered; });
+  b_.node->inspect([&](const cluster::node_core& core) { undelivered = core.actors().counters().undelivered; });
   executor_->run();
   EXPECT_EQ(undelivered, 3U);
   account.tell(credit{5});

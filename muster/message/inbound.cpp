@@ -48,7 +48,7 @@ const inbound_type* find_inbound(std::string_view name) {
 
 std::shared_ptr<const cluster::inbound_codecs> inbound_messages(std::shared_ptr<const ice_streams> streams) {
   auto out = std::make_shared<cluster::inbound_codecs>();
-  out->look_up_others([streams = std::move(streams)](std::string_view name) -> cluster::inbound_codecs::decoder {
+  out->set_fallback([streams = std::move(streams)](std::string_view name) -> cluster::inbound_codecs::decoder {
     const inbound_type* const known = find_inbound(name);
     if (known == nullptr) return {};
     // Capturing only two pointers avoids an allocation per message. The codecs keep the streams alive.

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "muster/actor/actor.hpp"
-#include "muster/placement/letter.hpp"
+#include "muster/placement/erased_message.hpp"
 
 namespace muster::placement {
 
@@ -26,7 +26,7 @@ struct actor_factory {
   std::function<boost::intrusive_ptr<actor_kernel::cell>(actor_kernel::cell::init_args args, std::string_view key,
                                                          const actor_ref<actor_ended>& region)>
       make_cell;
-  letter::opener open{nullptr};
+  erased_message::deliver_function deliver{nullptr};
 };
 
 /// Creates the instances of the actor class for one key: one at the start, and one at each restart. The cell destroys
@@ -50,7 +50,7 @@ class keyed_source final : public actor_kernel::instance_factory<M> {
 
 /// A factory for actors of the class A that get messages of type T. `make(key)` returns an instance.
 template <typename T, actor_class A, typename Make>
-[[nodiscard]] actor_factory factory_of(Make make) {
+[[nodiscard]] actor_factory make_factory(Make make) {
   using actor_message = typename A::message_type;
   static_assert(actor_kernel::accepts_message<actor_message, T>,
                 "the actor must accept every message that can be sent to it");
@@ -63,7 +63,7 @@ template <typename T, actor_class A, typename Make>
     return boost::intrusive_ptr<actor_kernel::cell>{
         new actor_kernel::typed_cell<actor_message>{std::move(args), std::move(source)}};
   };
-  return {std::move(make_cell), &open_letter<T, actor_message>};
+  return {std::move(make_cell), &deliver_as<T, actor_message>};
 }
 
 }  // namespace muster::placement

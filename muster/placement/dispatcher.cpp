@@ -54,7 +54,7 @@ std::size_t dispatcher::waiting_count() const {
 
 // --- messages ---
 
-tell_outcome dispatcher::send(key_endpoint& to, letter_ptr& item) {
+tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
   const auto delivered = state_.with([&](state& locked) {
     const bool is_direct = locked.local[to.slot()] && !locked.waiting.contains(to.key());
     return is_direct ? locked.actors->deliver(to, item) : std::nullopt;
@@ -90,7 +90,7 @@ bool dispatcher::has_room(const state& locked, std::string_view key, std::size_t
          locked.waiting_bytes + size_bytes <= setup_.options.waiting_bytes_max;
 }
 
-std::optional<tell_outcome> dispatcher::try_send(state& locked, const key_endpoint& to, letter_ptr& item,
+std::optional<tell_outcome> dispatcher::try_send(state& locked, const key_endpoint& to, erased_message_ptr& item,
                                                  byte_view encoded) const {
   if (locked.local[to.slot()]) return locked.actors->deliver(to, item);
   const actor_node* const owner = locked.remote_owner(to.slot());
@@ -102,9 +102,9 @@ std::optional<tell_outcome> dispatcher::try_send(state& locked, const key_endpoi
   return std::nullopt;  // the node is unreachable, or its send queue is full
 }
 
-void dispatcher::flush_queue(state& locked, letter_queue& queue, letter_queue& done) const {
+void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue& done) const {
   while (!queue.empty()) {
-    waiting_letter& first = queue.front();
+    waiting_message& first = queue.front();
     auto outcome = first.was_local && locked.vacating[first.to->slot()]
                        ? locked.actors->deliver(*first.to, first.item)
                        : try_send(locked, *first.to, first.item, first.encoded);
@@ -117,12 +117,12 @@ void dispatcher::flush_queue(state& locked, letter_queue& queue, letter_queue& d
 }
 
 void dispatcher::flush() {
-  letter_queue done;
+  message_queue done;
   state_.with([&](state& locked) {
     for (auto& [key, queue] : locked.waiting) flush_queue(locked, queue, done);
     std::erase_if(locked.waiting, [](const auto& entry) { return entry.second.empty(); });
   });
-  for (const waiting_letter& sent : done) {
+  for (const waiting_message& sent : done) {
     if (sent.outcome != tell_outcome::accepted) sent.to->publish_dead_letter(*sent.item, sent.outcome);
   }
 }

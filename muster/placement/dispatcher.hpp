@@ -32,9 +32,9 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] const region_setup& setup() const noexcept { return setup_; }
   /// Returns the endpoint for a key, or null if the key is invalid.
   [[nodiscard]] actor_kernel::endpoint_ptr find(std::string_view key) override;
-  /// Routes a *letter*, a type-erased message. If the outcome is `accepted`, the dispatcher may have taken ownership of
+  /// Routes a type-erased message. If the outcome is `accepted`, the dispatcher may have taken ownership of
   /// `item`. With any other outcome, the caller still owns `item`.
-  [[nodiscard]] actor_kernel::tell_outcome send(key_endpoint& to, letter_ptr& item);
+  [[nodiscard]] actor_kernel::tell_outcome send(key_endpoint& to, erased_message_ptr& item);
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
   [[nodiscard]] std::size_t waiting_count() const;
@@ -58,15 +58,15 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   void close();
 
  private:
-  struct waiting_letter {
+  struct waiting_message {
     boost::intrusive_ptr<key_endpoint> to;
-    letter_ptr item;
+    erased_message_ptr item;
     bytes encoded;
     instant deadline;
-    bool was_local{false};                 ///< its slot was on this node when the letter was queued
+    bool was_local{false};                 ///< its slot was on this node when the message was queued
     actor_kernel::tell_outcome outcome{};  ///< set when it leaves the queue
   };
-  using letter_queue = std::list<waiting_letter>;
+  using message_queue = std::list<waiting_message>;
 
   struct state {
     slot_set local;
@@ -75,7 +75,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     slot_set vacating;
     remote_slots remote;
     std::unique_ptr<local_actors> actors;  ///< null unless this node is a host
-    std::map<std::string, letter_queue, std::less<>> waiting;
+    std::map<std::string, message_queue, std::less<>> waiting;
     std::size_t waiting_count{0};
     std::size_t waiting_bytes{0};
     bool is_closed{false};
@@ -84,11 +84,11 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   };
 
   [[nodiscard]] bool has_room(const state& locked, std::string_view key, std::size_t size_bytes) const;
-  /// Returns nullopt if the letter has to wait.
+  /// Returns nullopt if the message has to wait.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_send(state& locked, const key_endpoint& to,
-                                                                   letter_ptr& item, byte_view encoded) const;
-  /// Moves the letters that need not wait any longer to `done`.
-  void flush_queue(state& locked, letter_queue& queue, letter_queue& done) const;
+                                                                   erased_message_ptr& item, byte_view encoded) const;
+  /// Moves the messages that need not wait any longer to `done`.
+  void flush_queue(state& locked, message_queue& queue, message_queue& done) const;
 
   const region_setup setup_;
   actor_kernel::guarded<state> state_;

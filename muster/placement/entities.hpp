@@ -33,7 +33,7 @@ class entities {
   /// and copies of the arguments. A second call throws `refused`.
   template <actor_class A, typename... Args>
   void host(Args... args) const {
-    region_.host({placement::factory_of<T, A>([... kept = std::move(args)](const std::string& key) {
+    region_.host({placement::make_factory<T, A>([... kept = std::move(args)](const std::string& key) {
       return actor_kernel::make_as<actor<typename A::message_type>, A>(key, kept...);
     })});
   }

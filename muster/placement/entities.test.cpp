@@ -97,7 +97,7 @@ TEST_F(an_entity, gets_all_messages_in_order_while_nodes_join_and_leave) {
   });
   for (std::size_t i = 0; i < targets.size(); ++i) {
     EXPECT_EQ(histories_[std::to_string(i)].numbers, sent);
-    EXPECT_EQ(histories_[std::to_string(i)].most_at_once, 1U);
+    EXPECT_EQ(histories_[std::to_string(i)].concurrent_max, 1U);
   }
   EXPECT_EQ(carts_.at("A").local_count(), 0U);
 }
@@ -115,7 +115,7 @@ TEST_F(an_entity, stops_when_idle_and_loses_no_message_that_comes_meanwhile) {
   nodes_.run(milliseconds{1200});
   EXPECT_EQ(cart.numbers, (numbers{1, 2, 3}));
   EXPECT_EQ(cart.starts, 2U);
-  EXPECT_EQ(cart.most_at_once, 1U);
+  EXPECT_EQ(cart.concurrent_max, 1U);
   nodes_.run(seconds{6});
   EXPECT_EQ(carts_.at("A").local_count(), 0U);
 }

@@ -29,7 +29,7 @@ actor_kernel::erased_acceptor key_endpoint::find_acceptor(const actor_kernel::me
   return dispatcher_->setup().find_acceptor(type);
 }
 
-actor_kernel::tell_outcome key_endpoint::send(letter_ptr& item, actor_kernel::on_refusal otherwise) {
+actor_kernel::tell_outcome key_endpoint::send(erased_message_ptr& item, actor_kernel::on_refusal otherwise) {
   const auto outcome = dispatcher_->send(*this, item);
   if (outcome != actor_kernel::tell_outcome::accepted && otherwise == actor_kernel::on_refusal::dead_letter) {
     publish_dead_letter(*item, outcome);
@@ -37,7 +37,7 @@ actor_kernel::tell_outcome key_endpoint::send(letter_ptr& item, actor_kernel::on
   return outcome;
 }
 
-void key_endpoint::publish_dead_letter(const letter& item, actor_kernel::tell_outcome outcome) {
+void key_endpoint::publish_dead_letter(const erased_message& item, actor_kernel::tell_outcome outcome) {
   dispatcher_->setup().kernel->dead_letter_sink().publish(actor_kernel::refs::any(this), *item.type(),
                                                           actor_kernel::reason_of(outcome));
 }

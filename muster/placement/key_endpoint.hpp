@@ -7,7 +7,7 @@
 #include <utility>
 #include <variant>
 
-#include "muster/placement/letter.hpp"
+#include "muster/placement/erased_message.hpp"
 
 namespace muster::placement {
 
@@ -27,7 +27,7 @@ class key_endpoint final : public actor_kernel::endpoint {
     if constexpr (actor_kernel::is_variant<A>) {
       return actor_kernel::accept_by_alternative<A>(to, std::forward<A>(content), otherwise);
     } else {
-      auto item = actor_kernel::make_as<letter, typed_letter<A>>(std::forward<A>(content));
+      auto item = actor_kernel::make_as<erased_message, typed_message<A>>(std::forward<A>(content));
       return static_cast<key_endpoint&>(to).send(item, otherwise);
     }
   }
@@ -42,10 +42,10 @@ class key_endpoint final : public actor_kernel::endpoint {
 
   [[nodiscard]] std::string_view key() const noexcept { return key_; }
   [[nodiscard]] std::size_t slot() const noexcept { return slot_; }
-  void publish_dead_letter(const letter& item, actor_kernel::tell_outcome outcome);
+  void publish_dead_letter(const erased_message& item, actor_kernel::tell_outcome outcome);
 
  private:
-  [[nodiscard]] actor_kernel::tell_outcome send(letter_ptr& item, actor_kernel::on_refusal otherwise);
+  [[nodiscard]] actor_kernel::tell_outcome send(erased_message_ptr& item, actor_kernel::on_refusal otherwise);
 
   const std::shared_ptr<dispatcher> dispatcher_;
   const std::string_view key_;  // a view into `endpoint::path()`, which ends with the key

@@ -16,7 +16,7 @@ local_actors::local_actors(const region_setup& setup, actor_factory factory, act
 
 bool local_actors::has_lease() const { return lease_ && !lease_->has_expired(setup_.kernel->executor()); }
 
-std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoint& to, letter_ptr& item) {
+std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoint& to, erased_message_ptr& item) {
   if (!has_lease()) return std::nullopt;
   auto& actors = by_slot_[to.slot()];
   auto found = actors.find(to.key());
@@ -29,7 +29,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
     return std::nullopt;
   }
   found->second.idle_sweeps = 0;
-  item->set_opener(factory_.open);
+  item->set_deliver_function(factory_.deliver);
   const auto outcome = found->second.actor->offer(*item);
   if (outcome == actor_kernel::tell_outcome::accepted) (void)item.release();
   return outcome;

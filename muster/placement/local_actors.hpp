@@ -27,9 +27,9 @@ class local_actors {
   /// Sets the lease under which actors that start from now on will run. They stop when it expires.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease) noexcept { lease_ = std::move(lease); }
 
-  /// Passes the letter to the key's actor, and starts an entity if necessary. Takes ownership of the letter if it is
-  /// accepted. Returns nullopt if the letter has to wait.
-  [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, letter_ptr& item);
+  /// Passes the message to the key's actor, and starts an entity if necessary. Takes ownership of the message if it is
+  /// accepted. Returns nullopt if the message has to wait.
+  [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, erased_message_ptr& item);
   /// Returns the new actor, or null if the key already has an actor or no actor can start now.
   [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key);
   void handle_ended(const actor_ended& notice);

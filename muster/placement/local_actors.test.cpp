@@ -35,7 +35,7 @@ TEST(an_expired_lease, stops_an_actor_and_its_child_before_any_timer_or_ask_call
   region_setup setup;
   setup.kernel = process.system.kernel();
   const auto make = [&](const std::string&) { return std::make_unique<busy_parent>(turns); };
-  local_actors actors{setup, factory_of<int, busy_parent>(make), {}};
+  local_actors actors{setup, make_factory<int, busy_parent>(make), {}};
   const auto lease = std::make_shared<actor_kernel::lease>();
   lease->set_expiry(process.system.now() + std::chrono::seconds{1});
   actors.set_lease(lease);

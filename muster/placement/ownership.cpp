@@ -139,7 +139,7 @@ void ownership::announce() {
 
 // --- output ---
 
-std::vector<std::string> ownership::awaited() const {
+std::vector<std::string> ownership::awaited_peers() const {
   std::vector<std::string> names;
   if (!is_willing_ || !has_lease_ || (is_admitted_ && claiming_.none())) return names;
   for (const auto& [node, other] : peers_) {

@@ -41,7 +41,7 @@ class ownership {
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
   /// Whether this node wants to run actors.
-  void set_willing(bool is_willing) noexcept { is_willing_ = is_willing; }
+  void set_wants_to_host(bool is_willing) noexcept { is_willing_ = is_willing; }
   void handle_status(const status& received);
   /// Records that the member `node` does not have this region, and therefore claims nothing.
   void handle_absent(const actor_node& node);
@@ -63,7 +63,7 @@ class ownership {
   /// True if all reachable members have confirmed this node's status.
   [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
   /// The names of the members whose answer this node needs before it can become a host or open a slot.
-  [[nodiscard]] std::vector<std::string> awaited() const;
+  [[nodiscard]] std::vector<std::string> awaited_peers() const;
   [[nodiscard]] bool was_admitted() const noexcept { return was_admitted_; }
   [[nodiscard]] bool has_claims() const noexcept { return announced_.claimed.any(); }
   [[nodiscard]] bool has_other_hosts() const noexcept { return !other_hosts_.empty(); }

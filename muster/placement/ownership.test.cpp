@@ -49,7 +49,7 @@ class a_claim : public ::testing::Test {
     set_members(a_, 0, 2);
     set_members(b_, 1, 2);
     a_.handle_lease(true);
-    a_.set_willing(true);
+    a_.set_wants_to_host(true);
   }
   static void set_members(ownership& to, std::size_t self, std::size_t count,
                           const std::set<actor_node>& silenced = {}) {

@@ -74,7 +74,7 @@ void region_actor::wait_for_members(context& self, const cluster::tenant_news& n
   core_.set_first_host_members_min(news.seed_count);
   if (founding_timer_) self.cancel(*founding_timer_);
   founding_timer_.reset();
-  if (has_enough && news.lease) founding_timer_ = self.after(news.majority_delay, region_timer::founding);
+  if (has_enough && news.lease) founding_timer_ = self.after(news.majority_delay, region_timer::first_host);
 }
 
 void region_actor::handle(context& self, host_request& request) {
@@ -100,7 +100,7 @@ void region_actor::handle(context& self, region_timer timer) {
     case region_timer::retry: core_.handle_retry(); return warn_if_stalled(self);
     case region_timer::sweep: dispatcher_->stop_idle(); return;
     case region_timer::restart: has_just_started_singleton_ = false; return;
-    case region_timer::founding: core_.set_first_host_members_min(0); return;
+    case region_timer::first_host: core_.set_first_host_members_min(0); return;
     case region_timer::handover:
       if (std::exchange(leave_guard_, nullptr) == nullptr) return;
       self.write(event{severity::warning, "handover_timed_out"}
@@ -116,7 +116,7 @@ void region_actor::handle(context& self, region_timer timer) {
 void region_actor::on_drained(context& self) {
   // If the node has no quorum, its lease (the right to run actors) will expire. So give up the slots (the groups of
   // keys whose actors run here) now, while the actors can still stop gracefully.
-  core_.set_willing(has_factory_ && !is_leaving_ && has_quorum_);
+  core_.set_wants_to_host(has_factory_ && !is_leaving_ && has_quorum_);
   while (apply(self, core_.poll_effects())) {
   }
   if (leave_guard_ && has_handed_over()) leave_guard_.reset();
@@ -148,7 +148,7 @@ void region_actor::start_singleton(context& self) {
 }
 
 void region_actor::warn_if_stalled(context& self) {
-  const auto awaited = core_.awaited();
+  const auto awaited = core_.awaited_peers();
   stalled_for_ = awaited.empty() ? duration{0} : stalled_for_ + retry_interval;
   if (stalled_for_ != stall_warning_delay) return;
   self.write(event{severity::warning, "placement_stalled"}

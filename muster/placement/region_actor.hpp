@@ -10,7 +10,7 @@
 
 namespace muster::placement {
 
-enum class region_timer : std::uint8_t { retry, sweep, restart, handover, founding };
+enum class region_timer : std::uint8_t { retry, sweep, restart, handover, first_host };
 
 using region_message =
     std::variant<cluster::tenant_news, cluster::tenant_absent, status, host_request, actor_ended, region_timer>;

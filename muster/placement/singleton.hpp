@@ -44,7 +44,7 @@ class singleton {
       const auto typed = actor_kernel::refs::typed<T>(target, actor_kernel::acceptor_of<T>(*target));
       services.tell(receptionist::register_{key, typed}.while_alive());
     };
-    region_.host({placement::factory_of<T, A>(std::move(make)), std::move(register_actor)});
+    region_.host({placement::make_factory<T, A>(std::move(make)), std::move(register_actor)});
   }
 
   /// A ref that follows the singleton from node to node, for `tell`, `try_tell` and `ask`. Messages wait while it

@@ -21,7 +21,7 @@ TEST_F(a_singleton, does_not_wait_for_a_member_that_does_not_use_it) {
   nodes_.start("A");
   start_hosts({"B"});
   EXPECT_EQ(singleton_.running_on, names{"B"});
-  EXPECT_EQ(nodes_.look("A", [](const auto& core) { return core.counted().actors.undelivered; }), 2U);
+  EXPECT_EQ(nodes_.inspect("A", [](const auto& core) { return core.counters().actors.undelivered; }), 2U);
   EXPECT_EQ(dead_letters_of("B"), 0U);
 }
 
@@ -30,7 +30,7 @@ TEST_F(a_singleton, gets_all_messages_in_order_while_its_node_leaves) {
   const auto sent = stream({singletons_.at("C").ref()}, [&] { nodes_.leave("A"); });
   EXPECT_EQ(singleton_.numbers, sent);
   EXPECT_EQ(singleton_.running_on, names{"B"});
-  EXPECT_EQ(singleton_.most_at_once, 1U);
+  EXPECT_EQ(singleton_.concurrent_max, 1U);
   EXPECT_EQ(singleton_.orderly_stops, 1U);
   EXPECT_EQ(nodes_.at("A").last_phase, cluster::phase::ended);
 }
@@ -56,7 +56,7 @@ TEST_F(a_singleton, stops_in_the_minority_before_the_majority_starts_it) {
   nodes_.split({"A"});
   nodes_.run(seconds{20});
   EXPECT_EQ(singleton_.running_on, names{"B"});
-  EXPECT_EQ(singleton_.most_at_once, 1U);
+  EXPECT_EQ(singleton_.concurrent_max, 1U);
   EXPECT_EQ(singleton_.orderly_stops, 0U) << "on_stop could overwrite the successor's data";
 }
 
@@ -93,7 +93,7 @@ TEST_F(a_singleton, does_not_run_twice_when_the_majority_restarts_behind_a_parti
   }
   nodes_.run(seconds{5});
   EXPECT_EQ(singleton_.starts, 2U);
-  EXPECT_EQ(singleton_.most_at_once, 1U);
+  EXPECT_EQ(singleton_.concurrent_max, 1U);
 }
 
 TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a_partition) {
@@ -109,7 +109,7 @@ TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a
   nodes_.split({"B", "C"});
   start_hosts({"B", "C"});
   EXPECT_EQ(singleton_.running_on, names{"B"});
-  EXPECT_EQ(singleton_.most_at_once, 1U);
+  EXPECT_EQ(singleton_.concurrent_max, 1U);
 
   // C restarts on A's side of a partition. C's previous process voted that B may serve, and that vote is still valid.
   nodes_.kill("C", true);
@@ -119,7 +119,7 @@ TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a
   host("C");
   nodes_.run(seconds{10});
   EXPECT_EQ(singleton_.running_on, names{"A"});
-  EXPECT_EQ(singleton_.most_at_once, 1U);
+  EXPECT_EQ(singleton_.concurrent_max, 1U);
 }
 
 TEST_F(a_singleton, does_not_wait_for_missing_seeds_if_another_node_is_already_a_host) {

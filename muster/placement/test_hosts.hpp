@@ -30,7 +30,7 @@ inline const service_key<note> note_key{"notes"};
 /// Records the actions of all instances of one entity, or of the singleton, on all nodes.
 struct history {
   names running_on;
-  std::size_t most_at_once{0};
+  std::size_t concurrent_max{0};
   std::size_t starts{0};
   std::size_t orderly_stops{0};
   std::vector<std::int32_t> numbers;
@@ -43,7 +43,7 @@ class recorder final : public actor<note> {
       : node_{std::move(node)}, history_{(*histories)[key]} {
     ++history_.starts;
     history_.running_on.insert(node_);
-    history_.most_at_once = std::max(history_.most_at_once, history_.running_on.size());
+    history_.concurrent_max = std::max(history_.concurrent_max, history_.running_on.size());
   }
   ~recorder() override { history_.running_on.erase(history_.running_on.find(node_)); }
 

@@ -39,14 +39,15 @@ class cluster_directory::listener final : public cluster::registration_observer 
     for (const gossip::change& changed : news.changes) {
       if (changed.origin.node != self_) out.changes.push_back(changed);
     }
-    for (const auto& update : news.nodes) out.reach.push_back({cluster::to_origin(update.node), state_of(update.now)});
+    for (const auto& update : news.nodes)
+      out.reach.push_back({cluster::to_origin(update.node), state_of(update.state)});
     // The receptionist always lists its own node under incarnation 0, so 0 is right even after the node has rejoined
     // with a new incarnation.
     if (news.serves) {
       out.reach.push_back({{self_, gossip::incarnation{0}},
                            *news.serves ? reachability::state::reachable : reachability::state::unreachable});
     }
-    if (news.closed) out.closed = directory_news::closing{news.closed->why, news.closed->is_failure};
+    if (news.closed) out.closed = directory_news::closing{news.closed->reason, news.closed->is_failure};
     out.reopened = news.reopened;
     if (!out.changes.empty() || !out.reach.empty() || out.closed || out.reopened) tell(std::move(out));
   }

@@ -35,7 +35,7 @@ class cluster_directory final : public directory {
   }
   void remove(const gossip::shared_text& key, const gossip::entry& entry) override { own_.remove(key, entry); }
   [[nodiscard]] bool is_open() const override;
-  void forget_own() override { own_.forget(); }
+  void forget_own() override { own_.reset(); }
   void commit() override { own_.commit(); }
 
  private:

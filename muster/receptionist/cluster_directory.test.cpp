@@ -252,7 +252,7 @@ TEST(a_node_that_comes_back_under_a_new_incarnation, changes_nothing_for_its_own
   ASSERT_TRUE(r.all_refs("A").empty());
   (void)r.told("C");
   r.c.network.heal_all();
-  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1) && r.c.all_met(); }, minutes{1}));
+  ASSERT_TRUE(r.c.run_until([&] { return r.everywhere(1) && r.c.all_joined(); }, minutes{1}));
   r.c.run(seconds{2});
   const auto after = r.c.at("C").handle->self();
   EXPECT_GT(after.incarnation, before.incarnation);
@@ -361,7 +361,7 @@ TEST(a_receptionist_that_is_stopped, withdraws_its_registrations_immediately_whi
   const auto news = r.told("B");
   ASSERT_EQ(news.size(), 1U);
   EXPECT_EQ(shown(news[0].all_refs), paths{"/user/other"});
-  EXPECT_TRUE(r.c.all_met());
+  EXPECT_TRUE(r.c.all_joined());
 }
 
 TEST(a_receptionist_that_is_stopped, can_be_replaced_by_a_new_one_on_its_node) {
@@ -389,7 +389,7 @@ TEST(a_receptionist_that_is_stopped, withdraws_many_registrations_but_not_those_
   const auto one = r.actor("A", "one").ref();
   for (std::size_t i = 0; i < many; ++i) r.at("A").tell(register_{service_key<word>{fmt::format("k{}", i)}, one});
   const auto known_at = [&](const std::string& name) {
-    return r.c.look(name, [](const cluster::node_core& n) { return n.registrations().registration_count(); });
+    return r.c.inspect(name, [](const cluster::node_core& n) { return n.registrations().registration_count(); });
   };
   ASSERT_TRUE(r.c.run_until([&] { return known_at("B") == many; }, seconds{5}));
   const auto first = r.at("A");
@@ -418,11 +418,12 @@ TEST(the_gossip_interval, that_is_given_to_the_receptionist_is_used_by_its_node)
   r.start("A", {}, options{}.gossip_interval(milliseconds{100}));
   r.start("B", {"A"}, options{}.configuration({{"cluster.receptionist.gossip-interval", "100ms"}}));
   r.start("C", {"A"});
-  ASSERT_TRUE(r.c.run_until([&] { return r.c.all_met(); }, seconds{20}));
+  ASSERT_TRUE(r.c.run_until([&] { return r.c.all_joined(); }, seconds{20}));
   EXPECT_EQ(r.c.at("B").handle->gossip_interval(), milliseconds{100});
   EXPECT_EQ(r.at("C").settings().gossip_interval, seconds{1});
   const auto comparisons = [&](const std::string& name) {
-    return r.c.look(name, [](const cluster::node_core& n) { return n.registrations().counters().comparisons_begun; });
+    return r.c.inspect(name,
+                       [](const cluster::node_core& n) { return n.registrations().counters().comparisons_begun; });
   };
   const auto a = comparisons("A");
   const auto c = comparisons("C");

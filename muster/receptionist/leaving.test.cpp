@@ -119,7 +119,7 @@ TEST_F(leaving, allows_joining_again) {
 
   r_.c.join_again("C", {"A"});
   r_.at("C").tell(register_{word_key, later.ref()});
-  EXPECT_TRUE(r_.c.run_until([&] { return r_.c.all_met() && r_.refs("C").size() == 4; }, seconds{5}));
+  EXPECT_TRUE(r_.c.run_until([&] { return r_.c.all_joined() && r_.refs("C").size() == 4; }, seconds{5}));
   EXPECT_EQ(r_.told("C").back().refs.size(), 4U) << "its subscribers are notified";
   EXPECT_TRUE(r_.c.run_until([&] { return r_.everywhere(4); }, seconds{1}))
       << "the registration without while_alive() is restored too";

@@ -51,7 +51,7 @@ class rolling_upgrade : public ::testing::Test {
     r_.start("A");
     r_.c.codecs = of_the_later;
     r_.start("B", {"A"});
-    EXPECT_TRUE(r_.c.run_until([&] { return r_.c.all_met(); }, seconds{20}));
+    EXPECT_TRUE(r_.c.run_until([&] { return r_.c.all_joined(); }, seconds{20}));
     old_ = std::make_unique<probe<earlier::order>>(r_.c.system("A"), spawn_options{.name = "old"});
     new_ = std::make_unique<probe<later::order>>(r_.c.system("B"), spawn_options{.name = "new"});
     r_.at("A").tell(register_{earlier_key, old_->ref()});

@@ -45,7 +45,7 @@ class receptionists {
   }
   void start_all(std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) start(test_cluster::name_of(i), {test_cluster::name_of(0)});
-    EXPECT_TRUE(c.run_until([&] { return c.all_met(); }, seconds{20}));
+    EXPECT_TRUE(c.run_until([&] { return c.all_joined(); }, seconds{20}));
     c.run(seconds{2});
   }
   void kill(const std::string& name, bool quietly = false) {

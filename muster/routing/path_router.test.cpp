@@ -45,7 +45,7 @@ TEST_F(path_routing, reaches_every_member_immediately_and_without_a_registration
   EXPECT_EQ(workers.broadcast({"all"}), 3U);
   c.run(seconds{1});
   for (const auto* worker : probes) EXPECT_EQ(texts(*worker), (words{"in turn", "in turn", "all"}));
-  EXPECT_TRUE(c.sees("A").all.empty());
+  EXPECT_TRUE(c.view_of("A").all.empty());
 }
 
 TEST_F(path_routing, with_a_role_neither_asks_nor_chooses_members_without_that_role) {
@@ -68,7 +68,7 @@ TEST_F(path_routing, a_member_without_the_actor_answers_once_and_gets_no_more_fr
   c.run(minutes{1});
   EXPECT_EQ(worker.messages().size(), 10U);
   EXPECT_EQ(frames_to("B"), before);
-  EXPECT_EQ(c.look("B", [](const cluster::node_core& core) { return core.counted().actors.sent; }), 1U);
+  EXPECT_EQ(c.inspect("B", [](const cluster::node_core& core) { return core.counters().actors.sent; }), 1U);
   EXPECT_EQ(dead_letters_of("A"), 0U);
 }
 
@@ -212,7 +212,7 @@ void expect_golden_content(const Message& sample) {
 
 TEST(path_messages, keep_their_names_and_bytes) {
   expect_golden_content(cluster::path_question{{{"A", node_incarnation{7}}, "/r", actor_incarnation{3}}});
-  expect_golden_content(cluster::path_answer{{{"B", node_incarnation{9}}, "/w", cluster::vacant}});
+  expect_golden_content(cluster::path_answer{{{"B", node_incarnation{9}}, "/w", cluster::no_actor}});
 }
 
 }  // namespace

@@ -86,7 +86,7 @@ std::vector<actor_address> routee_table::routees() const {
     }
     const candidate& entry = candidates_.at(peer.node);
     if (entry.reached == stage::presumed ||
-        (entry.reached == stage::answered && entry.last_answer != cluster::vacant)) {
+        (entry.reached == stage::answered && entry.last_answer != cluster::no_actor)) {
       found.push_back({peer.node, path_, entry.last_answer.value_or(any_incarnation)});
     }
   }

@@ -30,8 +30,8 @@ class system_log final : public event_log {
 };
 
 named_seeds::lookup make_lookup(bool is_needed) {
-  if (!is_needed) return [](const std::string&, const named_seeds::found&) {};
-  return [names = std::make_shared<os::name_resolver>()](const std::string& host, named_seeds::found then) {
+  if (!is_needed) return [](const std::string&, const named_seeds::lookup_done&) {};
+  return [names = std::make_shared<os::name_resolver>()](const std::string& host, named_seeds::lookup_done then) {
     (void)names->look_up(host, std::move(then));
   };
 }
@@ -49,13 +49,13 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   if (!plan) return fail(std::move(plan).error());
   auto log = std::make_shared<system_log>(system.kernel());
   if (codecs == nullptr) {
-    codecs = message::inbound_messages(std::make_shared<ice::message_streams>(plan->wire.properties, log));
+    codecs = message::inbound_messages(std::make_shared<ice::message_streams>(plan->transport_options.properties, log));
   }
-  auto wire = ice::cluster_transport::make(std::move(plan->wire), *log);
+  auto wire = ice::cluster_transport::make(std::move(plan->transport_options), *log);
   if (!wire) return fail(std::move(wire).error());
-  const bool has_names = !plan->names.empty();
-  auto over =
-      std::make_shared<named_seeds>(std::move(log), *std::move(wire), std::move(plan->names), make_lookup(has_names));
+  const bool has_names = !plan->seed_names.empty();
+  auto over = std::make_shared<named_seeds>(std::move(log), *std::move(wire), std::move(plan->seed_names),
+                                            make_lookup(has_names));
   return try_join(system, std::move(plan->node),
                   attachment{.over = std::move(over),
                              .codecs = std::move(codecs),

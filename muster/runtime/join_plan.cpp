@@ -69,10 +69,10 @@ result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& to)
   }
   const auto endpoints = config::parse_endpoints(read->text);
   for (const auto& endpoint : *endpoints) {
-    auto address = ice::with_host(endpoint.transport, *endpoint.host, endpoint.port);
+    auto address = ice::format_endpoint(endpoint.transport, *endpoint.host, endpoint.port);
     if (std::ranges::find(to.node.seeds, address) != to.node.seeds.end()) continue;
     if (!os::is_numeric_host(*endpoint.host)) {
-      to.names.push_back({address, endpoint.transport, *endpoint.host, endpoint.port});
+      to.seed_names.push_back({address, endpoint.transport, *endpoint.host, endpoint.port});
     }
     to.node.seeds.push_back(std::move(address));
   }
@@ -96,8 +96,8 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
   from.time("drain-timeout", node.drain_timeout, duration{0});
   from.flag("keep-majority", membership.keep_majority);
   from.time("majority-delay", membership.majority_delay);
-  from.bytes("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
-             fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
+  from.bytes("frame-bytes-max", node.frame_bytes_max, frame_limit_min, frame_limit_max,
+             fmt::format("a number of bytes from {} to {}", frame_limit_min, frame_limit_max));
   // The user cannot set these limits by a property, so raise them here until the largest frame fits.
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, 2 * node.frame_bytes_max);
@@ -178,7 +178,7 @@ result<void> check_together(const options& node) {
 result<join_plan> plan_join(join_options settings, const joining_process& process) {
   join_plan out;
   out.node = std::move(settings.more);
-  out.wire.now = os::now;
+  out.transport_options.now = os::now;
 
   property_reader properties{settings.properties};
   std::string name;
@@ -195,22 +195,22 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   properties.text("seeds-file", seeds_file);
   std::optional<bool> only_from_origin;
   properties.flag("only-from-origin", only_from_origin);
-  read_settings(properties, out.node, out.wire);
+  read_settings(properties, out.node, out.transport_options);
   properties.refuse_unknown();
   if (!properties.outcome()) return fail(properties.outcome().error());
 
   const auto prefer = [](std::string& option, std::string& property) {
     return option.empty() ? std::move(property) : std::move(option);
   };
-  out.wire.listen = prefer(settings.listen, listen);
-  out.wire.published = prefer(settings.published, published);
+  out.transport_options.listen = prefer(settings.listen, listen);
+  out.transport_options.published = prefer(settings.published, published);
   if (settings.probe_interval) out.node.membership.probe_interval = *settings.probe_interval;
   if (settings.removal_timeout) out.node.membership.removal_timeout = *settings.removal_timeout;
   if (settings.keep_majority) out.node.membership.keep_majority = *settings.keep_majority;
   if (!settings.meta.empty()) out.node.meta = std::move(settings.meta);
   if (!settings.roles.empty()) out.node.roles = std::move(settings.roles);
 
-  const auto endpoints = config::parse_endpoints(out.wire.listen, config::cluster_transports);
+  const auto endpoints = config::parse_endpoints(out.transport_options.listen, config::cluster_transports);
   if (!endpoints) return fail(errc::invalid_argument, "cluster.listen: {}", endpoints.error().message);
   const bool is_encrypted = endpoints->front().is_encrypted();
   if (settings.only_from_origin) only_from_origin = settings.only_from_origin;
@@ -246,7 +246,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   }
   if (auto valid = check_together(out.node); !valid) return fail(std::move(valid).error());
 
-  out.wire.properties = std::move(settings.properties);
+  out.transport_options.properties = std::move(settings.properties);
   return out;
 }
 

@@ -23,8 +23,8 @@ struct seed_name {
 /// The resolved settings of a node and its transport. Internal to this folder.
 struct join_plan {
   options node;
-  ice::cluster_transport_options wire;
-  std::vector<seed_name> names;  ///< the seeds that need resolving
+  ice::cluster_transport_options transport_options;
+  std::vector<seed_name> seed_names;  ///< the seeds that need resolving
 };
 
 /// Facts about this process, from which defaults are derived.

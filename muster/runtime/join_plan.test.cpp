@@ -22,7 +22,7 @@ std::string error_for(join_options settings, const joining_process& process = sh
 TEST(join_plan, defaults_to_a_new_cluster_on_the_loopback_address) {
   const auto plan = plan_join({}, shop);
   ASSERT_TRUE(plan) << plan.error().message;
-  EXPECT_EQ(plan->wire.listen, "tcp -h 127.0.0.1");
+  EXPECT_EQ(plan->transport_options.listen, "tcp -h 127.0.0.1");
   EXPECT_EQ(plan->node.cluster, "shop");
   EXPECT_EQ(plan->node.name, "web-7-0a1b2c");
   EXPECT_TRUE(plan->node.seeds.empty());
@@ -49,13 +49,13 @@ TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_EQ(plan->node.name, "from-property");
   EXPECT_EQ(plan->node.cluster, "bazaar");
-  EXPECT_EQ(plan->wire.listen, "tcp -h 127.0.0.1 -p 4070");
+  EXPECT_EQ(plan->transport_options.listen, "tcp -h 127.0.0.1 -p 4070");
   EXPECT_EQ(plan->node.membership.probe_interval, 700ms);
   EXPECT_EQ(plan->node.membership.probe_timeout, 2s);
   EXPECT_EQ(plan->node.membership.removal_timeout, 90s);
   EXPECT_TRUE(plan->node.membership.keep_majority);
   EXPECT_EQ(plan->node.frame_bytes_max, 65536U);
-  EXPECT_EQ(plan->wire.silence_timeout, 2s);
+  EXPECT_EQ(plan->transport_options.silence_timeout, 2s);
 
   settings.name = "from-option";
   settings.cluster = "market";
@@ -102,22 +102,23 @@ TEST(join_plan, splits_seeds_into_endpoints_and_lists_the_host_names_to_resolve)
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_EQ(plan->node.seeds, (std::vector<std::string>{"tcp -h 10.0.0.1 -p 4070", "tcp -h seeds.example -p 4070",
                                                         "tcp -h \"::1\" -p 4071"}));
-  EXPECT_EQ(plan->names, (std::vector<seed_name>{{"tcp -h seeds.example -p 4070", "tcp", "seeds.example", "4070"}}));
+  EXPECT_EQ(plan->seed_names,
+            (std::vector<seed_name>{{"tcp -h seeds.example -p 4070", "tcp", "seeds.example", "4070"}}));
 }
 
 TEST(join_plan, raises_the_limits_of_the_transport_to_fit_the_largest_frame) {
   join_options settings;
   settings.more.frame_bytes_max = std::size_t{64} * 1024 * 1024;
   const auto plan = plan_join(settings, shop);
-  EXPECT_GT(plan->wire.frame_bytes_max, settings.more.frame_bytes_max);
-  EXPECT_GE(plan->wire.in_flight_bytes_max, 2 * plan->wire.frame_bytes_max);
+  EXPECT_GT(plan->transport_options.frame_bytes_max, settings.more.frame_bytes_max);
+  EXPECT_GE(plan->transport_options.in_flight_bytes_max, 2 * plan->transport_options.frame_bytes_max);
 }
 
 TEST(join_plan, raises_dependent_limits_when_a_property_raises_the_frame_size) {
   const auto plan = plan_join({.properties = {{"cluster.frame-bytes-max", "268435456"}}}, shop);
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_TRUE(validate(plan->node)) << validate(plan->node).error().message;
-  EXPECT_GE(plan->wire.in_flight_bytes_max, 2 * plan->wire.frame_bytes_max);
+  EXPECT_GE(plan->transport_options.in_flight_bytes_max, 2 * plan->transport_options.frame_bytes_max);
 }
 
 TEST(join_plan, names_both_properties_when_two_settings_conflict) {

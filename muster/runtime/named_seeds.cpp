@@ -36,7 +36,7 @@ void named_seeds::exclude(const std::string& address) {
   for (const auto& endpoint : *endpoints) {
     {
       const std::lock_guard lock{mutex_};
-      own_addresses_.insert(ice::with_host(endpoint.transport, *endpoint.host, endpoint.port));
+      own_addresses_.insert(ice::format_endpoint(endpoint.transport, *endpoint.host, endpoint.port));
     }
     if (os::is_numeric_host(*endpoint.host)) continue;
     look_up_(*endpoint.host, [weak = weak_from_this(), transport = endpoint.transport,
@@ -44,7 +44,7 @@ void named_seeds::exclude(const std::string& address) {
       const auto self = weak.lock();
       if (!self || !hosts) return;
       const std::lock_guard lock{self->mutex_};
-      for (const auto& host : *hosts) self->own_addresses_.insert(ice::with_host(transport, host, port));
+      for (const auto& host : *hosts) self->own_addresses_.insert(ice::format_endpoint(transport, host, port));
     });
   }
 }
@@ -106,7 +106,7 @@ void named_seeds::handle_found(const std::string& address, const result<std::vec
     if (is_stopped_) return;
     if (hosts) {
       for (const auto& host : *hosts) {
-        auto numeric_address = ice::with_host(seed.name.transport, host, seed.name.port);
+        auto numeric_address = ice::format_endpoint(seed.name.transport, host, seed.name.port);
         if (!own_addresses_.contains(numeric_address)) to.push_back(std::move(numeric_address));
       }
     }

@@ -23,9 +23,9 @@ namespace muster::cluster {
 /// Other frames pass through unchanged. Any thread may use this transport. Internal to this folder.
 class named_seeds final : public transport, public std::enable_shared_from_this<named_seeds> {
  public:
-  using found = std::function<void(result<std::vector<std::string>>)>;
+  using lookup_done = std::function<void(result<std::vector<std::string>>)>;
   /// Resolves a host name, and must not block. It may call `then` on any thread, or not at all.
-  using lookup = std::function<void(const std::string& host, found then)>;
+  using lookup = std::function<void(const std::string& host, lookup_done then)>;
 
   named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transport> over, std::vector<seed_name> names,
               lookup look_up);

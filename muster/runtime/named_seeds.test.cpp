@@ -42,10 +42,10 @@ class named_seeds_test : public ::testing::Test {
   const std::string name_{"tcp -h seeds.example -p 4070"};
   const std::shared_ptr<tests::event_recorder> log_ = std::make_shared<tests::event_recorder>();
   const std::shared_ptr<recording_transport> transport_ = std::make_shared<recording_transport>();
-  std::vector<std::pair<std::string, named_seeds::found>> asked_;
+  std::vector<std::pair<std::string, named_seeds::lookup_done>> asked_;
   const std::shared_ptr<named_seeds> seeds_ = std::make_shared<named_seeds>(
       log_, transport_, std::vector<seed_name>{{name_, "tcp", "seeds.example", "4070"}},
-      [this](const std::string& host, named_seeds::found then) { asked_.emplace_back(host, std::move(then)); });
+      [this](const std::string& host, named_seeds::lookup_done then) { asked_.emplace_back(host, std::move(then)); });
 };
 
 TEST_F(named_seeds_test, send_to_all_addresses_of_a_name_except_this_nodes_own) {

@@ -278,7 +278,7 @@ void checker::check_reach(view& state, const cluster::node_core& core, const rea
   const registration_news& news = effects.news;
   std::map<std::string, reach> last;
   for (const auto& node_entry : news.nodes)
-    last[fmt::format("{}#{}", node_entry.node.name, node_entry.node.incarnation)] = node_entry.now;
+    last[fmt::format("{}#{}", node_entry.node.name, node_entry.node.incarnation)] = node_entry.state;
   // A member may depart and return in one turn, as during a rejoin. It then counts as reachable.
   std::set<std::string> met;
   for (const auto& event : effects.events) {
@@ -421,12 +421,12 @@ void checker::check_frames(view& state, const ready& effects) {
   const auto& gossip = settings_.node_options.gossip;
   for (const auto& frame : effects.frames) {
     std::size_t bytes_max = settings_.node_options.frame_bytes_max;
-    if (frame.on == cluster::channel::membership) bytes_max = membership.message_bytes_max;
-    if (frame.on == cluster::channel::gossip) {
+    if (frame.channel == cluster::channel::membership) bytes_max = membership.message_bytes_max;
+    if (frame.channel == cluster::channel::gossip) {
       bytes_max = std::max(membership.chunk_bytes_max, gossip.message_bytes_max);
     }
     require(frame.content->size() <= bytes_max + cluster::frame_overhead_bytes_max, state,
-            "it sends {} bytes on the {} channel, but the limit is {}", frame.content->size(), to_string(frame.on),
+            "it sends {} bytes on the {} channel, but the limit is {}", frame.content->size(), to_string(frame.channel),
             bytes_max);
   }
 }
@@ -474,7 +474,7 @@ void checker::count(view& state, const cluster::node_core& core, const ready& ef
   state.counted = counted;
   constexpr std::uint8_t kind_chunk = 6;  // docs/protocols/gossip.md
   for (const auto& outgoing : effects.frames) {
-    if (outgoing.on != cluster::channel::gossip) continue;
+    if (outgoing.channel != cluster::channel::gossip) continue;
     const auto frame = cluster::decode_frame(*outgoing.content);
     if (frame && frame->header.layer == cluster::channel::gossip && frame->payload.size() > 1 &&
         frame->payload[1] == kind_chunk) {

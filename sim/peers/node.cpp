@@ -33,9 +33,9 @@ receptionist::directory_news to_directory(const cluster::registration_news& news
   receptionist::directory_news out;
   out.changes = news.changes;
   for (const auto& node_entry : news.nodes) {
-    const state now = node_entry.now == reach::reachable     ? state::reachable
-                      : node_entry.now == reach::unreachable ? state::unreachable
-                                                             : state::gone;
+    const state now = node_entry.state == reach::reachable     ? state::reachable
+                      : node_entry.state == reach::unreachable ? state::unreachable
+                                                               : state::gone;
     out.reach.push_back({cluster::to_origin(node_entry.node), now});
   }
   return out;
@@ -300,7 +300,7 @@ void node::apply_effects(const ready& effects) {
     const node_index to = index_of_address(frame.address);
     env_.log.line(env_.clock.now(), name_, "-> {} {}", host_name_of(to), brief(*frame.content));
     if (swallows(frame)) continue;
-    env_.net.send(host_, to, frame.on, frame.content);
+    env_.net.send(host_, to, frame.channel, frame.content);
   }
   apply_watch_effects(effects);
   if (effects.news.empty()) return;
@@ -334,7 +334,7 @@ void node::tamper(ready& effects) {
   }
   if (sabotaged(sabotage::raises_the_dead)) {
     const bool is_removal = std::ranges::any_of(effects.news.nodes, [](const auto& node_entry) {
-      return node_entry.now == cluster::registration_news::reach::gone;
+      return node_entry.state == cluster::registration_news::reach::gone;
     });
     if (is_removal && !changes.empty() && changes.back().vanished) {
       gossip::change again = changes.back();
@@ -370,9 +370,9 @@ void node::tamper_with_watches(ready& effects) {
 
 bool node::swallows(const cluster::outgoing& frame) const {
   if (sabotaged(sabotage::swallows_gossip)) {
-    return frame.on == cluster::channel::gossip && index_of_address(frame.address) == 0;
+    return frame.channel == cluster::channel::gossip && index_of_address(frame.address) == 0;
   }
-  if (!sabotaged(sabotage::swallows_confirmations) || frame.on != cluster::channel::actors) return false;
+  if (!sabotaged(sabotage::swallows_confirmations) || frame.channel != cluster::channel::actors) return false;
   const auto envelope = cluster::decode_actor_envelope(cluster::decode_frame(*frame.content)->payload);
   return envelope && std::holds_alternative<cluster::ended_heard>(envelope->message);
 }

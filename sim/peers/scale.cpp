@@ -131,7 +131,7 @@ class large_cluster final : private network::receiver {
       here.bytes += item.content->size();
       counted_.bytes += item.content->size();
       ++counted_.frames;
-      net_.send(at, index_of_address(item.address), item.on, item.content);
+      net_.send(at, index_of_address(item.address), item.channel, item.content);
     }
     // A node that has left reports all its peers as removed; do not count those events.
     if (here.core->phase() != cluster::phase::ended) {

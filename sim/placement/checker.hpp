@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/programs/site.hpp"
+#include "sim/programs/run_state.hpp"
 
 namespace muster::sim::placement {
 
@@ -14,7 +14,7 @@ namespace muster::sim::placement {
 class checker {
  public:
   /// With `is_exclusive`, a key must have at most one running actor even during faults.
-  checker(programs::site& run, bool is_exclusive) noexcept : site_{run}, is_exclusive_{is_exclusive} {}
+  checker(programs::run_state& run, bool is_exclusive) noexcept : site_{run}, is_exclusive_{is_exclusive} {}
 
   /// Returns the number of the new actor.
   [[nodiscard]] std::size_t handle_start(const std::string& key, const programs::process& on);
@@ -34,7 +34,7 @@ class checker {
     const programs::process* host;
     bool has_ended{false};
 
-    [[nodiscard]] bool is_alive() const { return !has_ended && host->state != programs::process::life::killed; }
+    [[nodiscard]] bool is_alive() const { return !has_ended && host->state != programs::process::lifecycle::killed; }
   };
   struct sent_message {
     std::string key;
@@ -43,7 +43,7 @@ class checker {
     bool is_handled{false};
   };
 
-  programs::site& site_;
+  programs::run_state& site_;
   const bool is_exclusive_;
   std::vector<instance> actors_;
   std::vector<sent_message> messages_;

@@ -38,7 +38,7 @@ class witness final : public actor<numbered> {
 
 class senders final : public programs::workload {
  public:
-  senders(programs::site& run, sabotage defect) : site_{run}, defect_{defect}, checker_{run, run.keeps_majority} {
+  senders(programs::run_state& run, sabotage defect) : site_{run}, defect_{defect}, checker_{run, run.keeps_majority} {
     if (defect == sabotage::ignores_majority) run.keeps_majority = false;
     run.pauses_stop_clocks = defect == sabotage::stops_clocks;
     if (!run.keeps_majority) options_.members_min = run.node_count / 2 + 1;
@@ -89,7 +89,7 @@ class senders final : public programs::workload {
     if (defect_ == sabotage::sends_twice) to.tell(sent);
   }
 
-  programs::site& site_;
+  programs::run_state& site_;
   const sabotage defect_;
   const service_key<numbered> key_{"singleton"};
   checker checker_;
@@ -104,7 +104,7 @@ std::vector<std::string_view> sabotage_names() {
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& style) {
-  return programs::run_cluster(seed, style, [&](programs::site& run) {
+  return programs::run_cluster(seed, style, [&](programs::run_state& run) {
     return std::make_unique<senders>(run, static_cast<sabotage>(style.defect));
   });
 }

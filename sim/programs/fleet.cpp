@@ -9,30 +9,30 @@ namespace {
 
 class traced_log final : public event_log {
  public:
-  traced_log(site& run, const process& source) noexcept : site_{run}, source_{source} {}
+  traced_log(run_state& run, const process& source) noexcept : site_{run}, source_{source} {}
   [[nodiscard]] bool wants(severity) const noexcept override { return true; }
   void write(const event& entry) override {
-    if (source_.state == process::life::killed) return;
+    if (source_.state == process::lifecycle::killed) return;
     std::string fields;
     for (const auto& item : entry.fields) fields += fmt::format(" {}={}", item.key, item.value);
     site_.log.line(site_.clock.now(), source_.name, "{}{}", entry.name, fields);
   }
 
  private:
-  site& site_;
+  run_state& site_;
   const process& source_;
 };
 
 }  // namespace
 
-fleet::fleet(site& run, workload& work)
+fleet::fleet(run_state& run, workload& work)
     : site_{run}, workload_{work}, network_{std::make_shared<process_executor>(run.clock, 0), run.random()} {
   for (std::size_t i = 0; i < site_.node_count; ++i) names_.emplace_back(1, static_cast<char>('A' + i));
-  for (const std::string& name : names_) present_.push_back(start(name));
+  for (const std::string& name : names_) current_.push_back(start(name));
 }
 
 fleet::~fleet() {
-  for (process* last : present_) kill(*last);
+  for (process* last : current_) kill(*last);
   // The transports refer to the network, so they must be destroyed first.
   for (process& ended : site_.processes) {
     ended.system.reset();
@@ -71,38 +71,38 @@ void fleet::join(process& target) {
 }
 
 void fleet::stop(process& target) {
-  if (target.state != process::life::running) return;
+  if (target.state != process::lifecycle::running) return;
   site_.log.line(site_.clock.now(), target.name, "shuts down");
-  target.state = process::life::stopping;
+  target.state = process::lifecycle::stopping;
   target.system->begin_shutdown();
 }
 
 void fleet::kill(process& target) {
   site_.log.line(site_.clock.now(), target.name, "is killed");
-  target.state = process::life::killed;
+  target.state = process::lifecycle::killed;
   network_.kill(target.name);
   target.system->begin_shutdown();
 }
 
 void fleet::repair() {
-  for (process*& last : present_) {
-    if (last->state == process::life::killed || last->system->has_stopped()) {
+  for (process*& last : current_) {
+    if (last->state == process::lifecycle::killed || last->system->has_stopped()) {
       last = start(last->name);
-    } else if (last->state == process::life::running && !last->system->find("/system/cluster/node")) {
+    } else if (last->state == process::lifecycle::running && !last->system->find("/system/cluster/node")) {
       join(*last);
     }
   }
 }
 
-bool fleet::is_whole() const {
-  return std::ranges::all_of(present_, [&](const process* viewer) {
+bool fleet::is_healthy() const {
+  return std::ranges::all_of(current_, [&](const process* viewer) {
     const auto view = viewer->node->members();
     const auto is_reached = [&](const process* other) {
       const cluster::member* const found = view->find(other->node->self());
       return found != nullptr && found->is_reachable;
     };
-    return viewer->state == process::life::running && !viewer->executor->is_paused() && view->serves &&
-           view->phase == cluster::phase::joined && std::ranges::all_of(present_, is_reached);
+    return viewer->state == process::lifecycle::running && !viewer->executor->is_paused() && view->serves &&
+           view->phase == cluster::phase::joined && std::ranges::all_of(current_, is_reached);
   });
 }
 

@@ -20,7 +20,7 @@ class process_executor final : public actor_executor {
   void pause(duration length) noexcept { paused_until_ = clock_.now() + length; }
   [[nodiscard]] bool is_paused() const noexcept { return clock_.now() < paused_until_; }
   /// A deliberate defect, to test the simulation's checker: sets the process's clock back by `length`.
-  void lose_time(duration length) noexcept { lost_ += length; }
+  void set_clock_back(duration length) noexcept { lost_ += length; }
 
   void execute(runnable& work) override;
   [[nodiscard]] instant now() const override { return clock_.now() - lost_; }

@@ -11,19 +11,19 @@ using namespace std::chrono_literals;
 /// Disturbs the cluster in episodes, and lets it recover after each.
 class fault_injector {
  public:
-  fault_injector(site& run, workload& work) : site_{run}, workload_{work}, fleet_{run, work} {}
+  fault_injector(run_state& run, workload& work) : site_{run}, workload_{work}, fleet_{run, work} {}
 
   void play(std::size_t episodes) {
     recover();
     for (std::size_t i = 0; i < episodes; ++i) site_.random.chance(1, 3) ? restart_gracefully() : inject_faults();
     wait(1s);
-    for (process* running : fleet_.present()) workload_.probe(*running);
+    for (process* running : fleet_.current()) workload_.probe(*running);
     wait(2s);
     workload_.check_at_end();
   }
 
  private:
-  [[nodiscard]] process& any_process() { return *fleet_.present()[site_.random.below(site_.node_count)]; }
+  [[nodiscard]] process& any_process() { return *fleet_.current()[site_.random.below(site_.node_count)]; }
 
   void wait(duration length) {
     const instant end = site_.clock.now() + length;
@@ -34,7 +34,7 @@ class fault_injector {
   void work_for(duration length, duration interval = 100ms) {
     for (duration passed{0}; passed < length; passed += interval) {
       process& on = any_process();
-      if (on.state == process::life::running && !on.executor->is_paused()) workload_.act(on);
+      if (on.state == process::lifecycle::running && !on.executor->is_paused()) workload_.act(on);
       wait(interval);
     }
   }
@@ -81,13 +81,13 @@ class fault_injector {
   void pause(process& target, duration length) {
     site_.log.line(site_.clock.now(), target.name, "is paused");
     target.executor->pause(length);
-    if (site_.pauses_stop_clocks) target.executor->lose_time(length);
+    if (site_.pauses_stop_clocks) target.executor->set_clock_back(length);
   }
 
   void split() {
     const std::uint64_t side = 1 + site_.random.below((1U << site_.node_count) - 2);
     const auto is_inside = [&](std::size_t index) { return ((side >> index) & 1U) != 0; };
-    const auto& all = fleet_.present();
+    const auto& all = fleet_.current();
     for (std::size_t inside = 0; inside < all.size(); ++inside) {
       if (!is_inside(inside)) continue;
       site_.log.line(site_.clock.now(), all[inside]->name, "is split off");
@@ -106,12 +106,12 @@ class fault_injector {
       fleet_.repair();
       if (site_.processes.size() != lives) work_hard();
       work_for(100ms);
-      if (!fleet_.is_whole()) whole_since = site_.clock.now();
+      if (!fleet_.is_healthy()) whole_since = site_.clock.now();
       if (whole_since > deadline) site_.violate("the cluster has not recovered within 120 s");
     }
   }
 
-  site& site_;
+  run_state& site_;
   workload& workload_;
   fleet fleet_;
 };
@@ -119,8 +119,8 @@ class fault_injector {
 }  // namespace
 
 run_outcome run_cluster(std::uint64_t seed, const seed_options& style,
-                        const std::function<std::unique_ptr<workload>(site&)>& make_workload) {
-  site state{.random = prng{seed}, .log = trace{style.trace}};
+                        const std::function<std::unique_ptr<workload>(run_state&)>& make_workload) {
+  run_state state{.random = prng{seed}, .log = trace{style.trace}};
   state.node_count = 3 + state.random.below(3);
   state.keeps_majority = state.random.chance(3, 4);
   const auto work = make_workload(state);

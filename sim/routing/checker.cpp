@@ -60,7 +60,7 @@ std::uint64_t checker::handle_publication(const process& sender) {
 }
 
 void checker::handle_receipt(receiver& by, std::uint64_t number) {
-  if (by.host->state == process::life::killed) return;
+  if (by.host->state == process::lifecycle::killed) return;
   site_.log.line(site_.clock.now(), by.host->name, "{} handles {}", by.ref, number);
   ++site_.work_done;
   sent_message& sent = messages_.at(number);
@@ -103,7 +103,7 @@ bool checker::is_established(const receiver& target, const process& sender, inst
 }
 
 bool checker::is_eligible(const receiver& target) const {
-  return !target.is_retired && target.host->state == process::life::running &&
+  return !target.is_retired && target.host->state == process::lifecycle::running &&
          (!target.is_worker || programs_.at(target.host).has_role);
 }
 

@@ -7,7 +7,7 @@
 #include <span>
 #include <vector>
 
-#include "sim/programs/site.hpp"
+#include "sim/programs/run_state.hpp"
 
 namespace muster::sim::routing {
 
@@ -32,7 +32,7 @@ struct receiver {
 ///   role, and publications go only to nodes with subscribers.
 class checker {
  public:
-  explicit checker(programs::site& run) noexcept : site_{run} {}
+  explicit checker(programs::run_state& run) noexcept : site_{run} {}
 
   void handle_start(const programs::process& started, bool has_role);
   [[nodiscard]] receiver& add_receiver(const programs::process& host, bool is_worker);
@@ -59,7 +59,7 @@ class checker {
   [[nodiscard]] bool is_established(const receiver& target, const programs::process& sender, instant at) const;
   [[nodiscard]] bool is_eligible(const receiver& target) const;
 
-  programs::site& site_;
+  programs::run_state& site_;
   std::map<const programs::process*, program> programs_;
   std::deque<receiver> receivers_;
   std::vector<sent_message> messages_;  // by number

@@ -15,7 +15,7 @@ using programs::process;
 
 class routing_workload final : public programs::workload {
  public:
-  routing_workload(programs::site& run, sabotage defect) : site_{run}, defect_{defect}, checker_{run} {}
+  routing_workload(programs::run_state& run, sabotage defect) : site_{run}, defect_{defect}, checker_{run} {}
 
   [[nodiscard]] std::vector<std::string> roles_of(const process& joining) const override {
     return {has_role(joining) ? "worker" : "client"};
@@ -100,7 +100,7 @@ class routing_workload final : public programs::workload {
     if (defect_ == sabotage::publishes_twice) send();
   }
 
-  programs::site& site_;
+  programs::run_state& site_;
   const sabotage defect_;
   checker checker_;
   std::map<const process*, program> programs_;
@@ -116,7 +116,7 @@ std::vector<std::string_view> sabotage_names() {
 run_outcome run_seed(std::uint64_t seed, const seed_options& style) {
   const auto defect = static_cast<sabotage>(style.defect);
   return programs::run_cluster(
-      seed, style, [defect](programs::site& run) { return std::make_unique<routing_workload>(run, defect); });
+      seed, style, [defect](programs::run_state& run) { return std::make_unique<routing_workload>(run, defect); });
 }
 
 }  // namespace muster::sim::routing

@@ -17,9 +17,9 @@ send_outcome channel_links::send(const std::string& address, const cluster::shar
     const auto link = find_or_make(address);
     if (!link) return send_outcome::accepted;  // dropped; a retry would not help
     switch (link->send(frame)) {
-      case cluster_link::taken::accepted: return send_outcome::accepted;
-      case cluster_link::taken::refused: ++context_->counted.refused; return send_outcome::refused;
-      case cluster_link::taken::retired: break;  // retry with a new link
+      case cluster_link::send_result::accepted: return send_outcome::accepted;
+      case cluster_link::send_result::refused: ++context_->counters.refused; return send_outcome::refused;
+      case cluster_link::send_result::retired: break;  // retry with a new link
     }
   }
 }
@@ -72,11 +72,11 @@ std::shared_ptr<cluster_link> channel_links::find_or_make(const std::string& add
   // Addresses come from other nodes, so validate them before they reach Ice.
   const auto read = parse_cluster_address(address);
   if (!read || read->is_encrypted != context_->is_secure) {
-    ++context_->counted.unreadable_addresses;
-    context_->note_failure("node_address_not_usable", address,
-                           !read                 ? read.error().message
-                           : context_->is_secure ? "this node uses only TLS"
-                                                 : "this node cannot connect with TLS because it listens without it");
+    ++context_->counters.unreadable_addresses;
+    context_->log_failure("node_address_not_usable", address,
+                          !read                 ? read.error().message
+                          : context_->is_secure ? "this node uses only TLS"
+                                                : "this node cannot connect with TLS because it listens without it");
     return nullptr;
   }
   const std::lock_guard lock{mutex_};

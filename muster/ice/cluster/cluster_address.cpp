@@ -9,7 +9,7 @@
 
 namespace muster::ice {
 
-std::string with_host(std::string_view transport, std::string_view host, std::string_view port) {
+std::string format_endpoint(std::string_view transport, std::string_view host, std::string_view port) {
   // Quote an IPv6 address, because Ice treats a colon as the end of the endpoint.
   const std::string_view quote = host.find(':') == std::string_view::npos ? "" : "\"";
   return fmt::format("{} -h {}{}{} -p {}", transport, quote, host, quote, port);
@@ -48,7 +48,7 @@ result<cluster_address> parse_cluster_address(std::string_view endpoints, std::s
     }
     const std::string_view port = has_port ? std::string_view{endpoint.port} : default_port;
     if (!out.text.empty()) out.text += ':';
-    out.text += with_host(endpoint.transport, host, port);
+    out.text += format_endpoint(endpoint.transport, host, port);
   }
   return out;
 }

@@ -22,6 +22,6 @@ struct cluster_address {
 [[nodiscard]] result<cluster_address> parse_cluster_address(std::string_view endpoints, std::string_view default_port);
 
 /// Formats one endpoint in canonical form.
-[[nodiscard]] std::string with_host(std::string_view transport, std::string_view host, std::string_view port);
+[[nodiscard]] std::string format_endpoint(std::string_view transport, std::string_view host, std::string_view port);
 
 }  // namespace muster::ice

@@ -66,11 +66,11 @@ cluster_link::cluster_link(std::shared_ptr<link_context> context, Ice::Communica
 
 // --- sending ---
 
-cluster_link::taken cluster_link::send(const cluster::shared_frame& frame) {
+cluster_link::send_result cluster_link::send(const cluster::shared_frame& frame) {
   const std::size_t charge = frame->size() + flight_overhead_bytes;
   if (in_flight_bytes_.fetch_add(charge) + charge > in_flight_bytes_max_) {
     in_flight_bytes_.fetch_sub(charge);
-    return taken::refused;
+    return send_result::refused;
   }
   bool connects = false;
   Ice::ConnectionPtr to_close;
@@ -78,7 +78,7 @@ cluster_link::taken cluster_link::send(const cluster::shared_frame& frame) {
     const std::lock_guard lock{mutex_};
     if (is_retired_ || is_closing_) {
       in_flight_bytes_.fetch_sub(charge);
-      return is_closing_ ? taken::accepted : taken::retired;
+      return is_closing_ ? send_result::accepted : send_result::retired;
     }
     waiting_.push_back(frame);
     if (state_ == state::idle) {
@@ -90,14 +90,14 @@ cluster_link::taken cluster_link::send(const cluster::shared_frame& frame) {
     }
   }
   if (connects) {
-    context_->note_busy();
+    context_->add_connection();
     connect();
   } else if (to_close) {
     close_now(to_close, Ice::ConnectionClose::Forcefully);
   } else {
     pump();
   }
-  return taken::accepted;
+  return send_result::accepted;
 }
 
 void cluster_link::pump() {
@@ -137,9 +137,9 @@ void cluster_link::settle(std::size_t frame_bytes) noexcept {
 }
 
 void cluster_link::lose(const cluster::shared_frame& frame) {
-  ++context_->counted.lost;
+  ++context_->counters.lost;
   settle(frame->size());
-  context_->receiver.frame_lost(address_, frame);
+  context_->receiver.handle_frame_lost(address_, frame);
 }
 
 void cluster_link::drop(const std::deque<cluster::shared_frame>& frames) {
@@ -167,14 +167,14 @@ cluster_link::close_reason cluster_link::reason_to_refuse(const std::string& exp
 void cluster_link::refuse(const Ice::ConnectionPtr& connection, close_reason why, const std::string& peer_name,
                           const std::string& expected) {
   if (why == close_reason::own) {
-    context_->note_failure(
+    context_->log_failure(
         "node_address_is_own", address_,
         fmt::format("this address leads to this process, not to '{}': two hosts have this address; publish "
                     "one that is unique (cluster.published)",
                     expected));
   } else {
-    ++context_->counted.misnamed;
-    context_->note_failure(
+    ++context_->counters.misnamed;
+    context_->log_failure(
         "node_misnamed", address_,
         fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected));
   }
@@ -194,7 +194,7 @@ void cluster_link::connect_if_idle() {
     if (is_retired_ || is_closing_ || state_ != state::idle) return;
     state_ = state::connecting;
   }
-  context_->note_busy();
+  context_->add_connection();
   connect();
 }
 
@@ -234,18 +234,18 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
     proxy_ = Ice::uncheckedCast<Muster::ClusterNodePrx>(connection->createProxy({"node", ""})->ice_oneway());
     state_ = state::open;
   }
-  ++context_->counted.connections;
+  ++context_->counters.connections;
   const auto self = shared_from_this();
   connection->setHeartbeatCallback([weak = weak_from_this()](const Ice::ConnectionPtr&) {
     if (const auto link = weak.lock()) {
-      ++link->context_->counted.heartbeats;
+      ++link->context_->counters.heartbeats;
       link->last_heard_ = link->context_->now().time_since_epoch().count();
     }
   });
   // Ice calls the callback immediately if the connection is already closed.
   connection->setCloseCallback([self](const Ice::ConnectionPtr& closed) { self->handle_closed(closed); });
   if (why != close_reason::none) return refuse(connection, why, peer_name, expected);
-  context_->note_success(address_);
+  context_->clear_failure(address_);
   pump();
 }
 
@@ -274,13 +274,13 @@ void cluster_link::handle_not_connected(const std::exception_ptr& why) {
     is_closing = is_closing_;
   }
   drop(dropped);
-  if (!is_closing && !(is_refusal(why) && context_->is_former(address_))) {
-    context_->note_failure("node_not_reached", address_, to_text(why));
+  if (!is_closing && !(is_refusal(why) && context_->has_departed(address_))) {
+    context_->log_failure("node_not_reached", address_, to_text(why));
   }
   if (is_refusal(why)) {
-    context_->receiver.refused(address_);
+    context_->receiver.handle_connection_refused(address_);
   } else {
-    context_->receiver.lost(address_);
+    context_->receiver.handle_connection_lost(address_);
   }
   end(is_closing);
 }
@@ -304,9 +304,9 @@ void cluster_link::handle_closed(const Ice::ConnectionPtr& connection) {
   }
   drop(dropped);
   if (!is_closing && why == close_reason::own) {
-    context_->receiver.refused(address_);
+    context_->receiver.handle_connection_refused(address_);
   } else if (!is_closing && (why != close_reason::none || ending_of(connection) == ending::broken)) {
-    context_->receiver.lost(address_);
+    context_->receiver.handle_connection_lost(address_);
   }
   if (connects) {
     connect();
@@ -330,7 +330,7 @@ void cluster_link::disconnect() {
 
 void cluster_link::end(bool is_closing) {
   if (!is_closing) on_idle_(shared_from_this());
-  context_->note_idle();
+  context_->remove_connection();
 }
 
 bool cluster_link::try_retire() {

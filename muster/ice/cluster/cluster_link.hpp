@@ -32,8 +32,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
                std::string endpoints, std::size_t in_flight_bytes_max,
                std::function<void(const std::shared_ptr<cluster_link>&)> on_idle);
 
-  enum class taken : std::uint8_t { accepted, refused, retired };
-  [[nodiscard]] taken send(const cluster::shared_frame& frame);
+  enum class send_result : std::uint8_t { accepted, refused, retired };
+  [[nodiscard]] send_result send(const cluster::shared_frame& frame);
   /// Whether `send` would accept a frame of this size. The limit here is slightly lower than in `send`, because a
   /// caller may ask once and then send many frames.
   [[nodiscard]] bool has_room(std::size_t frame_bytes) const noexcept {

@@ -7,7 +7,7 @@
 
 namespace muster::ice {
 
-std::shared_ptr<const std::string> peer_names::of(const Ice::ConnectionPtr& connection) {
+std::shared_ptr<const std::string> peer_names::name_of(const Ice::ConnectionPtr& connection) {
   {
     const std::shared_lock lock{mutex_};
     if (const auto known = by_connection_.find(connection.get()); known != by_connection_.end()) return known->second;
@@ -35,17 +35,17 @@ cluster_servant::cluster_servant(std::shared_ptr<link_context> context)
 void cluster_servant::deliver(std::pair<const Ice::Byte*, const Ice::Byte*> frame, const Ice::Current& current) {
   const byte_view content = to_view(frame);
   if (content.size() > context_->frame_bytes_max) {
-    ++context_->counted.oversized;
+    ++context_->counters.oversized;
     return;
   }
   if (!context_->is_secure) {
-    context_->receiver.frame({content.begin(), content.end()}, {});
+    context_->receiver.handle_frame({content.begin(), content.end()}, {});
     return;
   }
-  const auto name = current.con ? names_->of(current.con) : nullptr;
+  const auto name = current.con ? names_->name_of(current.con) : nullptr;
   if (name == nullptr) {
     // Drop the frame. If it were passed on with an empty name, the receiver would not check who sent it.
-    if (++context_->counted.unnamed == 1) {
+    if (++context_->counters.unnamed == 1) {
       context_->log.write(event{severity::warning, "node_unnamed"}.with(
           "why",
           "a peer's certificate has neither an alternative name 'URI:muster:NAME' nor a CN; its frames are "
@@ -53,7 +53,7 @@ void cluster_servant::deliver(std::pair<const Ice::Byte*, const Ice::Byte*> fram
     }
     return;
   }
-  context_->receiver.frame({content.begin(), content.end()}, *name);
+  context_->receiver.handle_frame({content.begin(), content.end()}, *name);
 }
 
 }  // namespace muster::ice

@@ -17,7 +17,7 @@ namespace muster::ice {
 class peer_names : public std::enable_shared_from_this<peer_names> {
  public:
   /// Null if the certificate has no name.
-  [[nodiscard]] std::shared_ptr<const std::string> of(const Ice::ConnectionPtr& connection);
+  [[nodiscard]] std::shared_ptr<const std::string> name_of(const Ice::ConnectionPtr& connection);
 
  private:
   std::shared_mutex mutex_;  // never held while calling Ice

@@ -120,7 +120,7 @@ class cluster_transport::parts {
     // A stopped transport drops frames silently.
     if (context_->is_stopped) return cluster::send_outcome::accepted;
     if (frame->size() > options_.frame_bytes_max) {
-      ++context_->counted.oversized;
+      ++context_->counters.oversized;
       return cluster::send_outcome::refused;
     }
     return of(on).send(address, frame);
@@ -140,7 +140,7 @@ class cluster_transport::parts {
   }
 
   [[nodiscard]] channel_links& of(cluster::channel on) const { return *links_.at(static_cast<std::size_t>(on)); }
-  [[nodiscard]] const link_context::counters& counted() const noexcept { return context_->counted; }
+  [[nodiscard]] const link_context::atomic_counters& counters() const noexcept { return context_->counters; }
 
  private:
   result<std::string> listen() {
@@ -240,8 +240,8 @@ std::size_t cluster_transport::in_flight_bytes(const std::string& address, clust
   return parts_->of(on).in_flight_bytes(address);
 }
 
-cluster_transport_counters cluster_transport::counted() const {
-  const auto& now = parts_->counted();
+cluster_transport_counters cluster_transport::counters() const {
+  const auto& now = parts_->counters();
   return {.connections = now.connections,
           .refused = now.refused,
           .lost = now.lost,

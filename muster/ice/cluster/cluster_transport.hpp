@@ -76,7 +76,7 @@ class cluster_transport final : public cluster::transport {
   void disconnect(const std::string& address) override;
   void expect(const std::string& address, std::string_view name) override;
 
-  [[nodiscard]] cluster_transport_counters counted() const;
+  [[nodiscard]] cluster_transport_counters counters() const;
   /// The number of bytes that were accepted for this address and are not sent yet.
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address, cluster::channel on) const;
 

@@ -42,7 +42,7 @@ TEST(cluster_transport, keeps_the_order_of_frames_queued_while_connecting) {
   ASSERT_TRUE(b.in->wait_for_frames(frames));
   const auto all = b.in->received();
   for (std::size_t i = 0; i < frames; ++i) ASSERT_TRUE(text_of(all[i]).starts_with(fmt::format("{} ", i))) << i;
-  EXPECT_EQ(a.wire->counted().connections, 1U);
+  EXPECT_EQ(a.wire->counters().connections, 1U);
   EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(b.address, channel::gossip) == 0; }));
 }
 
@@ -53,7 +53,7 @@ TEST(cluster_transport, gives_each_channel_a_connection_of_its_own) {
     ASSERT_EQ(a.send(b.address, "x", on), send_outcome::accepted);
   }
   ASSERT_TRUE(b.in->wait_for_frames(4));
-  EXPECT_EQ(a.wire->counted().connections, 3U);
+  EXPECT_EQ(a.wire->counters().connections, 3U);
   EXPECT_EQ(b.in->received().front().name, "");
 }
 
@@ -61,11 +61,11 @@ TEST(cluster_transport, sends_the_first_frame_over_a_connection_that_was_opened_
   const test_node a;
   const test_node b;
   a.wire->connect(b.address, channel::actors);
-  ASSERT_TRUE(eventually([&] { return a.wire->counted().connections == 1; }));
+  ASSERT_TRUE(eventually([&] { return a.wire->counters().connections == 1; }));
   a.wire->connect(b.address, channel::actors);
   ASSERT_EQ(a.send(b.address, "x", channel::actors), send_outcome::accepted);
   ASSERT_TRUE(b.in->wait_for_frames(1));
-  EXPECT_EQ(a.wire->counted().connections, 1U);
+  EXPECT_EQ(a.wire->counters().connections, 1U);
 }
 
 TEST(cluster_transport, carries_frames_of_one_mebibyte) {
@@ -85,14 +85,14 @@ TEST(cluster_transport, drops_oversized_frames_in_both_directions) {
   settings.frame_bytes_max = 6000;
   const test_node wide{settings};
   EXPECT_EQ(narrow.send(wide.address, std::string(4097, 'x')), send_outcome::refused);
-  EXPECT_EQ(narrow.wire->counted().oversized, 1U);
+  EXPECT_EQ(narrow.wire->counters().oversized, 1U);
 
   ASSERT_EQ(wide.send(narrow.address, std::string(4097, 'x')), send_outcome::accepted);
   ASSERT_EQ(wide.send(narrow.address, std::string(4096, 'y')), send_outcome::accepted);
   ASSERT_TRUE(narrow.in->wait_for_frames(1));
   EXPECT_EQ(narrow.in->received().front().frame.front(), 'y');
-  EXPECT_EQ(narrow.wire->counted().oversized, 2U);
-  EXPECT_EQ(wide.wire->counted().connections, 1U);
+  EXPECT_EQ(narrow.wire->counters().oversized, 2U);
+  EXPECT_EQ(wide.wire->counters().connections, 1U);
   EXPECT_EQ(wide.in->losses(), 0U);
 }
 
@@ -104,7 +104,7 @@ TEST(cluster_transport, limits_the_bytes_queued_while_connecting) {
   while (a.send(mute.address(), std::string(8000, 'x'), channel::actors) == send_outcome::accepted) ++accepted;
   EXPECT_EQ(accepted, 7U);  // 64 KiB, including the overhead per frame
   EXPECT_FALSE(a.wire->has_room(mute.address(), channel::actors, 8000));
-  EXPECT_EQ(a.wire->counted().refused, 1U);
+  EXPECT_EQ(a.wire->counters().refused, 1U);
   // Other peers and other channels still have room.
   EXPECT_TRUE(a.wire->has_room(mute.address(), channel::gossip, 8000));
   EXPECT_TRUE(a.wire->has_room("tcp -h 127.0.0.1 -p 1", channel::actors, 8000));
@@ -128,7 +128,7 @@ TEST(cluster_transport, limits_the_bytes_in_flight_to_a_peer_that_does_not_read)
   deaf.hang_up();
   EXPECT_TRUE(a.in->wait_for_loss(deaf.address()));
   EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(deaf.address(), channel::gossip) == 0; }));
-  EXPECT_GT(a.wire->counted().lost, 0U);
+  EXPECT_GT(a.wire->counters().lost, 0U);
   EXPECT_TRUE(a.in->wait_for_lost_frames(1));
   EXPECT_TRUE(a.wire->has_room(deaf.address(), channel::gossip, frame.size()));
 }
@@ -141,7 +141,7 @@ TEST(cluster_transport, reports_a_refused_connection) {
   EXPECT_TRUE(a.in->wait_for_refusal(gone.address()));
   EXPECT_EQ(a.in->losses(), 0U);
   EXPECT_EQ(a.wire->in_flight_bytes(gone.address(), channel::membership), 0U);
-  EXPECT_EQ(a.wire->counted().lost, 1U);
+  EXPECT_EQ(a.wire->counters().lost, 1U);
 }
 
 TEST(cluster_transport, reports_a_broken_connection) {
@@ -149,7 +149,7 @@ TEST(cluster_transport, reports_a_broken_connection) {
   raw_peer dying;
   ASSERT_EQ(a.send(dying.address(), "x"), send_outcome::accepted);
   ASSERT_NO_FATAL_FAILURE(dying.accept());
-  ASSERT_TRUE(eventually([&] { return a.wire->counted().connections == 1; }));
+  ASSERT_TRUE(eventually([&] { return a.wire->counters().connections == 1; }));
   dying.hang_up();
   EXPECT_TRUE(a.in->wait_for_loss(dying.address()));
 }
@@ -220,13 +220,13 @@ TEST(cluster_transport, uses_a_new_connection_on_each_channel_after_disconnect) 
   const auto channels_used = {channel::membership, channel::gossip, channel::actors};
   for (const auto on : channels_used) ASSERT_EQ(a.send(b.address, "before", on), send_outcome::accepted);
   ASSERT_TRUE(b.in->wait_for_frames(3));
-  ASSERT_EQ(a.wire->counted().connections, 3U);
+  ASSERT_EQ(a.wire->counters().connections, 3U);
 
   a.wire->disconnect(b.address);
   ASSERT_TRUE(eventually([&] { return a.in->losses() == 3; })) << "each of the three connections closes";
   for (const auto on : channels_used) ASSERT_EQ(a.send(b.address, "after", on), send_outcome::accepted);
   ASSERT_TRUE(b.in->wait_for_frames(6));
-  EXPECT_EQ(a.wire->counted().connections, 6U);
+  EXPECT_EQ(a.wire->counters().connections, 6U);
 }
 
 TEST(cluster_transport, does_not_report_a_graceful_close_as_a_loss) {
@@ -263,10 +263,10 @@ TEST(cluster_transport, keeps_an_idle_connection) {
   const test_node b{settings};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
   // There are four heartbeats per silence timeout.
-  ASSERT_TRUE(eventually([&] { return a.wire->counted().heartbeats >= 6; }));
+  ASSERT_TRUE(eventually([&] { return a.wire->counters().heartbeats >= 6; }));
   ASSERT_EQ(a.send(b.address, "y"), send_outcome::accepted);
   ASSERT_TRUE(b.in->wait_for_frames(2));
-  EXPECT_EQ(a.wire->counted().connections, 1U);
+  EXPECT_EQ(a.wire->counters().connections, 1U);
   EXPECT_EQ(a.in->losses(), 0U);
 }
 
@@ -278,12 +278,12 @@ TEST(cluster_transport, replaces_a_connection_without_heartbeats_at_its_next_use
   raw_peer cut_off;
   ASSERT_EQ(a.send(cut_off.address(), "x"), send_outcome::accepted);
   ASSERT_NO_FATAL_FAILURE(cut_off.accept());
-  ASSERT_TRUE(eventually([&] { return a.wire->counted().connections == 1; }));
+  ASSERT_TRUE(eventually([&] { return a.wire->counters().connections == 1; }));
   *passed = 9;
   ASSERT_EQ(a.send(cut_off.address(), "y"), send_outcome::accepted);
   EXPECT_TRUE(a.in->wait_for_loss(cut_off.address()));
   ASSERT_NO_FATAL_FAILURE(cut_off.accept());
-  EXPECT_TRUE(eventually([&] { return a.wire->counted().connections == 2; }));
+  EXPECT_TRUE(eventually([&] { return a.wire->counters().connections == 2; }));
   EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(cut_off.address(), channel::gossip) == 0; }));
 }
 
@@ -309,7 +309,7 @@ TEST(cluster_transport, stops_in_bounded_time_despite_unresponsive_peers) {
   ASSERT_EQ(a->send(deaf.address(), std::string(mebibyte, 'x')), send_outcome::accepted);
   ASSERT_EQ(a->send(mute.address(), "x"), send_outcome::accepted);
   ASSERT_NO_FATAL_FAILURE(deaf.accept());
-  ASSERT_TRUE(eventually([&] { return a->wire->counted().connections == 1; }));
+  ASSERT_TRUE(eventually([&] { return a->wire->counters().connections == 1; }));
   const auto begin = testing::steady_now();
   a->wire->stop();
   EXPECT_LT(testing::steady_now() - begin, 500ms);
@@ -347,7 +347,7 @@ TEST(cluster_transport, drops_and_logs_frames_for_an_invalid_address) {
   EXPECT_EQ(a.send("node @ adapter", "x"), send_outcome::accepted);
   EXPECT_EQ(a.send("udp -h 127.0.0.1 -p 1", "x"), send_outcome::accepted);
   EXPECT_EQ(a.send("ssl -h 127.0.0.1 -p 1", "x"), send_outcome::accepted);
-  EXPECT_EQ(a.wire->counted().unreadable_addresses, 3U);
+  EXPECT_EQ(a.wire->counters().unreadable_addresses, 3U);
   EXPECT_TRUE(a.log.wait_for("node_address_not_usable", "ssl -h 127.0.0.1 -p 1", "listens without"));
 }
 

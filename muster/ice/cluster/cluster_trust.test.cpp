@@ -54,7 +54,7 @@ TEST_F(cluster_trust, frames_are_dropped_if_the_certificate_has_no_name) {
   const test_node b{with(ours().issue("/O=Test/CN=b"))};
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
   EXPECT_TRUE(b.log.wait_for("node_unnamed"));
-  EXPECT_EQ(b.wire->counted().unnamed, 1U);
+  EXPECT_EQ(b.wire->counters().unnamed, 1U);
   EXPECT_TRUE(b.in->received().empty());
 }
 
@@ -96,7 +96,7 @@ TEST_F(cluster_trust, nothing_is_sent_to_a_node_with_an_unexpected_name) {
   ASSERT_EQ(a.send(b.address, "for c"), send_outcome::accepted);
   EXPECT_TRUE(a.log.wait_for("node_misnamed", b.address, "'b'", "'c'"));
   EXPECT_TRUE(a.in->wait_for_loss(b.address));
-  EXPECT_GE(a.wire->counted().misnamed, 1U);
+  EXPECT_GE(a.wire->counters().misnamed, 1U);
   EXPECT_TRUE(b.in->received().empty());
   EXPECT_TRUE(eventually([&] { return a.wire->in_flight_bytes(b.address, channel::gossip) == 0; }));
 
@@ -112,10 +112,10 @@ TEST_F(cluster_trust, a_connection_is_closed_when_the_expected_name_changes) {
   ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
   ASSERT_TRUE(b.in->wait_for_frames(1));
   a.wire->expect(b.address, "b");
-  EXPECT_EQ(a.wire->counted().misnamed, 0U);
+  EXPECT_EQ(a.wire->counters().misnamed, 0U);
   a.wire->expect(b.address, "c");
   EXPECT_TRUE(a.in->wait_for_loss(b.address));
-  EXPECT_EQ(a.wire->counted().misnamed, 1U);
+  EXPECT_EQ(a.wire->counters().misnamed, 1U);
 }
 
 TEST_F(cluster_trust, missing_tls_properties_are_named) {

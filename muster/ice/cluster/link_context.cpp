@@ -37,19 +37,19 @@ void receiver_gate::enter(Function&& function) const {
   function(*to);
 }
 
-void receiver_gate::frame(bytes content, std::string_view authenticated_name) const {
+void receiver_gate::handle_frame(bytes content, std::string_view authenticated_name) const {
   enter([&](cluster::transport_receiver& to) { to.handle_frame(std::move(content), authenticated_name); });
 }
 
-void receiver_gate::lost(std::string_view address) const {
+void receiver_gate::handle_connection_lost(std::string_view address) const {
   enter([&](cluster::transport_receiver& to) { to.handle_connection_lost(address); });
 }
 
-void receiver_gate::refused(std::string_view address) const {
+void receiver_gate::handle_connection_refused(std::string_view address) const {
   enter([&](cluster::transport_receiver& to) { to.handle_connection_refused(address); });
 }
 
-void receiver_gate::frame_lost(std::string_view address, const cluster::shared_frame& frame) const {
+void receiver_gate::handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) const {
   enter([&](cluster::transport_receiver& to) { to.handle_frame_lost(address, frame); });
 }
 
@@ -70,12 +70,12 @@ void link_context::expect(const std::string& address, std::string_view name) {
   }
 }
 
-bool link_context::is_former(const std::string& address) const {
+bool link_context::has_departed(const std::string& address) const {
   const std::lock_guard lock{mutex_};
   return former_.contains(address);
 }
 
-void link_context::note_failure(std::string_view name, const std::string& address, std::string_view why) {
+void link_context::log_failure(std::string_view name, const std::string& address, std::string_view why) {
   if (is_stopped) return;
   constexpr std::size_t logged_failures_max = 1024;
   {
@@ -87,17 +87,17 @@ void link_context::note_failure(std::string_view name, const std::string& addres
   log.write(event{severity::warning, name}.with("address", address).with("why", line));
 }
 
-void link_context::note_success(const std::string& address) {
+void link_context::clear_failure(const std::string& address) {
   const std::lock_guard lock{mutex_};
   logged_failures_.erase(address);
 }
 
-void link_context::note_busy() {
+void link_context::add_connection() {
   const std::lock_guard lock{mutex_};
   ++busy_;
 }
 
-void link_context::note_idle() {
+void link_context::remove_connection() {
   {
     const std::lock_guard lock{mutex_};
     --busy_;

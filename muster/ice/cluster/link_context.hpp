@@ -29,10 +29,10 @@ class receiver_gate {
   void open(std::shared_ptr<cluster::transport_receiver> to);
   void close();
 
-  void frame(bytes content, std::string_view authenticated_name) const;
-  void lost(std::string_view address) const;
-  void refused(std::string_view address) const;
-  void frame_lost(std::string_view address, const cluster::shared_frame& frame) const;
+  void handle_frame(bytes content, std::string_view authenticated_name) const;
+  void handle_connection_lost(std::string_view address) const;
+  void handle_connection_refused(std::string_view address) const;
+  void handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) const;
 
  private:
   /// Calls `function(receiver)`, unless the gate is closed.
@@ -47,7 +47,7 @@ class receiver_gate {
 
 /// The state shared by a transport's connections. Thread-safe. Internal to this folder.
 struct link_context {
-  struct counters {
+  struct atomic_counters {
     std::atomic<std::uint64_t> connections{0};
     std::atomic<std::uint64_t> refused{0};
     std::atomic<std::uint64_t> lost{0};
@@ -64,15 +64,15 @@ struct link_context {
   [[nodiscard]] std::string expected_at(const std::string& address) const;
   void expect(const std::string& address, std::string_view name);
   /// Whether the node at this address has departed, so that a refused connection is not worth logging.
-  [[nodiscard]] bool is_former(const std::string& address) const;
+  [[nodiscard]] bool has_departed(const std::string& address) const;
 
-  /// Logs a failure once per address, until `note_success` is called for it.
-  void note_failure(std::string_view name, const std::string& address, std::string_view why);
-  void note_success(const std::string& address);
+  /// Logs a failure once per address, until `clear_failure` is called for it.
+  void log_failure(std::string_view name, const std::string& address, std::string_view why);
+  void clear_failure(const std::string& address);
 
   /// These two functions increment and decrement the count of open and opening connections.
-  void note_busy();
-  void note_idle();
+  void add_connection();
+  void remove_connection();
   /// Waits until that count is zero. Returns false on timeout.
   [[nodiscard]] bool wait_until_idle(std::chrono::milliseconds bound);
 
@@ -87,7 +87,7 @@ struct link_context {
   std::size_t frame_bytes_max{0};
   duration silence_timeout{};
   receiver_gate receiver;
-  counters counted;
+  atomic_counters counters;
   std::atomic<bool> is_stopped{false};
 
  private:

@@ -39,13 +39,13 @@ TEST(receiver_gate, waits_for_running_calls_when_it_closes) {
     may_leave.get_future().wait();
   });
   gate.open(to);
-  std::jthread in{[&] { gate.frame({}, {}); }};
+  std::jthread in{[&] { gate.handle_frame({}, {}); }};
   ASSERT_EQ(is_inside.get_future().wait_for(gate_bound), std::future_status::ready);
   auto closed = std::async(std::launch::async, [&] { gate.close(); });
   EXPECT_EQ(closed.wait_for(std::chrono::milliseconds{20}), std::future_status::timeout);
   may_leave.set_value();
   EXPECT_EQ(closed.wait_for(gate_bound), std::future_status::ready);
-  gate.frame({}, {});
+  gate.handle_frame({}, {});
   EXPECT_EQ(to->frames, 1);
 }
 
@@ -54,18 +54,18 @@ TEST(receiver_gate, allows_nested_calls_and_does_not_block_them_while_closing) {
   const gate_receiver* to_watch = nullptr;
   std::future<void> closed;
   const auto to = std::make_shared<gate_receiver>([&] {
-    gate.lost("first");
+    gate.handle_connection_lost("first");
     closed = std::async(std::launch::async, [&] { gate.close(); });
     // Eventually the gate drops new calls.
     while (closed.wait_for(std::chrono::seconds{0}) != std::future_status::ready) {
       const int before = to_watch->losses;
-      gate.lost("again");
+      gate.handle_connection_lost("again");
       if (to_watch->losses == before) return;
     }
   });
   to_watch = to.get();
   gate.open(to);
-  gate.frame({}, {});
+  gate.handle_frame({}, {});
   ASSERT_EQ(closed.wait_for(gate_bound), std::future_status::ready);
   EXPECT_GE(to->losses, 1);
 }

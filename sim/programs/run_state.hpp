@@ -17,14 +17,14 @@ namespace muster::sim::programs {
 
 /// One process of a program, from its start to its end. The object exists until the end of the run.
 struct process {
-  enum class life : std::uint8_t {
+  enum class lifecycle : std::uint8_t {
     running,
     stopping,  ///< it shuts down gracefully, or has done so
     killed,    ///< it is cut off from the network; its actors still shut down, but checkers must ignore them
   };
 
   std::string name;
-  life state{life::running};
+  lifecycle state{lifecycle::running};
   std::shared_ptr<process_executor> executor;
   std::unique_ptr<event_log> log;
   std::unique_ptr<actor_system> system;
@@ -32,7 +32,7 @@ struct process {
 };
 
 /// The state of one run, and its verdict.
-struct site {
+struct run_state {
   prng random;
   trace log;
   std::size_t node_count{0};

@@ -13,9 +13,9 @@ namespace muster::cluster {
 /// Manages a cluster node's *tenants*: system actors that run work which only one node may run at a time (tenant.hpp).
 /// It renews the lease that lets them run that work, and sends them `tenant_news`. The node actor owns it. Internal to
 /// this folder.
-class tenancy {
+class tenant_group {
  public:
-  tenancy(const node_core& core, const actor_executor& clock) noexcept : core_{core}, clock_{clock} {}
+  tenant_group(const node_core& core, const actor_executor& clock) noexcept : core_{core}, clock_{clock} {}
 
   void add(actor_ref<tenant_news> tenant);
   [[nodiscard]] const std::vector<actor_ref<tenant_news>>& tenants() const noexcept { return tenants_; }
@@ -25,7 +25,7 @@ class tenancy {
   /// Call it before the frames in `effects` are sent: they may let other nodes take over the tenants' work.
   void handle_effects(const ready& effects);
   /// Handles a message that could not be delivered to another node. Returns true if it was from one tenant to another.
-  [[nodiscard]] bool handle_lost(const lost_letter& letter) const;
+  [[nodiscard]] bool handle_lost(const lost_message& letter) const;
 
   /// True if a node that wants to leave the cluster must first call `hand_over`.
   [[nodiscard]] bool delays_leave() const noexcept { return !tenants_.empty() && !has_ended_; }
@@ -46,7 +46,7 @@ class tenancy {
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_holder_;
   // The lease needs a quorum: enough members must vote for this node by answering its pings. This is the highest value
-  // of `node_core::has_quorum_until` so far. It never decreases, so if one of those members leaves, the lease does not
+  // of `node_core::quorum_expiry` so far. It never decreases, so if one of those members leaves, the lease does not
   // end at once and the tenants can stop cleanly.
   instant quorum_until_{instant::min()};
   std::weak_ptr<void> leave_guard_;

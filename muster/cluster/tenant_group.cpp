@@ -1,56 +1,56 @@
-#include "muster/cluster/tenancy.hpp"
+#include "muster/cluster/tenant_group.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace muster::cluster {
 
-void tenancy::add(actor_ref<tenant_news> tenant) {
+void tenant_group::add(actor_ref<tenant_news> tenant) {
   tenants_.push_back(std::move(tenant));
   update_lease();
   send_news();
 }
 
-void tenancy::renew_lease() {
+void tenant_group::renew_lease() {
   if (!tenants_.empty() && update_lease()) send_news();
 }
 
-void tenancy::handle_effects(const ready& effects) {
+void tenant_group::handle_effects(const ready& effects) {
   if (tenants_.empty() || (!effects.members_changed && effects.news.nodes.empty())) return;
   update_lease();
   send_news();
 }
 
-bool tenancy::handle_lost(const lost_letter& letter) const {
+bool tenant_group::handle_lost(const lost_message& letter) const {
   const auto sender = std::ranges::find(tenants_, letter.to.path, &any_ref::path);
   if (sender == tenants_.end()) return false;
-  if (const auto tenant = sender->as<tenant_absent>(); tenant && letter.why == dead_letter_reason::stopped) {
+  if (const auto tenant = sender->as<tenant_absent>(); tenant && letter.reason == dead_letter_reason::stopped) {
     tenant->tell({letter.to.node});
   }
   return true;
 }
 
-void tenancy::hand_over(std::function<void()> then) {
+void tenant_group::hand_over(std::function<void()> then) {
   if (std::exchange(is_handing_over_, true)) return;
   const std::shared_ptr<void> guard{this, [done = std::move(then)](void*) { done(); }};
   leave_guard_ = guard;
   send_news();
 }
 
-void tenancy::end() {
+void tenant_group::end() {
   has_ended_ = true;
   leave_guard_.reset();
   renew_lease();
 }
 
-bool tenancy::update_lease() {
+bool tenant_group::update_lease() {
   const auto before = lease_;
   const instant now = clock_.now();
   const bool is_member = !has_ended_ && core_.phase() == phase::joined;
   // With `keep_majority`, a majority of the current members is not enough for the lease. A cluster can shrink to one
   // node, and the other nodes could then restart as a second cluster with its own majority. So the lease also needs a
   // quorum of more than `seed_count() / 2` votes. This node votes for itself; others vote by answering its pings.
-  if (is_member) quorum_until_ = std::max(quorum_until_, core_.has_quorum_until());
+  if (is_member) quorum_until_ = std::max(quorum_until_, core_.quorum_expiry());
   const instant expiry = is_member ? std::min(core_.serves_until(now), quorum_until_) : now;
   if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_holder_ != core_.self().incarnation)) {
     std::exchange(lease_, nullptr)->set_expiry(instant::min());
@@ -63,7 +63,7 @@ bool tenancy::update_lease() {
   return lease_ != before;
 }
 
-void tenancy::send_news() const {
+void tenant_group::send_news() const {
   // A node that has stopped serving, for example without a majority, reports all members as unreachable (`hidden`).
   // They may still run their work, so do not list them as `silenced`: tenants would take that work over.
   const tenant_news news{.members = core_.members(),
